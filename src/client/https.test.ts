@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { createServer as createPlain } from 'node:http'
 import { createServer } from 'node:https'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { createServer as createBalancer } from 'node:net'
+import { createSecureServer, type Http2ServerResponse } from 'node:http2'
+import { createServer as createBalancer, type AddressInfo } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { test } from 'node:test'
 import type { TestContext } from 'node:test'
@@ -307,6 +308,34 @@ test('client certificates, and a server that is somebody else', async (t) => {
   assert.equal(me['commonName'], 'admin')
   assert.deepEqual(me['organizations'], ['system:masters'])
   await assert.rejects(stranger.get(resources.nodes, 'me'), ConnectionError)
+})
+
+test('watches share a connection where the client is told so, and end each by itself', async (t) => {
+  const now = Date.now()
+  const ca = createCa({ commonName: 'ca', now })
+  const { certificate: cert, key } = issueCertificate(ca, { commonName: 's', usage: 'server', ips: ['127.0.0.1'], now })
+  let connections = 0
+  const answers: Http2ServerResponse[] = []
+  const server = createSecureServer({ cert, key, settings: { maxConcurrentStreams: 8 } }, (_, response) => {
+    answers.push(response)
+    response.write(`${JSON.stringify({ type: 'ADDED', object: { metadata: { name: 'first' } } })}\n`)
+  })
+  server.on('secureConnection', () => connections++)
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const client = new HttpsClient({ server: url, ca: ca.certificate }, { multiplex: true })
+  t.after(() => client.close().then(() => void server.close()))
+  const watch = () => client.watch(resources.pods)
+  const watches = Array.from({ length: 8 }, watch)
+  await Promise.all(watches.map((one) => one.next()))
+  assert.equal(connections, 1)
+  // None waits for the end of another.
+  assert.equal((await watch().next()).value?.object.metadata.name, 'first')
+  assert.equal(connections, 2)
+  answers[0]!.end()
+  answers[1]!.write(`${JSON.stringify({ type: 'ADDED', object: { metadata: { name: 'second' } } })}\n`)
+  assert.equal((await watches[0]!.next()).done, true)
+  assert.equal((await watches[1]!.next()).value?.object.metadata.name, 'second')
 })
 
 test('a closed client', async (t) => {

@@ -1,6 +1,6 @@
 /** The connections of one identity to one server. */
 import { createSecureContext } from 'node:tls'
-import type { Pool } from 'undici'
+import type { Dispatcher, Pool } from 'undici'
 import { KEY_GROUPS } from '../machinery/pki/groups.ts'
 import type { Connection } from './connection.ts'
 import type { Credential } from './credentials/credentials.ts'
@@ -11,6 +11,8 @@ export interface PoolOptions {
   readonly connections: number
   /** Milliseconds. */
   readonly timeout: number
+  /** See TransportOptions. */
+  readonly multiplex: boolean
 }
 
 /** Shorter than kube-apiserver's 90 s, so that no call meets a connection that the server is closing. */
@@ -18,13 +20,17 @@ const IDLE = 55_000
 /** Bytes of one answer: JavaScript holds no longer text. */
 const MAX_ANSWER = 511 * 1024 * 1024
 
-/** Short calls share kept-alive connections; every stream has one of its own, so that nothing waits behind it. */
+/** Short calls share kept-alive connections; streams have others, so that no call waits behind one. */
 export class Pools {
   readonly calls: Pool
-  readonly streams: Pool
+  readonly #streams: Pool
+  readonly #multiplex: boolean
+  /** Of streams that share a connection: settles when the first one has its answer. */
+  #first: Promise<unknown> | undefined
 
   /** @throws Error when certificate or key are unusable */
-  constructor(connection: Connection, { certificate, key, ca }: Credential, { connections, timeout }: PoolOptions) {
+  constructor(connection: Connection, { certificate, key, ca }: Credential, options: PoolOptions) {
+    const { connections, timeout, multiplex } = options
     const { origin, protocol } = new URL(connection.server)
     // Made once: reading certificates costs more than a handshake.
     const secureContext =
@@ -50,16 +56,28 @@ export class Pools {
       bodyTimeout: timeout,
       maxResponseSize: MAX_ANSWER,
     })
-    this.streams = new (undici().Pool)(origin, { ...common, bodyTimeout: 0 })
+    this.#multiplex = multiplex
+    // Without pings: nothing is between the two that would forget a connection.
+    const shared = multiplex && { allowH2: true, h2Options: { pingInterval: 0 } }
+    this.#streams = new (undici().Pool)(origin, { ...common, ...shared, bodyTimeout: 0 })
+  }
+
+  /** Asks for an answer that goes on. */
+  async stream(request: Dispatcher.RequestOptions): Promise<Dispatcher.ResponseData> {
+    // A pool opens a connection for each request until it knows that one takes many.
+    if (this.#first !== undefined) await this.#first
+    const answer = this.#streams.request(request)
+    if (this.#multiplex) this.#first ??= Promise.allSettled([answer]).then(() => undefined)
+    return answer
   }
 
   /** Ends when what is under way has ended. */
   async retire(): Promise<void> {
-    await Promise.all([this.calls.close(), this.streams.close()])
+    await Promise.all([this.calls.close(), this.#streams.close()])
   }
 
   /** Ends at once. */
   async destroy(): Promise<void> {
-    await Promise.all([this.calls.destroy(), this.streams.destroy()])
+    await Promise.all([this.calls.destroy(), this.#streams.destroy()])
   }
 }

@@ -15,6 +15,11 @@ import type { PoolOptions } from './pools.ts'
 export interface TransportOptions {
   /** Connections for short calls, at most. @default 32 */
   readonly connections?: number
+  /**
+   * Whether streams share a connection of HTTP/2. For a server on this machine: a handshake costs more than a watch that has
+   * nothing to tell, and no network can lose all of them at once. @default false: each has its own
+   */
+  readonly multiplex?: boolean
   /** Milliseconds until a short call must have answered. @default 60000 */
   readonly timeout?: number
   /** How often a call is repeated that the server asked to repeat, or whose answer was lost on the way. @default 3 */
@@ -97,6 +102,7 @@ export class Transport implements Wire {
   constructor(connection: Connection, options: TransportOptions = {}) {
     const {
       connections = 32,
+      multiplex = false,
       timeout = 60_000,
       retries = 3,
       userAgent = 'tenantry',
@@ -108,7 +114,7 @@ export class Transport implements Wire {
     this.#prefix = url.pathname.replace(/\/+$/, '')
     this.#connection = connection
     this.#credentials = new Credentials(connection, clock, this.#closed.signal)
-    this.#options = { connections, timeout }
+    this.#options = { connections, timeout, multiplex }
     this.#retries = retries
     this.#authorization = options.authorization
     this.#clock = clock
@@ -180,7 +186,7 @@ export class Transport implements Wire {
       let answer
       try {
         const options = { ...this.#request(call, credential), signal: call.signal ?? null }
-        answer = await this.#poolsFor(credential).streams.request(options)
+        answer = await this.#poolsFor(credential).stream(options)
       } catch (error) {
         call.signal?.throwIfAborted()
         throw new ConnectionError(this.server, error)
