@@ -10,9 +10,11 @@ import { join } from 'node:path'
 import { HttpsClient } from '../src/client/https.ts'
 import { parseKubeconfig } from '../src/client/kubeconfig.ts'
 import type * as Tenantry from '../src/index.ts'
-import { childPid, pause, percentile, report, rssOf } from './report.ts'
+import { titled } from '../test/support/titled.ts'
+import { pause, percentile, report, rssOf } from './report.ts'
 
 const ROUNDS = Number(process.argv[2] ?? 10)
+const SPARE = 'tenantry spare'
 const root = join(import.meta.dirname, '..')
 execFileSync(process.execPath, [join(root, 'scripts/tested.ts')])
 const program = join(root, '.tests/program/dist/index.js')
@@ -21,30 +23,42 @@ const dataDir = mkdtempSync(join(tmpdir(), 'tenantry-bench-'))
 const host = await createCluster({ store: 'sqlite', dataDir })
 try {
   await host.manager()
-  const times: number[] = []
-  const sizes: number[] = []
-  for (let i = 0; i < ROUNDS; i++) {
+  const times = { ahead: [] as number[], anew: [] as number[] }
+  const sizes = { used: [] as number[], spare: [] as number[] }
+  for (let i = 0; i <= 2 * ROUNDS; i++) {
+    const waiting = titled(SPARE)
+    // Every other one is as the first of a manager.
+    if (waiting !== undefined && i % 2 === 0) process.kill(waiting, 'SIGKILL')
+    await pause(200)
     const started = performance.now()
     await using tenant = await createVirtualCluster({ host, name: `one-${i}`, engine: 'dedicated' })
     const client = new HttpsClient(parseKubeconfig(tenant.kubeconfig))
     await client.get(resources.namespaces, 'default')
-    times.push(performance.now() - started)
+    times[i % 2 === 0 ? 'anew' : 'ahead'].push(performance.now() - started)
     await client.close()
     await pause(2000)
-    sizes.push(rssOf(childPid()))
+    while (titled(SPARE) === undefined) await pause(200)
+    sizes.used.push(rssOf(titled(`tenantry cluster tenantry/one-${i}`)!))
+    sizes.spare.push(rssOf(titled(SPARE)!))
   }
   report({
     name: `virtual cluster created → first get answered, dedicated, p50 of ${ROUNDS}`,
-    value: percentile(times, 0.5),
+    value: percentile(times.ahead, 0.5),
     unit: 'ms',
     goal: { sign: '<=', value: 250 },
-    beside: `the first one ${times[0]!.toFixed(0)} ms`,
+  })
+  report({
+    name: 'the same where no process waits: the first of a manager, or several at once',
+    value: percentile(times.anew.slice(1), 0.5),
+    unit: 'ms',
+    beside: `the very first, which compiles the program, ${times.anew[0]!.toFixed(0)} ms`,
   })
   report({
     name: 'resident memory of a dedicated process, idle',
-    value: percentile(sizes, 0.5),
+    value: percentile(sizes.used, 0.5),
     unit: 'MiB',
     goal: { sign: '<=', value: 75 },
+    beside: `the one that waits ${percentile(sizes.spare, 0.5).toFixed(0)} MiB`,
   })
 } finally {
   await host[Symbol.asyncDispose]()

@@ -23,7 +23,8 @@ import {
 } from '../src/index.ts'
 import { restDecoded } from '../src/store/decoded.ts'
 import { StoredRange, type Transaction } from '../src/store/range.ts'
-import { childPid, pause, rssOf } from './report.ts'
+import { titled } from '../test/support/titled.ts'
+import { pause, rssOf } from './report.ts'
 
 /** By what is measured and how. */
 type Costs = Record<string, Record<string, number>>
@@ -151,7 +152,7 @@ async function dedicated(host: HostCluster, costs: Costs): Promise<void> {
     await tenant.client.get(resources.namespaces, 'default')
     if (name === 'first') continue
     await pause(RESTING)
-    costs['a dedicated process'] = { 'MiB resident': rssOf(childPid()) }
+    costs['a dedicated process'] = { 'MiB resident': rssOf(titled(`tenantry cluster tenantry/${name}`)!) }
   }
 }
 

@@ -1,5 +1,5 @@
 /** What the benchmarks share: percentiles, waiting, and results as lines that `all.ts` collects. */
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 
 export interface Result {
   readonly name: string
@@ -57,19 +57,6 @@ export async function settledRss(): Promise<number> {
 /** Resident MiB of another process. */
 export function rssOf(pid: number): number {
   return Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
-}
-
-/** A process that this one has started. */
-export function childPid(): number {
-  for (const name of readdirSync('/proc')) {
-    if (!/^\d+$/.test(name)) continue
-    try {
-      if (new RegExp(`\\) \\S ${process.pid} `).test(readFileSync(`/proc/${name}/stat`, 'utf8'))) return Number(name)
-    } catch {
-      // Ended meanwhile.
-    }
-  }
-  throw new Error('no child process')
 }
 
 /** Milliseconds of processor time of this process since `since`. */

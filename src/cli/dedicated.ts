@@ -1,11 +1,23 @@
 /**
  * `tenantry cluster`, as a manager starts it for one virtual cluster: without the other commands. In the published program it
- * is one file, which Node loads in two thirds of the time that many take.
+ * is one file, which Node loads in two thirds of the time that many take. It may be started before there is a cluster for it
+ * (`manager/engines/processes.ts`): its options come over the channel.
  */
+import type { Orders } from '../manager/engines/processes.ts'
 import { read } from './command.ts'
-import { command } from './commands/cluster.ts'
+import { command, optimize } from './commands/cluster.ts'
 import { conclude } from './errors.ts'
-import { endWhenAsked } from './signals.ts'
 
-endWhenAsked()
-void conclude(async () => command.run(read(command, process.argv.slice(2))))
+// Without orders, and without a manager, nothing keeps it.
+const ordered = new Promise<Orders>((resolve) => process.once('message', resolve))
+void conclude(async () => {
+  if (process.argv.includes('--ahead')) {
+    const { rehearse } = await import('./serving/rehearsal.ts')
+    optimize(false)
+    await rehearse()
+    process.title = 'tenantry spare'
+  }
+  const { of, args } = await ordered
+  process.title = `tenantry cluster ${of}`
+  return command.run(read(command, [...args]))
+})

@@ -33,6 +33,7 @@ export function lastWords(line: () => string): () => void {
 
 /** Resolves when the process that started this one with a channel is gone. */
 export function parentEnded(): Promise<void> {
+  if (process.connected === false) return Promise.resolve()
   return new Promise((resolve) => process.once('disconnect', () => resolve()))
 }
 

@@ -154,7 +154,7 @@ export function createManager({
         connections,
         serviceHost,
         serviceRange,
-        now: runtime.now,
+        clock: runtime.clock,
         ...(reach === undefined ? {} : { reach }),
         vacant,
         onRenewal: (uid) => manager.renewed(uid),

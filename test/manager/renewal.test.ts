@@ -1,6 +1,5 @@
 /** A control plane in a process of its own that runs for nine years. */
 import assert from 'node:assert/strict'
-import { execFileSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { fileURLToPath } from 'node:url'
 import { test } from 'node:test'
@@ -9,6 +8,7 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
 import { KUBECONFIG_KEY, type VirtualCluster } from '../../src/manager/virtual-cluster.ts'
 import { eventually } from '../support/eventually.ts'
+import { titled } from '../support/titled.ts'
 
 test('the kubeconfig of a dedicated control plane is renewed while it runs, and copies from before work on', async () => {
   await using host = await createCluster({ nodes: 1 })
@@ -28,9 +28,7 @@ test('the kubeconfig of a dedicated control plane is renewed while it runs, and 
   const end = new X509Certificate(before.clientCertificate!).validToDate.getTime()
   assert.ok(end < Date.now() + 2 * 365 * 86_400_000)
 
-  const processes = execFileSync('ps', ['-eo', 'pid=,ppid=,args='], { encoding: 'utf8' }).split('\n')
-  const own = processes.map((line) => line.trim().split(/\s+/)).find(([, parent, ...args]) => parent === String(process.pid) && args.includes('virtual')) // prettier-ignore
-  process.kill(Number(own![0]), 'SIGUSR2')
+  process.kill(titled('tenantry cluster tenantry/aged')!, 'SIGUSR2')
 
   const renewed = await eventually('another kubeconfig', async () => {
     const text = await kubeconfig()

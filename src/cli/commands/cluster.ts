@@ -213,6 +213,8 @@ export const command: Command = {
       ...simulatedNodes(runtime.now),
       ...(virtual &&
         manager !== undefined && {
+          // What a new one has is written at once, and no controller begins for it.
+          rests: true,
           services: manager.connections.services,
           logs: manager.logs,
           vacant: manager.vacant,
@@ -238,6 +240,8 @@ export const command: Command = {
     })
     const file = text(input, 'write-kubeconfig')
     try {
+      cluster.begin()
+      await cluster.kept
       const write = async () => file !== undefined && writeKubeconfig(file, name, cluster.kubeconfig, tenants)
       await write()
       cluster.onRenewal(() => {
@@ -274,7 +278,7 @@ export const command: Command = {
  * Optimizing compilers and what they make are 10 MiB. V8 takes compiled code, that of Node itself included, only where it has the
  * flags with which that was compiled: a process begins with them, and they are there again when its own code is written down.
  */
-function optimize(yes: boolean): void {
+export function optimize(yes: boolean): void {
   for (const flag of yes ? ['--opt', '--maglev'] : ['--no-opt', '--no-maglev']) setFlagsFromString(flag)
 }
 

@@ -1,18 +1,16 @@
 /** Virtual clusters in processes of their own: one `tenantry cluster` each, with its own data directory. */
-import { spawn, type ChildProcess } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
+import type { ChildProcess } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
-import { getCompileCacheDir } from 'node:module'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { PassThrough } from 'node:stream'
-import { fileURLToPath } from 'node:url'
-import { ENGINE_KEY, engineHeader } from '../../apiserver/authn/engine.ts'
+import { engineHeader } from '../../apiserver/authn/engine.ts'
 import type { Address } from '../../apiserver/dial/contract.ts'
 import { SENSITIVE, type ReachOptions } from '../../apiserver/dial/reach.ts'
 import { savedAtRest, type About } from '../../cluster/backup/take.ts'
 import { ONLY_CLUSTER, openStore } from '../../cluster/store.ts'
+import type { Clock } from '../../client/clock.ts'
 import { HttpsClient } from '../../client/https.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import { resources } from '../../client/resources.ts'
@@ -22,11 +20,11 @@ import type { AskedService, GivenService, ServiceHost } from '../../apiserver/re
 import type { LogSource } from '../../apiserver/connect/logs.ts'
 import type { Named, Used } from '../../apiserver/usage/contract.ts'
 import type { Connection } from '../../client/connection.ts'
-import { ownFile } from '../../machinery/own-file.ts'
 import { StatusError, type Status } from '../../machinery/status.ts'
 import { Turns } from '../../machinery/turns.ts'
 import type { ControlPlane, ControlPlaneSpec, Engine } from '../contract.ts'
 import { openGate, type Gate, type GateOptions } from '../streams/gate.ts'
+import { Processes, startProcess } from './processes.ts'
 import { RunningPlanes } from './running.ts'
 
 export interface DedicatedOptions {
@@ -48,8 +46,7 @@ export interface DedicatedOptions {
   serviceHost(uid: string): ServiceHost
   /** The host's ranges of cluster IPs. @default see ClusterOptions */
   serviceRange(): string | undefined
-  /** Milliseconds since the epoch. */
-  now(): number
+  readonly clock: Clock
   /** Addresses that tenants' API servers may call. @default see PackedOptions */
   readonly reach?: ReachOptions
   /** See PackedOptions. */
@@ -81,22 +78,18 @@ const UID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
 const START_LIMIT = 300_000
 /** Processes that begin at once: each keeps a core busy until it is ready. */
 const STARTS = 16
-/**
- * A process for one tenant should be small: little room for young objects. It has no optimizing compilers before there is a load,
- * but is not started without them (`cli/commands/cluster.ts`).
- */
-const SMALL = ['--max-semi-space-size=2']
-/** For the C library: one heap for all threads, whose free end goes back to the system. */
-const SMALL_HEAP = { MALLOC_ARENA_MAX: '1', MALLOC_TRIM_THRESHOLD_: '131072' }
 
 export class DedicatedEngine implements Engine {
   readonly #options: DedicatedOptions
   readonly #planes: RunningPlanes<Running>
   readonly #starts = new Turns(STARTS)
+  readonly #processes: Processes
   #closed = false
 
   constructor(options: DedicatedOptions) {
     this.#options = options
+    const start = (ahead: boolean) => startProcess(join(options.dataDir, 'compile-cache'), ahead)
+    this.#processes = new Processes({ clock: options.clock, start })
     this.#planes = new RunningPlanes((spec) => this.#starts.take(() => this.#start(spec)), stop)
   }
 
@@ -132,6 +125,7 @@ export class DedicatedEngine implements Engine {
 
   close(): Promise<void> {
     this.#closed = true
+    this.#processes.close()
     return this.#planes.stopAll()
   }
 
@@ -154,8 +148,6 @@ export class DedicatedEngine implements Engine {
     const dir = this.#dir(spec.uid)
     mkdirSync(dir, { recursive: true, mode: 0o700 })
     const kubeconfig = join(dir, 'kubeconfig')
-    // Of the published program it is a file of its own, see scripts/build/program.ts.
-    const main = fileURLToPath(ownFile(import.meta.url, 'cli/dedicated')).replace(/\.js$/, '.cjs')
     const args = [
       '--role',
       spec.ownNodes === undefined ? 'virtual' : spec.mixed === true ? 'mixed' : 'own-nodes',
@@ -209,28 +201,15 @@ export class DedicatedEngine implements Engine {
     else if (this.#options.advertiseAddress !== undefined)
       args.push('--advertise-address', this.#options.advertiseAddress)
     args.push(...reachArguments(this.#options.reach ?? {}))
-    // The channel is the child's leash too: however this process ends, the child sees it close.
-    // Node says where this version's part of the cache is.
-    const cache = getCompileCacheDir()
-    const key = randomBytes(32).toString('base64url')
-    const env = {
-      ...process.env,
-      ...SMALL_HEAP,
-      [ENGINE_KEY]: key,
-      NODE_COMPILE_CACHE: cache === undefined ? join(this.#options.dataDir, 'compile-cache') : dirname(cache),
-    }
-    const child = spawn(process.execPath, [...SMALL, main, ...args], {
-      stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
-      env,
-    })
-    const { logs, connections, serviceHost, now } = this.#options
+    const { child, key } = this.#processes.take({ of: `${spec.namespace}/${spec.name}`, args })
+    const { logs, connections, serviceHost, clock } = this.#options
     let text = ''
     const questions = new Questions({
       vacant: this.#options.vacant,
       logs: logs(spec.uid),
       connections: connections(spec.uid),
       serviceHost: serviceHost(spec.uid),
-      now,
+      now: () => clock.now(),
       onRenewal: () => {
         text = readFileSync(kubeconfig, 'utf8')
         this.#options.onRenewal(spec.uid)
@@ -239,12 +218,13 @@ export class DedicatedEngine implements Engine {
     questions.follow(child)
     child.once('exit', () => void questions.close())
     await ready(child, spec)
+    this.#processes.prepare()
     await spec.incoming?.done?.()
     text = readFileSync(kubeconfig, 'utf8')
     // Certificates from there follow the file.
     const config = { ...parseKubeconfig(text), source: { kubeconfig } }
     const url = new URL(config.server)
-    const newClient = () => new HttpsClient(config, { authorization: engineHeader(key) })
+    const newClient = () => new HttpsClient(config, { authorization: engineHeader(key), multiplex: true })
     const client = newClient()
     const plane = {
       endpoint: { host: url.hostname, port: Number(url.port) },

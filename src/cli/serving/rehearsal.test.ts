@@ -1,0 +1,7 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { rehearse } from './rehearsal.ts'
+
+test('a rehearsal goes the way of requests that are served', async () => {
+  assert.deepEqual(new Set(await rehearse()), new Set(['HTTP/1.1 200 OK']))
+})

@@ -1,0 +1,52 @@
+/**
+ * What a process does while it waits for its virtual cluster: it serves one that is nobody's, in memory, for a moment. What runs
+ * for the first time takes ten times as long as later, and nothing of that depends on the cluster.
+ */
+import { once } from 'node:events'
+import { connect } from 'node:tls'
+import { resources } from '../../client/resources.ts'
+import { startCluster } from '../../cluster/cluster.ts'
+import { readIdentity } from '../../cluster/identity.ts'
+import { silent } from '../../cluster/log.ts'
+import { openRange } from '../../cluster/range.ts'
+import { Runtime } from '../../cluster/runtime.ts'
+import { simulatedNodes } from '../../cluster/simulated.ts'
+import { virtualControllers } from '../../controllers/sets.ts'
+import { memoryStore } from '../../store/memory.ts'
+
+const NAME = 'rehearsal'
+/** What its syncer and its first client ask for. */
+const PATHS = [
+  '/api/v1/namespaces/default',
+  '/apis/networking.k8s.io/v1',
+  '/api/v1/namespaces?limit=1',
+  '/api/v1/services?watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true',
+]
+
+/** Answers the status line of each answer. Nothing of it is left afterwards. */
+export async function rehearse(): Promise<string[]> {
+  const runtime = new Runtime({ log: silent, store: memoryStore() })
+  try {
+    const { now, store } = runtime
+    const options = { runtime, id: NAME, name: NAME, rests: true, sleepers: virtualControllers }
+    await using cluster = await startCluster({ ...options, ...simulatedNodes(now) })
+    await cluster.client.create(resources.configmaps, { metadata: { name: NAME, namespace: 'default' } })
+    const range = await openRange(store, NAME, undefined)
+    const { ca, admin } = readIdentity(range, { name: NAME, addresses: [], now: now() }).identity
+    const lines: string[] = []
+    for (const path of PATHS) {
+      const socket = connect({ ...cluster.endpoint, ca: ca.certificate, cert: admin.certificate, key: admin.key })
+      try {
+        socket.write(`GET ${path} HTTP/1.1\r\nhost: ${NAME}\r\n\r\n`)
+        const [answer] = (await once(socket, 'data')) as [Buffer]
+        lines.push(answer.toString('latin1', 0, answer.indexOf('\r')))
+      } finally {
+        socket.destroy()
+      }
+    }
+    return lines
+  } finally {
+    await runtime.close()
+    runtime.rest.collect()
+  }
+}

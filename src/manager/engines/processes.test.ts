@@ -1,0 +1,108 @@
+import assert from 'node:assert/strict'
+import { spawn, type ChildProcess } from 'node:child_process'
+import { once } from 'node:events'
+import { test, type TestContext } from 'node:test'
+import { AHEAD, LINGER, Processes } from './processes.ts'
+
+const ECHO = 'process.on("message", (orders) => process.send(orders))'
+
+function setUp(t: TestContext) {
+  const started: { readonly child: ChildProcess; readonly ahead: boolean }[] = []
+  const timers = new Set<{ readonly delay: number; readonly run: () => void }>()
+  const processes = new Processes({
+    clock: {
+      after(delay, run) {
+        const timer = { delay, run }
+        timers.add(timer)
+        return () => void timers.delete(timer)
+      },
+    },
+    start(ahead) {
+      const child = spawn(process.execPath, ['-e', ECHO], { stdio: ['ignore', 'pipe', 'inherit', 'ipc'] })
+      started.push({ child, ahead })
+      return { child, key: String(started.length) }
+    },
+  })
+  t.after(() => started.forEach(({ child }) => child.kill('SIGKILL')))
+  return {
+    processes,
+    started,
+    pass(milliseconds: number): void {
+      for (const timer of Array.from(timers)) if (timer.delay <= milliseconds && timers.delete(timer)) timer.run()
+    },
+    /** One that has its orders and is ready. */
+    async take(of: string): Promise<ChildProcess> {
+      const { child } = processes.take({ of, args: ['--name', of] })
+      assert.deepEqual(await once(child, 'message'), [{ of, args: ['--name', of] }, undefined])
+      processes.prepare()
+      return child
+    },
+  }
+}
+
+async function end(child: ChildProcess): Promise<void> {
+  child.ref()
+  child.kill('SIGKILL')
+  await once(child, 'close')
+}
+
+test('none waits before the first is asked for; then the next one does', async (t) => {
+  const { started, pass, take } = setUp(t)
+  pass(LINGER)
+  assert.equal(started.length, 0)
+  await take('a')
+  assert.equal(started.length, 1)
+  pass(AHEAD)
+  assert.equal(await take('b'), started[1]!.child)
+  assert.deepEqual(started.map(({ ahead }) => ahead), [false, true]) // prettier-ignore
+})
+
+test('of many that start one after the other, one waits after the last', async (t) => {
+  const { started, pass, take } = setUp(t)
+  await Promise.all([take('a'), take('b'), take('c')])
+  pass(AHEAD)
+  pass(LINGER)
+  assert.deepEqual(started.map(({ ahead }) => ahead), [false, false, false, true]) // prettier-ignore
+  assert.equal(started[3]!.child.killed, false)
+})
+
+for (const first of ['the last one ends', 'the next one is prepared'])
+  test(`it is ended a while after the last one, where first ${first}`, async (t) => {
+    const { started, pass, take } = setUp(t)
+    const child = await take('a')
+    if (first === 'the next one is prepared') pass(AHEAD)
+    await end(child)
+    pass(AHEAD)
+    assert.equal(started[1]!.child.killed, false)
+    pass(LINGER)
+    assert.equal(started[1]!.child.killed, true)
+  })
+
+test('one that is taken while it lingers is not ended', async (t) => {
+  const { processes, pass, take } = setUp(t)
+  await end(await take('a'))
+  pass(AHEAD)
+  const { child } = processes.take({ of: 'b', args: [] })
+  pass(LINGER)
+  assert.equal(child.killed, false)
+})
+
+test('one that has ended while it waited gets no orders, and is not started again and again', async (t) => {
+  const { started, pass, take } = setUp(t)
+  await take('a')
+  pass(AHEAD)
+  await end(started[1]!.child)
+  pass(LINGER)
+  assert.equal(started.length, 2)
+  assert.equal(await take('b'), started[2]!.child)
+})
+
+test('after the end none waits, and none is prepared', async (t) => {
+  const { processes, started, pass, take } = setUp(t)
+  await take('a')
+  pass(AHEAD)
+  processes.close()
+  processes.prepare()
+  pass(LINGER)
+  assert.deepEqual(started.map(({ child }) => child.killed), [false, true]) // prettier-ignore
+})
