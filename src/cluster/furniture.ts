@@ -5,12 +5,12 @@
 import { isIP } from 'node:net'
 import { BOOTSTRAP_NAMESPACES } from '../apiserver/bootstrap/entries.ts'
 import { TRUST } from '../apiserver/aggregation/trust.ts'
-import { timestamp } from '../controllers/meta.ts'
 import { rootCaMap } from '../controllers/root-ca.ts'
 import { mayBeEndpoint } from '../machinery/kinds/core/endpoint-ip.ts'
 import type { KubeObject, ObjectMeta } from '../machinery/object.ts'
 import { ownBytes } from '../store/bytes.ts'
 import type { Write } from '../store/contract.ts'
+import { timestamp } from '../machinery/codec/times.ts'
 
 export interface FurnitureFacts {
   /** PEM of the cluster's authority. */

@@ -12,11 +12,6 @@ export function splitKey(key: string): { namespace: string; name: string } {
   return { namespace: key.slice(0, at), name: key.slice(at + 1) }
 }
 
-/** RFC 3339 in UTC with seconds, as metav1.Time is written. */
-export function timestamp(milliseconds: number): string {
-  return `${new Date(milliseconds).toISOString().slice(0, 19)}Z`
-}
-
 /** RFC 3339 with microseconds, as metav1.MicroTime is written. */
 export function microTimestamp(milliseconds: number): string {
   return `${new Date(milliseconds).toISOString().slice(0, 23)}000Z`

@@ -5,9 +5,10 @@ import { isReason } from '../machinery/status.ts'
 import { forEachLimited } from './batches.ts'
 import type { ControllerFactory } from './contract.ts'
 import { withCondition } from './conditions.ts'
-import { parseTime, timestamp } from './meta.ts'
+import { parseTime } from './meta.ts'
 import type { Node, Pod } from './objects.ts'
 import { BY_NODE, indexByNode, isTerminal } from './pods.ts'
+import { timestamp } from '../machinery/codec/times.ts'
 
 /** Milliseconds that a node may be missing before its pods are taken for lost. */
 const QUARANTINE = 40_000

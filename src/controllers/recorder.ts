@@ -7,7 +7,7 @@ import { resources } from '../client/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { StatusError } from '../machinery/status.ts'
 import type { ControllerContext } from './contract.ts'
-import { timestamp } from './meta.ts'
+import { timestamp } from '../machinery/codec/times.ts'
 
 /** Same source, object and reason: beyond so many different texts they share one event. */
 const SIMILAR = 10

@@ -1,5 +1,5 @@
 /** Conditions of objects that a manager writes on. */
-import { timestamp } from '../controllers/meta.ts'
+import { timestamp } from '../machinery/codec/times.ts'
 
 interface Condition {
   readonly type: string

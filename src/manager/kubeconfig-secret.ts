@@ -1,5 +1,4 @@
 /** The Secret beside a VirtualCluster that has its kubeconfig. */
-import { timestamp } from '../controllers/meta.ts'
 import { X509Certificate } from 'node:crypto'
 import type { Client } from '../client/contract.ts'
 import { ifThere } from '../client/failure.ts'
@@ -10,6 +9,7 @@ import type { KubeObject } from '../machinery/object.ts'
 import { isReason } from '../machinery/status.ts'
 import { Unacceptable } from './unacceptable.ts'
 import { KUBECONFIG_KEY, kubeconfigSecretName, type VirtualCluster } from './virtual-cluster.ts'
+import { timestamp } from '../machinery/codec/times.ts'
 
 export const TYPE = 'tenantry.dev/kubeconfig'
 /** When copies of what stood there before the last renewal end. */

@@ -1,7 +1,7 @@
 /** What the syncer has to say about a tenant's own object. */
-import { timestamp } from '../controllers/meta.ts'
 import { createHash } from 'node:crypto'
 import type { KubeObject } from '../machinery/object.ts'
+import { timestamp } from '../machinery/codec/times.ts'
 
 /** Reasons of its events, with what they mean. docs/reference.md is made of it. */
 export const COMPLAINTS = {

@@ -26,6 +26,7 @@ import { proxyRequest } from './proxy.ts'
 import { RemoteDiscovery, type VersionDiscovery } from './remote-discovery.ts'
 import { RemoteOpenApi, type SpecV2 } from './remote-openapi.ts'
 import { Services } from './services.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface AggregatorOptions {
   readonly range: Range
@@ -335,7 +336,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     if (before?.status === verdict.status && before.reason === verdict.reason && before.message === verdict.message) {
       return
     }
-    const time = `${new Date(now()).toISOString().slice(0, 19)}Z`
+    const time = timestamp(now())
     const lastTransitionTime = before?.status === verdict.status ? (before?.lastTransitionTime ?? time) : time
     const { status: state, reason, message } = verdict
     const fresh = { type: 'Available', status: state, lastTransitionTime, reason, message }

@@ -19,6 +19,7 @@ import {
   type LocalGroupVersion,
   type RemoteService,
 } from './apiservice.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface ServicesOptions {
   readonly range: Range
@@ -178,7 +179,7 @@ export class Services {
   }
 
   #time(): string {
-    return `${new Date(this.#options.now()).toISOString().slice(0, 19)}Z`
+    return timestamp(this.#options.now())
   }
 }
 

@@ -7,10 +7,10 @@ import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { RevisionMismatch, type Range } from '../../store/contract.ts'
 import { objectOf } from '../contract.ts'
-import { timestamp } from '../registry/core.ts'
 import { encoder, orderedMeta, reencoder } from '../registry/stored.ts'
 import { isShown, QUOTA, SHOWN } from './contract.ts'
 import type { Ledger } from './ledger.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 const NAMESPACE = 'default'
 const KEY = `core/resourcequotas/${NAMESPACE}/${QUOTA}`

@@ -10,6 +10,7 @@ import { localApiService } from '../aggregation/apiservice.ts'
 import type { KeyedObject } from '../authz/book.ts'
 import { flowSchemas, priorityLevels } from './flowcontrol.ts'
 import { rbacObjects } from './rbac.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface BootstrapOptions {
   /** Range of the cluster's service addresses. @default '10.96.0.0/16' */
@@ -79,7 +80,7 @@ function template({ key, object }: KeyedObject): BaseEntry {
     render(identity: RangeIdentity): Encoded {
       parts ??= split(object)
       const { head, generation, tail } = parts
-      const time = rfc3339(identity.createdAt)
+      const time = timestamp(identity.createdAt)
       const uid = bootstrapUid(identity.seed, key)
       const meta = `"uid":"${uid}","resourceVersion":"${BASE_REVISION}",${generation}"creationTimestamp":"${time}"`
       const text = `${head}${meta}${tail.join(time)}`
@@ -108,11 +109,6 @@ const marker = (text: string): string => JSON.stringify(text).slice(1, -1)
 function inner(value: object): string {
   const text = JSON.stringify(value)
   return text === '{}' ? '' : `,${text.slice(1, -1)}`
-}
-
-/** RFC 3339 in UTC with seconds, as metav1.Time. */
-function rfc3339(milliseconds: number): string {
-  return `${new Date(milliseconds).toISOString().slice(0, 19)}Z`
 }
 
 export const BOOTSTRAP_NAMESPACES = ['default', 'kube-node-lease', 'kube-public', 'kube-system'] as const

@@ -14,6 +14,7 @@ import { byteFramings, WebSocketStream } from '../http/websocket/websocket.ts'
 import { containerOf, kubeletOf, nodeNameOf, type Objects, type Place } from './place.ts'
 import { dialPlace, hostOf, withConnection, type Proxying } from './proxy.ts'
 import { escapePath } from './paths.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 /** v1.PodLogOptions with the container that is meant. */
 export interface LogQuery {
@@ -205,7 +206,7 @@ function timeOf(text: string | undefined): string | undefined {
   if (text === undefined || text === '' || text === 'null') return undefined
   const match = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}(?:[.,]\d+)?(Z|[+-]\d{2}:\d{2})$/.exec(text)
   const time = match === null ? Number.NaN : Date.parse(text.replace(',', '.'))
-  if (!Number.isNaN(time)) return `${new Date(time).toISOString().slice(0, 19)}Z`
+  if (!Number.isNaN(time)) return timestamp(time)
   throw errors.badRequest(
     `parsing time ${JSON.stringify(text)} as "${LAYOUT}": cannot parse ${JSON.stringify(text)} as "2006"`,
   )

@@ -22,6 +22,7 @@ import type { Converters, Served } from './definition.ts'
 import { FINALIZER, isTrue, prefixOf, servedResources } from './definition.ts'
 import { withStatusManager } from './managed.ts'
 import { hasFinalizer, judge, withCondition } from './status.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 const PREFIX = 'apiextensions.k8s.io/customresourcedefinitions/'
 const NONE: readonly ServedResource[] = []
@@ -246,7 +247,7 @@ class Follower implements CustomResources {
   }
 
   #time(): string {
-    return `${new Date(this.#options.now()).toISOString().slice(0, 19)}Z`
+    return timestamp(this.#options.now())
   }
 
   async idle(): Promise<void> {

@@ -1,6 +1,7 @@
 /** What goes wrong on the way to a server, in the words of Go's client: users and tests match them. */
 import { isIP } from 'node:net'
 import type { TLSSocket } from 'node:tls'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 /** The time is over. */
 export const DEADLINE = 'context deadline exceeded'
@@ -78,16 +79,14 @@ function certificate(code: string, socket: TLSSocket, serverName: string, now: n
   const until = Date.parse(peer.validTo)
   const from = Date.parse(peer.validFrom)
   if (now > until || now < from) {
-    const relation = now > until ? `after ${utc(until)}` : `before ${utc(from)}`
-    return `certificate has expired or is not yet valid: current time ${utc(now)} is ${relation}`
+    const relation = now > until ? `after ${timestamp(until)}` : `before ${timestamp(from)}`
+    return `certificate has expired or is not yet valid: current time ${timestamp(now)} is ${relation}`
   }
   const matches = isIP(serverName) === 0 ? peer.checkHost(serverName) : peer.checkIP(serverName)
   if (matches === undefined) return wrongName(peer.subjectAltName, peer.subject, serverName)
   if (UNKNOWN_AUTHORITY.has(code)) return 'certificate signed by unknown authority'
   return code === 'INVALID_PURPOSE' ? 'certificate specifies an incompatible key usage' : code
 }
-
-const utc = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`
 
 function wrongName(names: string | undefined, subject: string | undefined, wanted: string): string {
   if (names === undefined) {

@@ -12,12 +12,13 @@ import { prettyItem, yamlItem } from '../http/form.ts'
 import { messageOf, protobufOf } from '../http/protobuf.ts'
 import { appliedObject } from '../registry/patch/apply.ts'
 import { type LiveCatalog, createCatalog } from '../registry/catalog.ts'
-import { rulesOf, timestamp } from '../registry/core.ts'
+import { rulesOf } from '../registry/core.ts'
 import { trackWrite } from '../registry/write/managers.ts'
 import { patchedObject } from '../registry/patch/patch.ts'
 import { problemsOf } from '../registry/write/problems.ts'
 import type { JobName, Jobs, Place } from './contract.ts'
 import { wasShaped } from './many.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 const builtins = createCatalog(typeTable.resources)
 /** By edition of their definition; the oldest goes. */

@@ -3,8 +3,9 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { objectOf } from '../contract.ts'
 import type { ClusterState } from '../admission/contract.ts'
 import type { Core } from './core.ts'
-import { newest, timestamp } from './core.ts'
+import { newest } from './core.ts'
 import { prefixOf } from './key.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 const states = new WeakMap<Core, ClusterState>()
 const NOTHING: readonly KubeObject[] = []

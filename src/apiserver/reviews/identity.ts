@@ -3,6 +3,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import type { TokenResult, TokenSource } from '../authn/bearer.ts'
 import type { UserInfo } from '../contract.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 /** @throws StatusError 400 without a token */
 export function reviewToken(object: KubeObject, tokens: TokenSource): KubeObject | Promise<KubeObject> {
@@ -28,7 +29,7 @@ export function reviewSelf(object: KubeObject, user: UserInfo, now: number): Kub
   return {
     kind: 'SelfSubjectReview',
     apiVersion: object.apiVersion ?? 'authentication.k8s.io/v1',
-    metadata: { creationTimestamp: `${new Date(now).toISOString().slice(0, 19)}Z` },
+    metadata: { creationTimestamp: timestamp(now) },
     status: { userInfo: userFields(user) },
   }
 }

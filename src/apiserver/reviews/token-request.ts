@@ -5,6 +5,7 @@ import { parseApiVersion, type KubeObject, type ObjectMeta } from '../../machine
 import { errors } from '../../machinery/status.ts'
 import type { AuditSink } from '../contract.ts'
 import type { ServiceAccountTokens } from '../authn/tokens.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 const GROUP = 'authentication.k8s.io'
 const MIN_SECONDS = 600
@@ -92,9 +93,9 @@ export function requestToken(object: KubeObject, context: TokenRequestContext): 
   return {
     kind: 'TokenRequest',
     apiVersion: `${GROUP}/v1`,
-    metadata: { ...object.metadata, name, namespace, uid, creationTimestamp: rfc3339(now) },
+    metadata: { ...object.metadata, name, namespace, uid, creationTimestamp: timestamp(now) },
     spec: { audiences, expirationSeconds: seconds, boundObjectRef: spec.boundObjectRef ?? null },
-    status: { token, expirationTimestamp: rfc3339(now + seconds * 1000) },
+    status: { token, expirationTimestamp: timestamp(now + seconds * 1000) },
   }
 }
 
@@ -155,9 +156,4 @@ function found(ref: ObjectRef, resource: string, meta: ObjectMeta | undefined): 
     throw errors.conflict({ group: '', resource: ref.kind! }, name, why)
   }
   return { name, uid: meta.uid ?? '' }
-}
-
-/** RFC 3339 in UTC with seconds. */
-function rfc3339(milliseconds: number): string {
-  return `${new Date(milliseconds).toISOString().slice(0, 19)}Z`
 }

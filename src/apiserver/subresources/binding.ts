@@ -7,9 +7,9 @@ import { errors } from '../../machinery/status.ts'
 import { changeObject } from '../registry/write/change.ts'
 import { admitCommand } from '../registry/command.ts'
 import type { Core } from '../registry/core.ts'
-import { timestamp } from '../registry/core.ts'
 import type { Created, Subresource } from '../registry/subresource.ts'
 import { withCondition } from './conditions.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 /** What a finished command answers. */
 export const SUCCESS = (): KubeObject => ({

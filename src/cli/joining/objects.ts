@@ -2,12 +2,12 @@
  * What a virtual cluster with nodes of its own tells those that join: the objects that kubeadm makes for a new cluster and
  * looks for in one that it joins, by its names.
  */
-import { timestamp } from '../../controllers/meta.ts'
 import { dump } from 'js-yaml'
 import { formatKubeconfig } from '../../client/kubeconfig.ts'
 import type { Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 /** What nodes with a token are members of. */
 export const JOINING = 'system:bootstrappers:kubeadm:default-node-token'

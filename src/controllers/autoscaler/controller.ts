@@ -13,7 +13,7 @@ import { parseQuantity } from '../../machinery/quantity.ts'
 import { findCondition } from '../conditions.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { discoverKind } from '../discovery.ts'
-import { keyOf, sameValue, splitKey, timestamp } from '../meta.ts'
+import { keyOf, sameValue, splitKey } from '../meta.ts'
 import type { Condition, Pod } from '../objects.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import { workloads } from '../resources.ts'
@@ -22,6 +22,7 @@ import { MetricError, propose, type Proposal, type Readings } from './proposal.t
 import { readingsOf } from './readings.ts'
 import { limit, newHistory, rescaled, type History } from './stabilization.ts'
 import type { Tolerance } from './usage.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 /** Milliseconds between two looks at the metrics. */
 const PERIOD = 15_000

@@ -3,9 +3,9 @@ import { ifThere } from '../../client/failure.ts'
 import { readRequest } from '../../machinery/pki/request.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { ControllerContext, ControllerFactory } from '../contract.ts'
-import { timestamp } from '../meta.ts'
 import { workloads } from '../resources.ts'
 import { condition, Refusal, signerOf, type SigningRequest } from './signers.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 const KUBELET_CLIENT = 'kubernetes.io/kube-apiserver-client-kubelet'
 

@@ -5,10 +5,10 @@ import { loadCa } from '../../machinery/pki/certificate.ts'
 import { readRequest, signRequest } from '../../machinery/pki/request.ts'
 import type { Authority } from '../authority.ts'
 import type { ControllerFactory } from '../contract.ts'
-import { timestamp } from '../meta.ts'
 import type { Condition } from '../objects.ts'
 import { workloads } from '../resources.ts'
 import { condition, Refusal, signerOf, type SigningRequest } from './signers.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface SignerOptions {
   readonly ca: Pick<Authority, 'certificate' | 'key'>

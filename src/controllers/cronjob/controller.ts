@@ -5,7 +5,7 @@ import { isReason } from '../../machinery/status.ts'
 import { isZone } from '../../machinery/schedule/zone.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { finishedCondition, type Job } from '../job/objects.ts'
-import { controllerOf, controllerReference, keyOf, parseTime, sameValue, splitKey, timestamp } from '../meta.ts'
+import { controllerOf, controllerReference, keyOf, parseTime, sameValue, splitKey } from '../meta.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import { workloads } from '../resources.ts'
 import {
@@ -18,6 +18,7 @@ import {
   type CronJobStatus,
   type ObjectReference,
 } from './timing.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 const BY_OWNER = 'controller'
 const SCHEDULED_AT = 'batch.kubernetes.io/cronjob-scheduled-timestamp'

@@ -2,9 +2,10 @@
 import { nextTime, parseSchedule, type Schedule } from '../../machinery/schedule/schedule.ts'
 import { offsetAt } from '../../machinery/schedule/zone.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { parseTime, timestamp } from '../meta.ts'
+import { parseTime } from '../meta.ts'
 import type { JobSpec } from '../job/objects.ts'
 import type { ObjectMeta } from '../../machinery/object.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface ObjectReference {
   kind: string

@@ -1,8 +1,9 @@
 /** The status of a Deployment and its conditions. Pure. */
 import { findCondition, withCondition, withoutCondition } from '../conditions.ts'
-import { parseTime, timestamp } from '../meta.ts'
+import { parseTime } from '../meta.ts'
 import type { Condition, Deployment, DeploymentStatus, ReplicaSet } from '../objects.ts'
 import { availableOf, desiredReplicas, maxUnavailable, replicasOf, sum } from './maths.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 export const PROGRESSING = 'Progressing'
 

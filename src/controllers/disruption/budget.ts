@@ -1,10 +1,11 @@
 /** What a PodDisruptionBudget allows, from the pods that it selects. Pure. */
 import { findCondition, withCondition } from '../conditions.ts'
 import { scaledValue } from '../deployment/maths.ts'
-import { parseTime, timestamp } from '../meta.ts'
+import { parseTime } from '../meta.ts'
 import type { Condition, LabelSelectorObject, Pod } from '../objects.ts'
 import { isReady, isTerminal } from '../pods.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface Budget extends KubeObject {
   spec?: {

@@ -2,8 +2,8 @@
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
-import { timestamp } from '../meta.ts'
 import type { Pod } from '../objects.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 /** What the condition `DisruptionTarget` says. */
 export interface Disruption {

@@ -3,8 +3,8 @@ import type { Resource } from '../../client/contract.ts'
 import { ifThere } from '../../client/failure.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
-import { timestamp } from '../meta.ts'
 import type { Condition } from '../objects.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 const group = 'flowcontrol.apiserver.k8s.io'
 export const SCHEMAS: Resource = {

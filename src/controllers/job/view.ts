@@ -1,6 +1,6 @@
 /** What a Job and its pods amount to: counts, indexes, and whether the job is to end. Pure. */
 import { findCondition } from '../conditions.ts'
-import { parseTime, timestamp } from '../meta.ts'
+import { parseTime } from '../meta.ts'
 import type { Condition, Pod } from '../objects.ts'
 import { isActive, isReady, isTerminal } from '../pods.ts'
 import { failuresAfter, type Failures } from './backoff.ts'
@@ -9,6 +9,7 @@ import { Indexes } from './indexes.ts'
 import { isFailed, isIndexed, isSuspended, isTracked, type Job } from './objects.ts'
 import { absoluteFailureCount, failureCount, finishedAt, indexOf, restarts, validIndexOf } from './pods.ts'
 import { metSuccessPolicy } from './success-policy.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface View {
   readonly job: Job

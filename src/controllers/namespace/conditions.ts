@@ -1,6 +1,6 @@
 /** The five conditions that tell how far the deletion of a namespace is. Pure. */
-import { timestamp } from '../meta.ts'
 import type { Condition } from '../objects.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 /** What one pass over the contents found. */
 export interface Findings {

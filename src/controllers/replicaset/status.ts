@@ -1,8 +1,8 @@
 /** The status of a ReplicaSet, from its pods. */
 import { findCondition, withCondition, withoutCondition } from '../conditions.ts'
-import { timestamp } from '../meta.ts'
 import type { Pod, ReplicaSet, ReplicaSetStatus } from '../objects.ts'
 import { isAvailable, isReady } from '../pods.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface Replicas {
   /** Pods that count as replicas. */

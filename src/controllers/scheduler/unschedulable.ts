@@ -1,7 +1,7 @@
 /** How a pod says that it fits nowhere. Pure. */
 import { findCondition, withoutCondition } from '../conditions.ts'
-import { timestamp } from '../meta.ts'
 import type { Pod } from '../objects.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 /**
  * A strategic merge patch of its status; undefined: it says so already.

@@ -1,8 +1,9 @@
 /** The log of a simulated container: what the simulation did, and that nothing ran. Pure. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
-import { parseTime, timestamp } from '../meta.ts'
+import { parseTime } from '../meta.ts'
 import type { Container, ContainerState, ContainerStatus, Pod } from '../objects.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 /** v1.PodLogOptions. An absent container is the first one. */
 export interface SimulatedLogQuery {

@@ -5,11 +5,12 @@ import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import { forEachLimited } from '../batches.ts'
 import type { ControllerFactory } from '../contract.ts'
-import { microTimestamp, parseTime, sameValue, timestamp } from '../meta.ts'
+import { microTimestamp, parseTime, sameValue } from '../meta.ts'
 import type { Condition, Node } from '../objects.ts'
 import { findCondition } from '../conditions.ts'
 import { nodeAddress, podCidr } from './addresses.ts'
 import { BY, isSimulated, isSimulatedBy, NODE, RANGE, type Simulator } from './annotations.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface SimulatedNodesOptions {
   /** How many. The same simulator's nodes beyond this number are removed. */

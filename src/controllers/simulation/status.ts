@@ -1,10 +1,10 @@
 /** The status of a simulated pod at a moment. Pure. */
 import { findCondition } from '../conditions.ts'
-import { timestamp } from '../meta.ts'
 import type { Condition, Container, ContainerState, ContainerStatus, Pod, PodStatus } from '../objects.ts'
 import { flagAnnotation, numberAnnotation } from './annotations.ts'
 import { behaviourOf } from './behaviour.ts'
 import { type Moment, momentOf, type Restart, type Run } from './timeline.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface Placement {
   readonly podIP: string

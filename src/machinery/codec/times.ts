@@ -47,6 +47,9 @@ export function formatTime(seconds: number): string {
   return lastText
 }
 
+/** A time as metadata has it, of milliseconds since the epoch. */
+export const timestamp = (milliseconds: number): string => formatTime(Math.floor(milliseconds / 1000))
+
 /** `2006-01-02T15:04:05.000000Z` */
 export function formatMicroTime({ seconds, nanos }: Moment): string {
   const micros = String(Math.floor(nanos / 1000)).padStart(6, '0')

@@ -1,11 +1,11 @@
 /** The host's nodes as far as pods tell of them, for a syncer that may not see nodes. */
 import type { Clock } from '../../client/clock.ts'
-import { timestamp } from '../../controllers/meta.ts'
 import { Cache } from '../../client/informer/cache.ts'
 import type { Informer, InformerEvent } from '../../client/contract.ts'
 import { warn } from '../../client/informer/reflector.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
 
 const BY_NODE = 'node-of-pod'
 /** Milliseconds for which a node is known after its last pod: another one may come. */

@@ -22,13 +22,14 @@ import { versionOf } from '../versions/convert.ts'
 import { copied, holdsMany, noteShaped, parsed, placeOf, textOf, wasShaped } from '../../large/many.ts'
 import { onThread } from '../../large/thread.ts'
 import type { Core, Versioned } from '../core.ts'
-import { timestamp, warn } from '../core.ts'
+import { warn } from '../core.ts'
 import { createObject } from '../write/create.ts'
 import { copyJson } from '../json.ts'
 import { emptyOf, inVersions, managedList, managersOfText, trackingOf, typedOf } from '../write/managers.ts'
 import { decodePatched } from './patched.ts'
 import type { Subresource } from '../subresource.ts'
 import { changeOf, viewed } from '../write/update.ts'
+import { timestamp } from '../../../machinery/codec/times.ts'
 
 /** @throws StatusError 409 when somebody else manages what would change, unless forced; 400, 404, 422 */
 export async function applyObject(

@@ -20,7 +20,7 @@ import { convert, versionOf, viewEntry, viewed } from '../versions/convert.ts'
 import { converted } from '../versions/custom-views.ts'
 import type { Core } from '../core.ts'
 import { checkNamespace } from './create.ts'
-import { committed, groupResource, outside, rulesOf, timestamp, writtenRules } from '../core.ts'
+import { committed, groupResource, outside, rulesOf, writtenRules } from '../core.ts'
 import { allowsUnconditionalUpdate, hasGeneration } from '../facts.ts'
 import { keyOf } from '../key.ts'
 import { holdsMany, loaded } from '../../large/many.ts'
@@ -44,6 +44,7 @@ import {
 } from './strategy.ts'
 import { encoder, ordered, orderedMeta, reencoder, sideWrites, synthetic } from '../stored.ts'
 import { ObjectWrite, type Wait } from './way.ts'
+import { timestamp } from '../../../machinery/codec/times.ts'
 
 /** What kind of change it is. */
 export interface Change {

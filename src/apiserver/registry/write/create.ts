@@ -12,7 +12,7 @@ import type { AdmissionRequest } from '../../admission/contract.ts'
 import { stateOf } from '../cluster-state.ts'
 import { convert, stored, versionOf, viewed } from '../versions/convert.ts'
 import type { Core } from '../core.ts'
-import { groupResource, outside, reworded, rulesOf, timestamp, warn, writtenRules } from '../core.ts'
+import { groupResource, outside, reworded, rulesOf, warn, writtenRules } from '../core.ts'
 import { defaultAccount } from './default-account.ts'
 import { hasGeneration } from '../facts.ts'
 import { keyOf } from '../key.ts'
@@ -30,6 +30,7 @@ import {
 import { problemsOfMany } from './problems.ts'
 import { encoder, orderedMeta, sideWrites, synthetic } from '../stored.ts'
 import { ObjectWrite, type Wait } from './way.ts'
+import { timestamp } from '../../../machinery/codec/times.ts'
 
 /** How often another name is tried when a generated one is taken. */
 const NAME_ATTEMPTS = 8

@@ -23,9 +23,9 @@ import { convertObject } from '../versions/custom-views.ts'
 import { parsed, placeOf, textOf } from '../../large/many.ts'
 import { onThread } from '../../large/thread.ts'
 import type { Versioned } from '../core.ts'
-import { timestamp } from '../core.ts'
 import { equalInSteps } from '../json.ts'
 import { trackedFilter } from './tracked-fields.ts'
+import { timestamp } from '../../../machinery/codec/times.ts'
 
 /** The schema by which apply walks the objects of a resource. */
 export function schemaOf({ custom, info }: ServedResource): Schema {

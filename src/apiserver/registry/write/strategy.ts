@@ -11,11 +11,12 @@ import { errors } from '../../../machinery/status.ts'
 import { equalJson, equalMembers } from '../../../machinery/equality.ts'
 import { convert, versionOf } from '../versions/convert.ts'
 import type { Core } from '../core.ts'
-import { groupKind, rulesOf, timestamp, warn } from '../core.ts'
+import { groupKind, rulesOf, warn } from '../core.ts'
 import { equalInSteps } from '../json.ts'
 import { wasShaped } from '../../large/many.ts'
 import { drive } from '../steps.ts'
 import { ordered } from '../stored.ts'
+import { timestamp } from '../../../machinery/codec/times.ts'
 
 /**
  * A decoded object in the served version → the same in the working version, pruned and defaulted, in stored order.
