@@ -26,11 +26,10 @@ export function compare(old: unknown, now: unknown, schema: Schema): Difference 
   if (old === now) return SAME
   const level = new Level()
   visit(level, ROOT, old, now, schema)
-  const root = level.take(ROOT)
   return {
-    added: root.added?.children ?? EMPTY,
-    modified: root.modified?.children ?? EMPTY,
-    removed: root.removed?.children ?? EMPTY,
+    added: level.added?.[0]!.children ?? EMPTY,
+    modified: level.modified?.[0]!.children ?? EMPTY,
+    removed: level.removed?.[0]!.children ?? EMPTY,
   }
 }
 
@@ -38,50 +37,39 @@ const ROOT: PathElement = fieldElement('')
 
 type Change = 'added' | 'modified' | 'removed'
 
-/** The nodes of one level while they are found. */
+/** The nodes of one level while they are found. All of one element is found before anything of the next. */
 class Level {
-  private readonly nodes: { [K in Change]: Map<string, FieldNode> | undefined } = {
-    added: undefined,
-    modified: undefined,
-    removed: undefined,
-  }
+  added: FieldNode[] | undefined = undefined
+  modified: FieldNode[] | undefined = undefined
+  removed: FieldNode[] | undefined = undefined
 
   /** Adds a member, with what is below it. */
   insert(change: Change, element: PathElement, children?: FieldSet): void {
-    this.put(change, element, true, children)
+    this[change] = withNode(this[change], { element, member: true, children })
   }
 
   /** Puts what was found below an element into this level. */
-  attach(element: PathElement, below: Level): void {
-    for (const change of CHANGES) {
-      const children = below.set(change)
-      if (children !== undefined) this.put(change, element, false, children)
-    }
-  }
-
-  private put(change: Change, element: PathElement, member: boolean, children: FieldSet | undefined): void {
-    const nodes = (this.nodes[change] ??= new Map())
-    const known = nodes.get(element.text)
-    if (known === undefined) nodes.set(element.text, { element, member, children })
-    else {
-      const all = known.children === undefined ? children : known.children.union(children ?? EMPTY)
-      nodes.set(element.text, { element, member: member || known.member, children: all })
-    }
-  }
-
-  set(change: Change): FieldSet | undefined {
-    const nodes = this.nodes[change]
-    return nodes === undefined ? undefined : fromUnsorted([...nodes.values()])
-  }
-
-  take(element: PathElement): { readonly [K in Change]: FieldNode | undefined } {
-    const { added, modified, removed } = this.nodes
-    const { text } = element
-    return { added: added?.get(text), modified: modified?.get(text), removed: removed?.get(text) }
+  attach(element: PathElement, { added, modified, removed }: Level): void {
+    if (added !== undefined) this.added = withNode(this.added, above(element, added))
+    if (modified !== undefined) this.modified = withNode(this.modified, above(element, modified))
+    if (removed !== undefined) this.removed = withNode(this.removed, above(element, removed))
   }
 }
 
-const CHANGES: readonly Change[] = ['added', 'modified', 'removed']
+function above(element: PathElement, nodes: FieldNode[]): FieldNode {
+  return { element, member: false, children: fromUnsorted(nodes) }
+}
+
+function withNode(nodes: FieldNode[] | undefined, node: FieldNode): FieldNode[] {
+  if (nodes === undefined) return [node]
+  const last = nodes[nodes.length - 1]!
+  if (last.element !== node.element) nodes.push(node)
+  else {
+    const children = last.children === undefined ? node.children : last.children.union(node.children ?? EMPTY)
+    nodes[nodes.length - 1] = { element: node.element, member: node.member || last.member, children }
+  }
+  return nodes
+}
 
 /** `undefined` is absent. */
 function visit(level: Level, element: PathElement, old: unknown, now: unknown, schema: Schema): void {

@@ -9,6 +9,8 @@ export type Keys = readonly (readonly [name: string, value: unknown])[]
 interface Base {
   /** How FieldsV1 names it: `f:spec`, `k:{"name":"x"}`, `v:"x"`, `i:0`. Equal texts are equal elements. */
   readonly text: string
+  /** See {@link keyText}. */
+  key: string | undefined
 }
 
 export interface FieldElement extends Base {
@@ -31,7 +33,7 @@ export interface IndexElement extends Base {
 export type PathElement = FieldElement | KeyElement | ValueElement | IndexElement
 
 export function fieldElement(name: string): FieldElement {
-  return { kind: 'f', text: `f:${name}`, name }
+  return { kind: 'f', text: `f:${name}`, key: undefined, name }
 }
 
 /** Names of containers, types of conditions and the like come up again and again. Bounded: they are tenants' words. */
@@ -57,15 +59,20 @@ function makeKey(keys: Keys): KeyElement {
   const sorted = keys.length < 2 ? keys : [...keys].sort((a, b) => compareText(a[0], b[0]))
   let text = 'k:{'
   for (const [name, value] of sorted) text += `${text.length > 3 ? ',' : ''}${goJson(name)}:${goJson(value)}`
-  return { kind: 'k', text: `${text}}`, keys: sorted }
+  return { kind: 'k', text: `${text}}`, key: undefined, keys: sorted }
 }
 
 export function valueElement(value: unknown): ValueElement {
-  return { kind: 'v', text: `v:${goJson(value)}`, value }
+  return { kind: 'v', text: `v:${goJson(value)}`, key: undefined, value }
 }
 
 export function indexElement(index: number): IndexElement {
-  return { kind: 'i', text: `i:${index}`, index }
+  return { kind: 'i', text: `i:${index}`, key: undefined, index }
+}
+
+/** How a member of FieldsV1 begins in JSON: `"f:spec":`. Most elements are shared, and keep it. */
+export function keyText(element: PathElement): string {
+  return (element.key ??= `${JSON.stringify(element.text)}:`)
 }
 
 /** A key of FieldsV1. Undefined for a kind of step that is not known. @throws SyntaxError for text that is none */
@@ -75,7 +82,7 @@ export function parseElement(text: string): PathElement | undefined {
   const rest = text.slice(2)
   switch (text[0]) {
     case 'f':
-      return { kind: 'f', text, name: rest }
+      return { kind: 'f', text, key: undefined, name: rest }
     case 'v':
       return valueElement(parseKey(rest))
     case 'k': {

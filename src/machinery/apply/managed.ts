@@ -4,7 +4,7 @@
  */
 import type { FieldSet } from './fieldset/fieldset.ts'
 import type { FieldsV1 } from './fieldset/fields-v1.ts'
-import { decodeFields, encodeFields, fieldsText } from './fieldset/fields-v1.ts'
+import { decodeFields, encodeFields, fieldsText, sharedFields } from './fieldset/fields-v1.ts'
 import { compareText, isMap } from './gotext.ts'
 
 export type Operation = 'Apply' | 'Update'
@@ -124,7 +124,7 @@ export function encodeManagers(managers: Managers): readonly ManagedFieldsEntry[
  */
 function shared(manager: Manager): Manager {
   if (entries.has(manager)) return manager
-  const fields = decodeFields(encodeFields(manager.fields))
+  const fields = sharedFields(manager.fields)
   const last = latest.get(fields)
   if (last !== undefined && last.time === manager.time && isSameName(last, manager)) return last
   const own = fields === manager.fields ? manager : { ...manager, fields }
@@ -141,24 +141,48 @@ function isSameName(a: ManagerName, b: ManagerName): boolean {
   )
 }
 
+/** Of an entry: the fields that it has. */
+const FIELDS = Symbol('fields')
+
+interface Encoded extends ManagedFieldsEntry {
+  readonly [FIELDS]: FieldSet
+}
+
+/** Fields of a pod's status name its address: no two pods share them, and hardly anybody reads them but as text. */
+const later: PropertyDescriptor = {
+  enumerable: true,
+  get(this: Encoded): FieldsV1 {
+    return encodeFields(this[FIELDS])
+  },
+}
+
+function headOf({ manager, operation, apiVersion, time }: Manager): Partial<ManagedFieldsEntry> {
+  return {
+    ...(manager === '' ? {} : { manager }),
+    operation,
+    apiVersion,
+    ...(time === undefined ? {} : { time }),
+    fieldsType: 'FieldsV1',
+  }
+}
+
 function encodeEntry(manager: Manager): ManagedFieldsEntry {
   let entry = entries.get(manager)
   if (entry === undefined) {
-    const { manager: name, operation, apiVersion, time, fields, subresource } = manager
-    entry = {
-      ...(name === '' ? {} : { manager: name }),
-      operation,
-      apiVersion,
-      ...(time === undefined ? {} : { time }),
-      fieldsType: 'FieldsV1',
-      fieldsV1: encodeFields(fields),
-      ...(subresource === '' ? {} : { subresource }),
-    }
+    const { fields, subresource } = manager
+    const head = headOf(manager)
+    const rest = subresource === '' ? '}' : `,"subresource":${JSON.stringify(subresource)}}`
+    const text = `${JSON.stringify(head).slice(0, -1)},"fieldsV1":${fieldsText(fields)}${rest}`
+    Object.defineProperty(head, FIELDS, { value: fields })
+    entry = Object.defineProperty(head, 'fieldsV1', later) as ManagedFieldsEntry
+    if (subresource !== '') Object.assign(entry, { subresource })
     entries.set(manager, entry)
+    texts.set(entry, text)
   }
   return entry
 }
 
+/** Of lists and of their entries. */
 const texts = new WeakMap<object, string>()
 
 /**
@@ -170,7 +194,7 @@ export function managersText(list: readonly unknown[]): string | undefined {
   if (text !== undefined) return text
   if (!encodedLists.has(list)) return undefined
   text = '['
-  for (const entry of list as readonly ManagedFieldsEntry[]) text += (text.length > 1 ? ',' : '') + entryText(entry)
+  for (const entry of list as readonly ManagedFieldsEntry[]) text += (text.length > 1 ? ',' : '') + texts.get(entry)!
   text += ']'
   texts.set(list, text)
   return text
@@ -179,17 +203,6 @@ export function managersText(list: readonly unknown[]): string | undefined {
 /** Says that `text` is the JSON text of a list that nobody changes. */
 export function rememberText(list: readonly unknown[], text: string): void {
   texts.set(list, text)
-}
-
-function entryText(entry: ManagedFieldsEntry): string {
-  let text = texts.get(entry)
-  if (text === undefined) {
-    const { fieldsV1, subresource, ...head } = entry
-    const rest = subresource === undefined ? '}' : `,"subresource":${JSON.stringify(subresource)}}`
-    text = `${JSON.stringify(head).slice(0, -1)},"fieldsV1":${fieldsText(fieldsV1)}${rest}`
-    texts.set(entry, text)
-  }
-  return text
 }
 
 const CANONICAL = 'YYYY-MM-DDTHH:MM:SSZ'.length

@@ -67,6 +67,29 @@ test('pods of one shape own the same fields', () => {
   )
 })
 
+test('events that tell of other things at other times have one shape, and those of one shape own the same fields', () => {
+  const type = 'io.k8s.api.core.v1.Event'
+  const of = (written: object) =>
+    normalize({ kind: 'Event', apiVersion: 'v1', ...written }, typeTable.type(type)).object
+  const [none, by] = [of({}), builtinSchema(type)]
+  const [first, second] = ['2026-01-01T00:00:00Z', '2026-01-01T00:00:01Z']
+  const told = (name: string, firstTimestamp: string) =>
+    of({ involvedObject: { name }, firstTimestamp, reportingComponent: name })
+  assert.ok(hasShape(shapeOf(none, told('a', first), by)!, told('b', second)))
+  const event = fc.record(
+    {
+      involvedObject: fc.record({ name: word, kind: word }, { requiredKeys: [] }),
+      firstTimestamp: fc.constantFrom(null, first, second),
+      reportingComponent: fc.constantFrom('', 'a', 'b'),
+    },
+    { requiredKeys: [] },
+  )
+  fc.assert(
+    fc.property(event, event, (a, b) => sameShapeSameFields(none, of(a), of(b), by)),
+    { numRuns: 3000 },
+  )
+})
+
 test('values without a schema that have one shape own the same fields', () => {
   const head = { kind: 'A' }
   fc.assert(fc.property(anything, anything, (a, b) => sameShapeSameFields(head, { ...head, ...a }, { ...head, ...b }, DEDUCED)), { numRuns: 3000 }) // prettier-ignore

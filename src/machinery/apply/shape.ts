@@ -8,6 +8,7 @@
  * all that, a status patch half as much again. It is also why all pods of one account get the same name for their token
  * volume: their specs are one text.
  */
+import { equalJson } from '../equality.ts'
 import { isMap, isScalar } from './gotext.ts'
 import type { ListSchema, MapSchema, Schema } from './schema.ts'
 import { UNTYPED, fieldSchema } from './schema.ts'
@@ -19,6 +20,8 @@ export type Shape =
   | { readonly kind: 'leaf'; readonly free: boolean; readonly schema: Schema }
   /** As a leaf, beside something that it may equal. */
   | { readonly kind: 'exact'; readonly value: unknown }
+  /** As a leaf, beside something that it does not equal: nothing else counts of it. */
+  | { readonly kind: 'unlike'; readonly old: unknown }
   | { readonly kind: 'map'; readonly keys: readonly string[]; readonly members: readonly Shape[] }
   | {
       readonly kind: 'list'
@@ -45,6 +48,7 @@ function shape(old: unknown, now: unknown, schema: Schema, budget: { left: numbe
   const list = schema.list === undefined || schema.list.atomic ? undefined : listOf(now)
   if (list !== undefined) return old === undefined || isEmpty(old) ? listShape(list, schema.list!, budget) : undefined
   if (old === undefined) return { kind: 'leaf', free: isFree(schema), schema }
+  if (isFree(schema) && (isEmpty(old) || isScalar(old)) && !equalJson(old, now)) return { kind: 'unlike', old }
   return isEmpty(now) || isScalar(now) ? { kind: 'exact', value: now } : undefined
 }
 
@@ -100,6 +104,8 @@ export function hasShape(known: Shape, value: unknown): boolean {
       return known.free || !hasParts(known.schema, value)
     case 'exact':
       return value === known.value || (isEmpty(value) && isEmpty(known.value) && sameEmpty(value, known.value))
+    case 'unlike':
+      return !equalJson(known.old, value)
     case 'map':
       return isMap(value) && hasMembers(known.keys, known.members, value)
     default:

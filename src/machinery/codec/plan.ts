@@ -13,6 +13,8 @@ export interface Slot {
   readonly dropZero: boolean
   /** What a missing field becomes when it is always written: `null`, a scalar, or a fresh struct (`undefined` here). */
   readonly zero: string | number | boolean | null | undefined
+  /** See {@link elementPlan}. */
+  element: Plan | undefined
 }
 
 /** A type, ready to use. */
@@ -30,7 +32,6 @@ export interface Plan {
 }
 
 const plans = new WeakMap<TypeInfo, Plan>()
-const bySlot = new WeakMap<Slot, Plan>()
 
 /** The plan of a type. */
 export function planOf(info: TypeInfo): Plan {
@@ -44,12 +45,7 @@ export function planOf(info: TypeInfo): Plan {
 
 /** The plan of an object field's element type. */
 export function elementPlan(slot: Slot): Plan {
-  let plan = bySlot.get(slot)
-  if (plan === undefined) {
-    plan = planOf(typeTable.type(slot.info.type!))
-    bySlot.set(slot, plan)
-  }
-  return plan
+  return (slot.element ??= planOf(typeTable.type(slot.info.type!)))
 }
 
 /** A Go type as errors print it: `[]v1.Container`; `element` is what lies in the list or map. */
@@ -108,7 +104,7 @@ function slotOf(owner: Plan, info: FieldInfo): Slot {
   const struct = info.kind === 'object' && single && !info.pointer
   const always = info.omit === 'never' || (struct && info.omit === 'empty')
   const dropZero = single && !info.pointer && info.kind !== 'object' && info.omit !== 'never'
-  return { name: info.name, info, owner, always, dropZero, zero: zeroOf(info, struct) }
+  return { name: info.name, info, owner, always, dropZero, zero: zeroOf(info, struct), element: undefined }
 }
 
 function zeroOf(info: FieldInfo, struct: boolean): Slot['zero'] {

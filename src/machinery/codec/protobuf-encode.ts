@@ -2,6 +2,7 @@
  * Encoding to protobuf by the type table, byte for byte as upstream's generated code does: fields by number, map keys
  * sorted, every field that is no pointer written even when it is zero. What stands last is written first.
  */
+import { takeText } from '../text.ts'
 import type { TypeInfo } from '../types/table.ts'
 import { typeTable } from '../types/index.ts'
 import { BackWriter } from './back-writer.ts'
@@ -143,7 +144,7 @@ function writeObject(out: BackWriter, value: unknown, plan: Plan): void {
       writeUnion(out, value, plan)
       break
     default:
-      if (value !== undefined && value !== null) writeText(out, 1, JSON.stringify(value))
+      if (value !== undefined && value !== null) writeText(out, 1, takeText(value) ?? JSON.stringify(value))
   }
 }
 

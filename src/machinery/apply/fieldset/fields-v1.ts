@@ -2,7 +2,8 @@
  * FieldsV1: a set of fields as JSON, `{"f:spec":{"f:replicas":{}}}`. A member that has others below it holds `.`.
  * Both directions are remembered, so that what did not change costs nothing and is shared between revisions.
  */
-import { parseElement } from '../element.ts'
+import { shareText } from '../../text.ts'
+import { keyText, parseElement } from '../element.ts'
 import type { FieldNode } from './fieldset.ts'
 import { EMPTY, FieldSet, fromUnsorted } from './fieldset.ts'
 import { isMap } from '../gotext.ts'
@@ -15,53 +16,72 @@ export interface FieldsV1 {
 /** As deep as objects may be. */
 const MAX_DEPTH = 1000
 
-const encoded = new WeakMap<FieldSet, FieldsV1>()
+/** What equal sets have in common. */
+interface Encoding {
+  readonly set: FieldSet
+  readonly text: string
+  /** Made when somebody asks: most writes need the text alone. */
+  form: FieldsV1 | undefined
+}
+
+const encodings = new WeakMap<FieldSet, Encoding>()
 const decoded = new WeakMap<object, FieldSet>()
-/** Of whole sets. */
-const forms = new WeakMap<FieldSet, FieldsV1>()
 
 /** One object for all leaves. */
 const LEAF: FieldsV1 = Object.freeze({})
 
-/** Objects of one kind and writer have the same fields: they share one form, across tenants. Bounded. */
-const shared = new Map<string, FieldsV1>()
+/** Objects of one kind and writer have the same fields: they share them by their text, across tenants. Bounded. */
+const shared = new Map<string, Encoding>()
 const MAX_SHARED = 1024
 const MAX_SHARED_LENGTH = 4096
-/** Larger sets have longer texts. */
-const MAX_SHARED_NODES = 400
+
+function encodingOf(set: FieldSet): Encoding {
+  let encoding = encodings.get(set)
+  if (encoding !== undefined) return encoding
+  const text = levelText(set, false)
+  const isShared = text.length <= MAX_SHARED_LENGTH
+  encoding = isShared ? shared.get(text) : undefined
+  if (encoding === undefined) {
+    encoding = { set, text, form: undefined }
+    if (isShared && shared.size >= MAX_SHARED) shared.clear()
+    if (isShared) shared.set(text, encoding)
+  }
+  encodings.set(set, encoding)
+  return encoding
+}
+
+/** The one set that stands for all that are equal to this one, mostly. */
+export function sharedFields(set: FieldSet): FieldSet {
+  return encodingOf(set).set
+}
+
+/** `JSON.stringify` of {@link encodeFields}. */
+export function fieldsText(set: FieldSet): string {
+  return encodingOf(set).text
+}
 
 /** The JSON form of a set, with keys in upstream's order. Equal sets mostly share theirs, and {@link decodeFields} of it. */
 export function encodeFields(set: FieldSet): FieldsV1 {
-  const known = forms.get(set)
-  if (known !== undefined) return known
-  const encodedSet = encodeLevel(set, false)
-  const form = set.isLargerThan(MAX_SHARED_NODES) ? encodedSet : share(encodedSet)
-  forms.set(set, form)
-  if (!decoded.has(form) && form !== LEAF) decoded.set(form, set)
+  const encoding = encodingOf(set)
+  if (encoding.form !== undefined) return encoding.form
+  const form = (encoding.form = encodeLevel(encoding.set, false))
+  if (form !== LEAF) decoded.set(form, encoding.set)
+  shareText(form, encoding.text)
   return form
 }
 
-const texts = new WeakMap<FieldsV1, string>()
-
-/** The JSON text of a form. That of shared forms is kept. */
-export function fieldsText(form: FieldsV1): string {
-  return texts.get(form) ?? JSON.stringify(form)
-}
-
-function share(form: FieldsV1): FieldsV1 {
-  const text = JSON.stringify(form)
-  if (text.length > MAX_SHARED_LENGTH) return form
-  const known = shared.get(text)
-  if (known !== undefined) return known
-  if (shared.size >= MAX_SHARED) shared.clear()
-  shared.set(text, form)
-  texts.set(form, text)
-  return form
+function levelText({ nodes }: FieldSet, self: boolean): string {
+  let text = self ? '{".":{}' : '{'
+  for (let i = 0; i < nodes.length; i++) {
+    const { element, member, children } = nodes[i]!
+    if (self || i > 0) text += ','
+    text += keyText(element)
+    text += children === undefined ? '{}' : levelText(children, member)
+  }
+  return `${text}}`
 }
 
 function encodeLevel(set: FieldSet, self: boolean): FieldsV1 {
-  const known = self ? undefined : encoded.get(set)
-  if (known !== undefined) return known
   if (set.isEmpty) return LEAF
   const out: { [key: string]: FieldsV1 } = {}
   if (self) out['.'] = LEAF
@@ -69,7 +89,6 @@ function encodeLevel(set: FieldSet, self: boolean): FieldsV1 {
     // Every key has a colon, so none is `__proto__` or an index.
     out[element.text] = children === undefined ? LEAF : encodeLevel(children, member)
   }
-  if (!self) encoded.set(set, out)
   return out
 }
 
@@ -81,8 +100,7 @@ export function decodeFields(fields: unknown): FieldSet {
   if (known !== undefined) return known
   // An object that was decoded anew has forms that are known by their text: reading that is a tenth of the work.
   const text = shortText(fields)
-  const same = text === undefined ? undefined : shared.get(text)
-  const set = (same === undefined ? undefined : decoded.get(same)) ?? decodeLevel(fields, 0).children ?? EMPTY
+  const set = (text === undefined ? undefined : shared.get(text)?.set) ?? decodeLevel(fields, 0).children ?? EMPTY
   decoded.set(fields, set)
   return set
 }

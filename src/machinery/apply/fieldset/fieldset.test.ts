@@ -12,7 +12,7 @@ import {
   valueElement,
 } from '../element.ts'
 import { EMPTY, FieldSet, fieldSetOf } from './fieldset.ts'
-import { decodeFields, encodeFields } from './fields-v1.ts'
+import { decodeFields, encodeFields, fieldsText } from './fields-v1.ts'
 
 const name = fc.constantFrom('a', 'b', 'c', '__proto__', 'é', '\u{1F600}', '\uff21', '')
 const scalar = fc.oneof(name, fc.integer({ min: -3, max: 12 }), fc.boolean())
@@ -100,6 +100,7 @@ test('FieldsV1 there and back', () => {
     fc.property(set, (a) => {
       const fields = encodeFields(a)
       assert.ok(decodeFields(fields).equals(a))
+      assert.equal(fieldsText(a), JSON.stringify(fields))
       assert.equal(encodeFields(fieldSetOf(...a.paths())), fields, 'equal sets share one form')
       const again = decodeFields(JSON.parse(JSON.stringify(fields)))
       assert.ok(again.equals(a))
