@@ -7,9 +7,9 @@ import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto'
 import { FRONT_PROXY_NAME } from '../apiserver/authn/front-proxy.ts'
 import {
   createCa,
-  endOf,
   issueCertificate,
   loadCa,
+  periodIn,
   renewCa,
   type Ca,
   type Issued,
@@ -87,7 +87,7 @@ export function readNewIdentity(
 
 /** When its certificates want to be renewed, in milliseconds since the epoch. Nothing ends before the authority, the oldest. */
 export function dueOf({ ca }: Pick<ClusterIdentity, 'ca'>): number {
-  return endOf(derOf(ca.certificate)) - EARLY
+  return periodIn(derOf(ca.certificate)).notAfter - EARLY
 }
 
 /**

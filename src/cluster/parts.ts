@@ -19,7 +19,7 @@ import { authenticator } from '../apiserver/authn/authenticator.ts'
 import { boundObjects } from '../apiserver/authn/bound.ts'
 import { engineAuthenticator, PROCESS_USER } from '../apiserver/authn/engine.ts'
 import { frontProxyDefaults } from '../apiserver/authn/front-proxy.ts'
-import { issuerConfiguration, keySet, tokenKey } from '../apiserver/authn/jwt.ts'
+import { issuerConfiguration, keyOnDemand, keySet } from '../apiserver/authn/jwt.ts'
 import { ServiceAccountTokens } from '../apiserver/authn/tokens.ts'
 import { withNodes } from '../apiserver/authz/node/authorizer.ts'
 import { rbacAuthorizer } from '../apiserver/authz/rbac.ts'
@@ -108,7 +108,7 @@ const isLocal = (address = '127.0.0.1'): boolean => /^(?:127\.|::1$|localhost$)/
 export function assemble(options: ClusterOptions, range: Range, identity: ClusterIdentity, serviceCidr: string): Parts {
   const { runtime, mixed = false } = options
   const authorizer = withNodes(rbacAuthorizer(range, rbacObjects()), range, mixed)
-  const keys = [tokenKey(serviceAccountKey(identity))] as const
+  const keys = [keyOnDemand(() => serviceAccountKey(identity))] as const
   const tokens = new ServiceAccountTokens({
     issuer: ISSUER,
     keys,
@@ -255,7 +255,12 @@ export function assemble(options: ClusterOptions, range: Range, identity: Cluste
     metrics,
     connectors,
     compresses: !isLocal(options.address),
-    issuer: { configuration: issuerConfiguration(ISSUER, `${ISSUER}/openid/v1/jwks`), jwks: keySet(keys) },
+    issuer: {
+      configuration: issuerConfiguration(ISSUER, `${ISSUER}/openid/v1/jwks`),
+      get jwks() {
+        return keySet(keys)
+      },
+    },
     log: runtime.log,
     now: runtime.now,
     random: runtime.random,

@@ -64,4 +64,11 @@ function hasWork(range: Range, { kinds, words }: Sleeper<ClusterFacts>): boolean
   return false
 }
 
-const says = ({ bytes }: Entry, words: readonly string[]): boolean => words.some((word) => bytes.includes(word))
+/** The words of controllers as bytes: there are few, and each write is looked through. */
+const encoded = new WeakMap<readonly string[], readonly Buffer[]>()
+
+function says({ bytes }: Entry, words: readonly string[]): boolean {
+  let all = encoded.get(words)
+  if (all === undefined) encoded.set(words, (all = words.map((word) => Buffer.from(word))))
+  return all.some((word) => bytes.includes(word))
+}

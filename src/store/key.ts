@@ -3,8 +3,15 @@
  * is everything up to the second slash, that slash included.
  */
 
+const HIGH = /[\ud800-\uffff]/
+/** The key that was compared with last, and whether it has no unit of `HIGH`. */
+let [last, isLow] = ['', true]
+
 /** -1, 0 or 1: the order of the UTF-8 bytes, which is the order of code points and not of UTF-16 units. */
 export function compareKeys(a: string, b: string): number {
+  // Both orders are one unless both keys have such a unit at the same place. Searches compare many keys with one.
+  if (b !== last) [last, isLow] = [b, !HIGH.test(b)]
+  if (isLow) return a < b ? -1 : a === b ? 0 : 1
   const length = Math.min(a.length, b.length)
   for (let i = 0; i < length; i++) {
     const x = a.charCodeAt(i)

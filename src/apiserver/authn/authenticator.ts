@@ -10,8 +10,8 @@
  * it is checked.
  */
 import type { Clock } from '../../client/clock.ts'
-import { X509Certificate, createHash } from 'node:crypto'
-import { subjectOf } from '../../machinery/pki/certificate.ts'
+import { createHash } from 'node:crypto'
+import { periodIn, subjectOf } from '../../machinery/pki/certificate.ts'
 import type { UserInfo } from '../contract.ts'
 import type { Exchange } from '../exchange.ts'
 import { frontProxyUser, type FrontProxyOptions } from './front-proxy.ts'
@@ -140,13 +140,16 @@ export function bearerToken(header: string | undefined): string | undefined {
 /** A certificate without a common name names nobody; one that cannot be read is refused. */
 function readCertificate(raw: Buffer): CertificateUser | 'nobody' | 'wrong' {
   let subject: ReturnType<typeof subjectOf>
+  let period: ReturnType<typeof periodIn>
   try {
     subject = subjectOf(raw)
+    period = periodIn(raw)
   } catch {
     return 'wrong'
   }
   if (subject.commonName === '') return 'nobody'
-  const { validFromDate, validToDate } = new X509Certificate(raw)
+  const { notBefore, notAfter } = period
+  if (Number.isNaN(notBefore + notAfter)) return 'wrong'
   const id = `X509SHA256=${createHash('sha256').update(raw).digest('hex')}`
   const groups = subject.organizations.includes(AUTHENTICATED)
     ? subject.organizations
@@ -158,5 +161,5 @@ function readCertificate(raw: Buffer): CertificateUser | 'nobody' | 'wrong' {
     groups,
     extra: { [CREDENTIAL_ID_EXTRA]: [id] },
   }
-  return { user, from: validFromDate.getTime(), to: validToDate.getTime() }
+  return { user, from: notBefore, to: notAfter }
 }

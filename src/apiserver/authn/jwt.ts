@@ -22,6 +22,23 @@ export function tokenKey(key: KeyObject): TokenKey {
   return key.type === 'private' ? { id, publicKey, privateKey: key } : { id, publicKey }
 }
 
+/** A private key that is read when it is first used: that takes a millisecond, and many clusters never see a token. */
+export function keyOnDemand(read: () => KeyObject): TokenKey {
+  let key: TokenKey | undefined
+  const known = (): TokenKey => (key ??= tokenKey(read()))
+  return {
+    get id() {
+      return known().id
+    },
+    get publicKey() {
+      return known().publicKey
+    },
+    get privateKey() {
+      return known().privateKey!
+    },
+  }
+}
+
 /** @throws TypeError without a private key */
 export function signToken(key: TokenKey, claims: object): string {
   if (key.privateKey === undefined) throw new TypeError('key cannot sign')

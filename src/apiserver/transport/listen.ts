@@ -114,8 +114,12 @@ class ClusterListener implements Listener, Surroundings {
   get authorities(): Authorities | undefined {
     const { clientCa, proxyCa } = this.#credentials
     if (proxyCa === undefined) return undefined
+    let client: Authorities['client'] | undefined
     return (this.#authorities ??= {
-      client: certificatesOf(clientCa.toString()),
+      // Asked for where a proxy has come.
+      get client() {
+        return (client ??= certificatesOf(clientCa.toString()))
+      },
       proxy: certificatesOf(proxyCa),
     })
   }

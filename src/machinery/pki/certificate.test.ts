@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { connect, createServer } from 'node:tls'
 import fc from 'fast-check'
-import { createCa, endOf, issueCertificate, loadCa, spkiHash, subjectOf } from './certificate.ts'
+import { createCa, issueCertificate, loadCa, periodIn, spkiHash, subjectOf } from './certificate.ts'
 import { derOf } from './pem.ts'
 
 const now = Date.UTC(2026, 0, 1)
@@ -57,7 +57,11 @@ test('a loaded CA signs like the one that was made', () => {
 test('a certificate ends when OpenSSL says so, in whichever century', () => {
   for (const days of [1, 3650, 40_000]) {
     const { certificate } = issueCertificate(ca, { commonName: 'x', usage: 'client', now, days })
-    assert.equal(endOf(derOf(certificate)), new X509Certificate(certificate).validToDate.getTime())
+    const { validFromDate, validToDate } = new X509Certificate(certificate)
+    assert.deepEqual(periodIn(derOf(certificate)), {
+      notBefore: validFromDate.getTime(),
+      notAfter: validToDate.getTime(),
+    })
   }
 })
 

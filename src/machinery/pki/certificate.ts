@@ -232,11 +232,16 @@ function tbsOf(der: Buffer): { readonly subject: Buffer; readonly spki: Buffer }
   return { subject: again(fields[skip + 4]!), spki: again(fields[skip + 5]!) }
 }
 
-/** When a certificate ends, in milliseconds since the epoch: OpenSSL takes a hundred times as long to say so. */
-export function endOf(der: Buffer): number {
+/** When a certificate begins and ends, in milliseconds since the epoch: OpenSSL takes a hundred times as long to say so. */
+export function periodIn(der: Buffer): Pick<Tbs, 'notBefore' | 'notAfter'> {
   const fields = children(read(read(der, 0).content, 0).content)
   const skip = fields[0]!.tag === 0xa0 ? 1 : 0
-  const { tag, content } = children(fields[skip + 3]!.content)[1]!
+  const [from, to] = children(fields[skip + 3]!.content)
+  return { notBefore: timeOf(from!), notAfter: timeOf(to!) }
+}
+
+/** NaN for a form that RFC 5280 does not have. */
+function timeOf({ tag, content }: Read): number {
   const text = content.toString('latin1')
   // Two digits are of the years from 1950 on (RFC 5280 §4.1.2.5.1).
   const full = tag === tags.utcTime ? `${text < '50' ? '20' : '19'}${text}` : text
