@@ -1,10 +1,12 @@
 /**
- * One ticker for the bookmarks of all watches of a process. It owns its only timer while there are watches that want
- * bookmarks; an idle process has none.
+ * One ticker for the bookmarks of all watches of a process. Watches that began in the same second share a timer, and no timer
+ * fires without a watch that is due: to wake a process that is at rest costs more than a bookmark.
  */
 
-/** Seconds between two bookmarks of a watch. */
-const PERIOD = 60
+/** Milliseconds between two bookmarks of a watch. */
+const PERIOD = 59_000
+/** Milliseconds in which watches that begin get their bookmarks together. */
+const TOGETHER = 1000
 
 export interface BookmarkTicker {
   /**
@@ -14,53 +16,35 @@ export interface BookmarkTicker {
   add(tick: () => void, deadline?: number): () => void
 }
 
-/** A wheel of one slot per second; a tick visits the watches of its slot. */
-export function createBookmarkTicker(): BookmarkTicker {
-  const wheel = Array.from({ length: PERIOD }, () => new Set<() => void>())
-  const deadlines = new Map<number, Set<() => void>>()
-  let second = 0
-  let members = 0
-  let timer: NodeJS.Timeout | undefined
+interface Group {
+  readonly since: number
+  readonly ticks: Set<() => void>
+  readonly timer: NodeJS.Timeout
+}
 
-  const visit = (slot: ReadonlySet<() => void>): void => {
-    for (const tick of slot) tick()
-  }
-  const turn = (): void => {
-    second++
-    visit(wheel[second % PERIOD]!)
-    const due = deadlines.get(second)
-    if (due !== undefined) {
-      deadlines.delete(second)
-      visit(due)
-    }
+/** Milliseconds that a timer can wait. */
+const LONGEST = 2 ** 31 - 1
+
+export function createBookmarkTicker(): BookmarkTicker {
+  let newest: Group | undefined
+  const open = (): Group => {
+    const since = performance.now()
+    if (newest !== undefined && newest.ticks.size > 0 && since - newest.since < TOGETHER) return newest
+    const ticks = new Set<() => void>()
+    const timer = setInterval(() => ticks.forEach((tick) => tick()), PERIOD).unref()
+    return (newest = { since, ticks, timer })
   }
   return {
-    add(tick, deadline) {
+    add(tick, deadline = 0) {
       // Each call gets a function of its own, so that one listener may be there twice.
       const own = (): void => tick()
-      const slot = wheel[(second + PERIOD - 1) % PERIOD]!
-      slot.add(own)
-      const last = deadline === undefined || deadline <= 2 ? undefined : second + Math.floor(deadline) - 2
-      if (last !== undefined) {
-        const due = deadlines.get(last)
-        if (due === undefined) deadlines.set(last, new Set([own]))
-        else due.add(own)
-      }
-      if (members++ === 0) timer = setInterval(turn, 1000).unref()
-      let live = true
+      const { ticks, timer } = open()
+      ticks.add(own)
+      const left = (Math.floor(deadline) - 2) * 1000
+      const last = left > 0 && left <= LONGEST ? setTimeout(own, left).unref() : undefined
       return () => {
-        if (!live) return
-        live = false
-        slot.delete(own)
-        if (last !== undefined) {
-          const due = deadlines.get(last)
-          due?.delete(own)
-          if (due?.size === 0) deadlines.delete(last)
-        }
-        if (--members === 0) {
-          clearInterval(timer)
-          timer = undefined
-        }
+        clearTimeout(last)
+        if (ticks.delete(own) && ticks.size === 0) clearInterval(timer)
       }
     },
   }

@@ -115,10 +115,10 @@ test('a forgotten revision is a 410 before anything is sent', async () => {
   )
 })
 
-test('bookmarks: every minute and before the deadline, by one timer that goes with the last watch', async () => {
-  mock.timers.enable({ apis: ['setInterval'] })
+test('bookmarks: every minute and before the deadline, until the watch ends', async () => {
+  const cluster = await testCluster({ bookmarks: createBookmarkTicker() })
+  mock.timers.enable({ apis: ['setInterval', 'setTimeout'] })
   try {
-    const cluster = await testCluster({ bookmarks: createBookmarkTicker() })
     const w = watching(cluster, { resourceVersion: '1', allowWatchBookmarks: true, timeoutSeconds: 90 })
     w.texts()
     mock.timers.tick(59_000)
