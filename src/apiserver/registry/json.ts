@@ -13,8 +13,8 @@ function copy(value: unknown): unknown {
   // Numbers that a double cannot hold are frozen objects of their own.
   if (JSON.isRawJSON(value)) return value
   if (Array.isArray(value)) {
-    const out: unknown[] = Array.from({ length: value.length })
-    for (let i = 0; i < value.length; i++) out[i] = copy(value[i])
+    const out: unknown[] = []
+    for (let i = 0; i < value.length; i++) out.push(copy(value[i]))
     return out
   }
   const out: Record<string, unknown> = {}
