@@ -3,7 +3,7 @@
  *
  *   node bench/all.ts [WORDS …]        with words: those whose commands have one of them; the others' parts stay
  */
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { cpus, totalmem } from 'node:os'
 import { join } from 'node:path'
@@ -51,10 +51,15 @@ async function run(command: readonly string[]): Promise<Result[]> {
     .map((line) => JSON.parse(line) as Result)
 }
 
+const commit = execFileSync('git', ['describe', '--always', '--dirty', '--exclude=*'], { cwd: root, encoding: 'utf8' })
+const machine = `${cpus().length} cores (${cpus()[0]!.model}), ${Math.round(totalmem() / 2 ** 30)} GiB`
+const taken = `${machine}, Node ${process.version}, commit ${commit.trim()}`
+
 let text = `# Benchmarks
 
-Written by \`node bench/all.ts\` (in a clone: \`node bin/run.js bench/all.ts\`) on ${cpus().length} cores (${cpus()[0]!.model}), ${Math.round(totalmem() / 2 ** 30)} GiB, Node ${process.version}. Everything is taken with
-durable SQLite where it is not said otherwise. Each part can be run by itself with the command above its table. In the parts
+Written by \`node bench/all.ts\` (in a clone: \`node bin/run.js bench/all.ts\`). Everything is taken with
+durable SQLite where it is not said otherwise. Each part can be run by itself with the command above its table, where its
+machine and commit stand, too: times of one machine say little of another, ratios more. In the parts
 about virtual clusters and pods, host and tenants are in one process, so processor times are of both together.
 
 `
@@ -66,7 +71,7 @@ for (const { title, command } of RUNS) {
     continue
   }
   const results = await run(command)
-  text += `## ${title}\n\n\`node ${command.join(' ')}\`\n\n| what | measured | goal | beside it, in the same run |\n|---|---:|---|---|\n`
+  text += `## ${title}\n\n\`node ${command.join(' ')}\` on ${taken}\n\n| what | measured | goal | beside it, in the same run |\n|---|---:|---|---|\n`
   for (const r of results) {
     const goal =
       r.goal === undefined ? '' : `${r.goal.sign === '<=' ? '≤' : '≥'} ${r.goal.value} ${met(r) ? '' : '**missed**'}`

@@ -4,29 +4,40 @@ import { resources } from '../src/client/resources.ts'
 import type { KubeObject } from '../src/machinery/object.ts'
 import { pause } from './report.ts'
 
-function pod(name: string): KubeObject {
-  return {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name, namespace: 'default', labels: { app: 'bench' } },
-    spec: {
-      terminationGracePeriodSeconds: 0,
-      containers: [{ name: 'c', image: 'bench:1', resources: { requests: { cpu: '1m', memory: '1Mi' } } }],
-    },
-  }
+const POD: KubeObject = {
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { namespace: 'default', labels: { app: 'bench' } },
+  spec: {
+    terminationGracePeriodSeconds: 0,
+    containers: [{ name: 'c', image: 'bench:1', resources: { requests: { cpu: '1m', memory: '1Mi' } } }],
+  },
+}
+
+export interface PlaceOptions {
+  /** What pods are but for their names. @default a small one, as users write it */
+  readonly like?: KubeObject
+  /** Tells them from others of their namespace. @default there are none */
+  readonly labelSelector?: string
+  /** See WriteQuery. @default false */
+  readonly unmanaged?: boolean
 }
 
 /** Creates pods somewhere and tells when each is seen Running there. */
 export class Place {
   readonly #client: Client
+  readonly #like: KubeObject
+  readonly #where: Omit<PlaceOptions, 'like'> & { readonly namespace: string }
   readonly #started = new Map<string, number>()
   readonly #stop: () => void
   #waiting: { count: number; resolve: () => void } | undefined
   readonly latencies: number[] = []
 
-  constructor(client: Client) {
+  constructor(client: Client, { like = POD, ...how }: PlaceOptions = {}) {
     this.#client = client
-    this.#stop = client.informer(resources.pods, { namespace: 'default' }).onEvent((event) => {
+    this.#like = like
+    this.#where = { ...how, namespace: like.metadata.namespace! }
+    this.#stop = client.informer(resources.pods, this.#where).onEvent((event) => {
       if (event.type === 'delete' || event.object['status']?.phase !== 'Running') return
       const started = this.#started.get(event.object.metadata.name!)
       if (started === undefined) return
@@ -39,7 +50,11 @@ export class Place {
   /** @param since when somebody wanted it */
   async create(name: string, since = performance.now()): Promise<void> {
     this.#started.set(name, since)
-    await this.#client.create(resources.pods, pod(name), { namespace: 'default' })
+    await this.#client.create(
+      resources.pods,
+      { ...this.#like, metadata: { ...this.#like.metadata, name } },
+      this.#where,
+    )
   }
 
   async seen(count: number): Promise<void> {
@@ -49,10 +64,10 @@ export class Place {
 
   async clear(): Promise<void> {
     this.#stop()
-    const informer = this.#client.informer(resources.pods, { namespace: 'default' })
-    const all = { namespace: 'default', gracePeriodSeconds: 0 }
+    const informer = this.#client.informer(resources.pods, this.#where)
+    const all = { ...this.#where, gracePeriodSeconds: 0 }
     // A real API server gives up after a minute: then it is asked for the rest.
-    while (informer.list('default').length > 0) {
+    while (informer.list().length > 0) {
       await this.#client.deleteCollection(resources.pods, all).catch(() => undefined)
       await pause(20)
     }

@@ -4,6 +4,8 @@
  * that its processor time is ours alone. The control plane has half of the processors for itself, both times: as in the
  * field, where a manager is not on its machines, and nobody takes from it what it needs.
  *
+ * The floor of a burst are the pods that the syncer would make, made straight on the host: no syncer can be faster than that.
+ *
  *   node bench/real.ts [PODS/TENANTS …]        as 500/1 2000/1 10000/100; durable SQLite
  */
 import { execFileSync } from 'node:child_process'
@@ -14,17 +16,21 @@ import type { Client } from '../src/client/contract.ts'
 import { HttpsClient } from '../src/client/https.ts'
 import { parseKubeconfig } from '../src/client/kubeconfig.ts'
 import { resources } from '../src/client/resources.ts'
+import type { KubeObject } from '../src/machinery/object.ts'
 import type { VirtualCluster } from '../src/manager/virtual-cluster.ts'
+import { labels } from '../src/syncer/identity.ts'
 import { startControlPlane } from '../test/support/control-plane.ts'
 import { kubernetesDir } from '../test/support/kubernetes.ts'
 import { end, Tenantry } from '../test/support/tenantry.ts'
-import { Place, takesPods } from './place.ts'
+import { Place, takesPods, type PlaceOptions } from './place.ts'
 import { mean, pause, percentile, report } from './report.ts'
 
 const NODES = 100
 /** Creates under way at a time. */
 const AT_ONCE = 64
 const ALONE = 30
+/** Pods of the largest burst that gets its floor: each takes minutes. */
+const FLOORED = 2000
 const at = { namespace: 'tenantry' }
 const given = process.argv.slice(2)
 const bursts = (given.length > 0 ? given : ['500/1', '2000/1', '10000/100']).map((text) => text.split('/').map(Number))
@@ -47,7 +53,8 @@ try {
   const most = Math.max(...bursts.map(([, over = 1]) => over))
   const tenants = await Promise.all(Array.from({ length: most }, (_, i) => tenant(`t-${i}`)))
   await one(tenants[0]!, 'one pod, idle system, the first ones of a young manager')
-  for (const [count = 0, over = 1] of bursts) await burst(count, tenants.slice(0, over))
+  const copies = await carried()
+  for (const [count = 0, over = 1] of bursts) await burst(count, tenants.slice(0, over), copies)
   await one(tenants[0]!, 'one pod, idle system')
   await Promise.all(tenants.map((client) => client.close()))
 } finally {
@@ -70,11 +77,10 @@ function apart(): void {
 
 /** What was deleted before keeps a control plane busy for some time. */
 async function settled(): Promise<void> {
-  const used = (): number => Object.values(plane.pids).reduce((sum, pid) => sum + processorTime(pid), 0)
-  let before = used()
+  let before = planeTime()
   await until(async () => {
     await pause(800)
-    const now = used()
+    const now = planeTime()
     const busy = now - before
     before = now
     return busy < 150
@@ -102,6 +108,20 @@ async function tenant(name: string): Promise<Client> {
   return client
 }
 
+/** Pods as the host gets them, with a label by which the manager does not know them. The one that they are like stays. */
+async function carried(): Promise<PlaceOptions> {
+  const client = await tenant('model')
+  const place = new Place(client)
+  await place.create('model')
+  await place.seen(1)
+  await client.close()
+  const [{ metadata, spec }] = (await host.list(resources.pods)).items as [KubeObject]
+  const { namespace, annotations, ownerReferences } = metadata
+  const own = { namespace, annotations, ownerReferences, labels: { ...metadata.labels, [labels.managedBy]: 'nobody' } }
+  const like = { metadata: own, spec: { ...spec, nodeName: undefined } } as KubeObject
+  return { like, labelSelector: `${labels.managedBy}=nobody`, unmanaged: true }
+}
+
 /** One after the other, while nothing else happens. */
 async function one(through: Client, name: string): Promise<void> {
   const times = async (client: Client): Promise<readonly number[]> => {
@@ -124,8 +144,9 @@ async function one(through: Client, name: string): Promise<void> {
   })
 }
 
-async function burst(count: number, clients: readonly Client[]): Promise<void> {
+async function burst(count: number, clients: readonly Client[], copies: PlaceOptions): Promise<void> {
   const straight = await made(count, [host])
+  const floor = count > FLOORED ? undefined : await made(count, [host], copies)
   const before = processorTime(manager.pid!)
   const through = await made(count, clients)
   const ours = processorTime(manager.pid!) - before
@@ -148,13 +169,32 @@ async function burst(count: number, clients: readonly Client[]): Promise<void> {
     value: ours / count,
     unit: 'ms',
     goal: { sign: '<=', value: 1 },
+    beside: `of the control plane ${through.plane.toFixed(1)} ms, for a straight one ${straight.plane.toFixed(1)} ms`,
+  })
+  if (floor === undefined) return
+  const added = (floor.p99 - straight.p99) / 1000
+  report({
+    name: `${name}: pods/s against its floor`,
+    value: through.rate / floor.rate,
+    unit: 'ratio',
+    beside: `the floor: ${(floor.rate / straight.rate).toFixed(2)} of straight pods/s, p99 + ${added.toFixed(1)} s, ${floor.plane.toFixed(1)} ms of the control plane`,
   })
 }
 
+interface Made {
+  /** Pods a second. */
+  readonly rate: number
+  /** Milliseconds. */
+  readonly p99: number
+  /** Milliseconds of the control plane's processor time for each. */
+  readonly plane: number
+}
+
 /** All pods are wanted when it begins: who takes them slowly makes them wait as well. */
-async function made(count: number, clients: readonly Client[]): Promise<{ rate: number; p99: number }> {
+async function made(count: number, clients: readonly Client[], how?: PlaceOptions): Promise<Made> {
   await settled()
-  const places = clients.map((client) => new Place(client))
+  const places = clients.map((client) => new Place(client, how))
+  const before = planeTime()
   const began = performance.now()
   let next = 0
   const work = async (): Promise<void> => {
@@ -163,9 +203,14 @@ async function made(count: number, clients: readonly Client[]): Promise<{ rate: 
   await Promise.all(Array.from({ length: AT_ONCE }, work))
   await Promise.all(places.map((place) => place.seen(Math.floor(count / places.length))))
   const seconds = (performance.now() - began) / 1000
+  const used = planeTime() - before
   const latencies = places.flatMap((place) => place.latencies)
   await Promise.all(places.map((place) => place.clear()))
-  return { rate: count / seconds, p99: percentile(latencies, 0.99) }
+  return { rate: count / seconds, p99: percentile(latencies, 0.99), plane: used / count }
+}
+
+function planeTime(): number {
+  return Object.values(plane.pids).reduce((sum, pid) => sum + processorTime(pid), 0)
 }
 
 /** Milliseconds of all threads. */

@@ -40,20 +40,25 @@ try {
 /** From the create call until a GET over TLS is answered. */
 async function one(): Promise<void> {
   const times: number[] = []
+  const floors: number[] = []
+  const ask = async (kubeconfig: string, since: number, into: number[]): Promise<void> => {
+    const client = new HttpsClient(parseKubeconfig(kubeconfig))
+    await client.get(resources.namespaces, 'default')
+    into.push(performance.now() - since)
+    await client.close()
+  }
   for (let i = 0; i < 200; i++) {
     const started = performance.now()
     await using tenant = await createVirtualCluster({ host, name: `one-${i}` })
-    const client = new HttpsClient(parseKubeconfig(tenant.kubeconfig))
-    await client.get(resources.namespaces, 'default')
-    times.push(performance.now() - started)
-    await client.close()
+    await ask(tenant.kubeconfig, started, times)
+    await ask(tenant.kubeconfig, performance.now(), floors)
   }
   report({
     name: 'virtual cluster created → first get answered, packed, p50 of 200',
     value: percentile(times, 0.5),
     unit: 'ms',
     goal: { sign: '<=', value: 10 },
-    beside: `the first one ${times[0]!.toFixed(0)} ms`,
+    beside: `the floor, a new client's get from one that is there: ${percentile(floors, 0.5).toFixed(1)} ms; the first one ${times[0]!.toFixed(0)} ms`,
   })
   report({
     name: 'virtual cluster created → first get answered, packed, slowest',
@@ -195,14 +200,21 @@ async function idle(): Promise<void> {
   // What a load leaves is no part of this: V8 collects up to three times more, eight seconds apart, and then never again.
   await settledRss()
   await pause(40_000)
-  const cpu = process.cpuUsage()
   const seconds = Number(process.env['BENCH_IDLE_SECONDS'] ?? 60)
-  await pause(seconds * 1000)
+  const share = async (): Promise<number> => {
+    const cpu = process.cpuUsage()
+    await pause(seconds * 1000)
+    return cpuSince(cpu) / (seconds * 10)
+  }
+  const value = await share()
+  await deleteAll(host)
+  await settledRss()
+  await pause(40_000)
   report({
     name: `processor time of 100 idle virtual clusters and their host over ${seconds} s, 40 s after ${4 * COUNT} were deleted`,
-    value: cpuSince(cpu) / (seconds * 10),
+    value,
     unit: '% core',
     goal: { sign: '<=', value: 0.05 },
+    beside: `the floor, host and manager without any: ${(await share()).toFixed(3)} %`,
   })
-  await deleteAll(host)
 }
