@@ -19,11 +19,13 @@ import {
   type Client,
   type HostCluster,
   type KubeObject,
+  type TestCluster,
   type VirtualCluster,
 } from '../src/index.ts'
 import { restDecoded } from '../src/store/decoded.ts'
 import { StoredRange, type Transaction } from '../src/store/range.ts'
 import { titled } from '../test/support/titled.ts'
+import { deploy } from './place.ts'
 import { pause, rssOf } from './report.ts'
 
 /** By what is measured and how. */
@@ -36,7 +38,7 @@ const NOISE: Readonly<Record<string, number>> = {
   writes: 0.05,
   'bytes written': 16,
   'MiB resident': 2,
-  'pods meanwhile': 20,
+  'writes meanwhile': 50,
 }
 const at = { namespace: 'default' }
 
@@ -177,28 +179,37 @@ const STORM = 400
 /** Requests under way at a time. */
 const AT_ONCE = 64
 
-/** How many pods of a greedy tenant come to run while one of a quiet tenant does: its wait, in work of the same process. */
-async function beside(host: HostCluster, costs: Costs): Promise<void> {
-  await using quiet = await createVirtualCluster({ host, name: 'quiet' })
-  await using greedy = await createVirtualCluster({ host, name: 'greedy' })
-  const many = greedy.client.informer(resources.pods)
-  const running = (): number => many.list('default').filter(isRunning).length
-  const client = new HttpsClient(parseKubeconfig(greedy.kubeconfig))
+async function requests({ kubeconfig }: TestCluster): Promise<void> {
+  const client = new HttpsClient(parseKubeconfig(kubeconfig))
   let next = 0
   const work = async (): Promise<void> => {
     while (next < STORM) await client.create(resources.pods, pod(`many-${next++}`), at)
   }
-  const storm = Promise.all(Array.from({ length: AT_ONCE }, work))
-  while (running() < STORM / 20) await pause(5)
-  const before = running()
-  let count = 0
-  for (; running() < STORM / 2; count++) {
+  await Promise.all(Array.from({ length: AT_ONCE }, work))
+  await client.close()
+}
+
+/** What is written beside a greedy tenant while a pod of a quiet one comes to run: its wait, in work of the same process. */
+async function beside(
+  host: HostCluster,
+  make: (greedy: TestCluster) => Promise<void>,
+): Promise<Record<string, number>> {
+  await using quiet = await createVirtualCluster({ host, name: 'quiet' })
+  await using greedy = await createVirtualCluster({ host, name: 'greedy' })
+  const many = greedy.client.informer(resources.pods)
+  const made = (): number => many.list('default').length
+  const one = async (count: number): Promise<void> => {
     await quiet.client.create(resources.pods, pod(`few-${count}`), at)
     await until(quiet.client, resources.pods, count + 1, isRunning)
   }
-  costs['a pod beside many'] = { 'pods meanwhile': (running() - before) / count }
+  await one(0)
+  const { writes } = written
+  const storm = make(greedy)
+  let count = 0
+  while (made() < STORM * 0.75) await one(++count)
+  const meanwhile = (written.writes - writes) / count
   await storm
-  await client.close()
+  return { 'writes meanwhile': meanwhile }
 }
 
 function isRunning({ status }: KubeObject): boolean {
@@ -209,7 +220,8 @@ async function onDisk(costs: Costs): Promise<void> {
   const dataDir = mkdtempSync(join(tmpdir(), 'tenantry-guard-'))
   try {
     await using host = await createCluster({ store: 'sqlite', dataDir, nodes: 10 })
-    await beside(host, costs)
+    costs['a pod beside many'] = await beside(host, requests)
+    costs['beside a Deployment'] = await beside(host, ({ client }) => deploy(client, STORM))
   } finally {
     rmSync(dataDir, { recursive: true, force: true })
   }

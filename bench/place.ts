@@ -14,6 +14,13 @@ const POD: KubeObject = {
   },
 }
 
+/** Has the controllers of a cluster make so many pods. */
+export async function deploy(client: Client, replicas: number): Promise<void> {
+  const { labels } = POD.metadata
+  const spec = { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: POD['spec'] } }
+  await client.create(resources.deployments, { metadata: { name: 'many', namespace: 'default' }, spec })
+}
+
 export interface PlaceOptions {
   /** What pods are but for their names. @default a small one, as users write it */
   readonly like?: KubeObject

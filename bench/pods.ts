@@ -9,7 +9,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createCluster, createVirtualCluster, resources, type TestVirtualCluster } from '../src/index.ts'
-import { Place, takesPods } from './place.ts'
+import { deploy, Place, takesPods } from './place.ts'
 import { cpuSince, mean, pause, percentile, report } from './report.ts'
 
 async function tenants(count: number, prefix: string): Promise<TestVirtualCluster[]> {
@@ -125,8 +125,17 @@ async function burst(count: number, over: number): Promise<void> {
   })
 }
 
-/** Nine tenants create ten pods one by one; then again while a tenth creates 2,000 at once. */
-async function greedy(): Promise<void> {
+/** 64 requests at once over TLS, from another process. */
+function storm({ kubeconfig }: TestVirtualCluster): Promise<unknown> {
+  const child = spawn(process.execPath, [join(import.meta.dirname, 'greedy-client.ts'), '2000', '64'], {
+    stdio: ['pipe', 'inherit', 'inherit'],
+  })
+  child.stdin.end(kubeconfig)
+  return new Promise((resolve) => child.on('exit', resolve))
+}
+
+/** Nine tenants create ten pods one by one: before a tenth makes 2,000 at once, meanwhile, and afterwards. */
+async function greedy(does: string, make: (tenant: TestVirtualCluster) => Promise<unknown>): Promise<void> {
   const all = await tenants(10, 'greedy')
   const modest = all.slice(1)
   const measure = async (round: string): Promise<number[]> => {
@@ -145,37 +154,37 @@ async function greedy(): Promise<void> {
     return latencies
   }
   await measure('warm')
-  const alone = await measure('alone')
+  const before = await measure('before')
   const greedy = all[0]!
   const hog = greedy.client.informer(resources.pods, { namespace: 'default' })
   const running = (): number => hog.list('default').filter((p) => p['status']?.phase === 'Running').length
   const started = performance.now()
-  const storm = spawn(process.execPath, [join(import.meta.dirname, 'greedy-client.ts'), '2000', '64'], {
-    stdio: ['pipe', 'inherit', 'inherit'],
-  })
-  storm.stdin.end(greedy.kubeconfig)
-  const created = new Promise((resolve) => storm.on('exit', resolve))
+  const created = make(greedy)
   while (hog.list('default').length < 20) await pause(5)
   const beside = await measure('beside')
   const meanwhile = hog.list('default').length
   await created
-  while (running() < 2000) await pause(10)
+  while (running() < 2000) await pause(50)
+  const seconds = (performance.now() - started) / 1000
+  // A young process gets faster from one round to the next.
+  await pause(2000)
+  const alone = [...before, ...(await measure('after'))]
   report({
-    name: 'nine tenants beside one that creates 2,000 pods: create → Running, mean against alone',
+    name: `nine tenants beside one that ${does}: create → Running, mean against alone`,
     value: mean(beside) / mean(alone),
     unit: 'ratio',
     goal: { sign: '<=', value: 1.3 },
     beside: `${mean(beside).toFixed(1)} ms, alone ${mean(alone).toFixed(1)} ms`,
   })
   report({
-    name: 'nine tenants beside one that creates 2,000 pods: create → Running, max',
+    name: `nine tenants beside one that ${does}: create → Running, max`,
     value: Math.max(...beside),
     unit: 'ms',
     beside: `alone ${Math.max(...alone).toFixed(1)} ms`,
   })
   report({
-    name: 'the greedy tenant, 64 requests at once over TLS: pods/s from first create to last Running',
-    value: 2000 / ((performance.now() - started) / 1000),
+    name: 'the greedy tenant: pods/s from first create to last Running',
+    value: 2000 / seconds,
     unit: '/s',
     beside: `it had made ${meanwhile} pods when the nine were done`,
   })
@@ -194,7 +203,10 @@ try {
     await burst(2000, 1)
     await burst(10_000, 100)
   }
-  if (parts.includes('greedy')) await greedy()
+  if (parts.includes('greedy')) {
+    await greedy('creates 2,000 pods, 64 at once over TLS', storm)
+    await greedy('has a Deployment of 2,000 made', ({ client }) => deploy(client, 2000))
+  }
 } finally {
   await host[Symbol.asyncDispose]()
   rmSync(dataDir, { recursive: true, force: true })

@@ -33,6 +33,7 @@ import {
 import { furniture } from './furniture.ts'
 import { kubeconfig } from './kubeconfig.ts'
 import { catchUp } from './seen.ts'
+import { PacedClient } from './paced.ts'
 import { PatientClient } from './patient.ts'
 import { portsFor } from './port.ts'
 import { openRange } from './range.ts'
@@ -91,7 +92,10 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
       builtin: builtinResources(),
       aggregated: parts.aggregated,
     }
-    const running = runtime.engine.add({ id: options.id, client }, [])
+    const turn = (underWay = 1) => runtime.fairShare.follow(options.id, underWay)
+    // Controllers of a host work for all.
+    const paced = options.rests === true && { client: new PacedClient(client, turn), turn }
+    const running = runtime.engine.add({ id: options.id, client, ...paced }, [])
     runtime.risers.begin(options.controllers?.(facts) ?? [], (factory) => running.start(factory, true))
     const born =
       unused === undefined

@@ -26,11 +26,11 @@ export class PatientClient implements Client {
   }
 
   get<T extends KubeObject>(resource: Resource, name: string, where?: Where) {
-    return this.#call((client) => client.get<T>(resource, name, where))
+    return this.call((client) => client.get<T>(resource, name, where))
   }
 
   list<T extends KubeObject>(resource: Resource, query?: ListQuery) {
-    return this.#call((client) => client.list<T>(resource, query))
+    return this.call((client) => client.list<T>(resource, query))
   }
 
   watch<T extends KubeObject>(resource: Resource, query?: WatchQuery) {
@@ -46,30 +46,30 @@ export class PatientClient implements Client {
     object: KubeObject,
     query?: WriteQuery & { readonly name?: string },
   ) {
-    return this.#call((client) => client.create<T>(resource, object, query))
+    return this.call((client) => client.create<T>(resource, object, query))
   }
 
   update<T extends KubeObject>(resource: Resource, object: KubeObject, query?: WriteQuery) {
-    return this.#call((client) => client.update<T>(resource, object, query))
+    return this.call((client) => client.update<T>(resource, object, query))
   }
 
   patch<T extends KubeObject>(resource: Resource, name: string, patch: Patch, query?: WriteQuery) {
-    return this.#call((client) => client.patch<T>(resource, name, patch, query))
+    return this.call((client) => client.patch<T>(resource, name, patch, query))
   }
 
   delete(resource: Resource, name: string, query?: DeleteQuery) {
-    return this.#call((client) => client.delete(resource, name, query))
+    return this.call((client) => client.delete(resource, name, query))
   }
 
   deleteCollection(
     resource: Resource,
     query?: DeleteQuery & { readonly labelSelector?: string; readonly fieldSelector?: string },
   ) {
-    return this.#call((client) => client.deleteCollection(resource, query))
+    return this.call((client) => client.deleteCollection(resource, query))
   }
 
   raw(method: 'GET' | 'POST' | 'PUT' | 'DELETE', path: string, body?: string, signal?: AbortSignal) {
-    return this.#call((client) => client.raw(method, path, body, signal))
+    return this.call((client) => client.raw(method, path, body, signal))
   }
 
   /** What it stands before is the cluster's. */
@@ -77,7 +77,7 @@ export class PatientClient implements Client {
     return Promise.resolve()
   }
 
-  async #call<T>(ask: (client: Client) => Promise<T>): Promise<T> {
+  protected async call<T>(ask: (client: Client) => Promise<T>): Promise<T> {
     const opened = this.#open()
     if (opened.ready !== undefined) await opened.ready
     return ask(opened.client)

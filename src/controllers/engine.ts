@@ -34,6 +34,8 @@ export interface EngineCluster {
   readonly client: Client
   /** Share of turns. @default 1 */
   readonly weight?: number
+  /** Asks for the event loop before each key. Undefined: it may go on at once. @default it always may */
+  turn?(): Promise<void> | undefined
 }
 
 /** The controllers of a cluster. */
@@ -44,6 +46,7 @@ export interface Controlled {
 }
 
 interface Item {
+  readonly cluster: EngineCluster
   readonly controller: Controller
   readonly key: string
 }
@@ -132,9 +135,9 @@ export class ControllerEngine {
       enqueue: (key, delay = 0) => {
         if (signal.aborted) return
         const name = `${controller.name}/${key}`
-        if (delay > 0) this.#queue.addAfter(cluster.id, name, { controller, key }, delay)
-        else if (finds) this.#queue.addOld(cluster.id, name, { controller, key })
-        else this.#queue.add(cluster.id, name, { controller, key })
+        if (delay > 0) this.#queue.addAfter(cluster.id, name, { cluster, controller, key }, delay)
+        else if (finds) this.#queue.addOld(cluster.id, name, { cluster, controller, key })
+        else this.#queue.add(cluster.id, name, { cluster, controller, key })
       },
       now: () => this.#clock.now(),
       steady: () => this.#clock.steady(),
@@ -155,6 +158,8 @@ export class ControllerEngine {
       if (taken === undefined) return
       const stretches = taken.old ? this.#oldStretches : this.#stretches
       for (let full = stretches.full(); full !== undefined; full = stretches.full()) await full
+      const turn = taken.old ? undefined : taken.item.cluster.turn?.()
+      if (turn !== undefined) await turn
       await this.#one(taken)
     }
   }

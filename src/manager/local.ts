@@ -15,7 +15,7 @@ import type { Log } from '../controllers/contract.ts'
 import { hostControllers, type HostLoops } from '../controllers/sets.ts'
 import type { HostRules } from '../syncer/rules/rules.ts'
 import { DedicatedEngine } from './engines/dedicated.ts'
-import { PackedEngine } from './engines/packed.ts'
+import { PackedEngine, packedId } from './engines/packed.ts'
 import { hostConnections } from './streams/connections.ts'
 import type { IsolationDefaults } from './walls/isolation.ts'
 import { hostLogs } from './streams/logs.ts'
@@ -173,10 +173,11 @@ export function createManager({
     ...(namespace !== undefined && { namespace }),
     ...(leaseSeconds !== undefined && { leaseSeconds }),
     ...(onLost !== undefined && { onLost }),
-    // A tenant whose API does not answer keeps that many workers at most.
-    newQueue: () => createFairQueue({ flowConcurrency: 64, clock: runtime.clock }),
+    // A tenant whose API does not answer, or who waits for its turn, keeps that many workers at most: fewer than there are at first.
+    newQueue: () => createFairQueue({ flowConcurrency: 32, clock: runtime.clock }),
     clock: runtime.clock,
     log,
+    turn: ({ uid }, underWay) => runtime.fairShare.follow(packedId(uid), underWay),
     onWait: (direction, tenant, milliseconds) => metrics.waited(direction, tenant, milliseconds),
     onRemove: (tenant) => metrics.forget(tenant),
   })

@@ -82,6 +82,7 @@ export interface ManagerOptions {
   readonly rules?: SyncerOptions['rules']
   /** For VirtualClusters that do not say what their pods are kept behind. */
   readonly isolation?: IsolationDefaults
+  readonly turn?: SyncerOptions['turn']
   readonly onWait?: SyncerOptions['onWait']
   readonly onRemove?: SyncerOptions['onRemove']
 }
@@ -131,6 +132,7 @@ export class Manager {
       clock: options.clock,
       onError: (message, fields) => options.log.warn(message, fields),
       ...(options.rules !== undefined && { rules: options.rules }),
+      ...(options.turn !== undefined && { turn: options.turn }),
       onWait: (direction, tenant, milliseconds) => {
         if (direction === 'down') this.#waits.add(tenant.uid, milliseconds)
         options.onWait?.(direction, tenant, milliseconds)

@@ -51,6 +51,11 @@ export interface SyncerOptions {
   onOverheads?(): void
   /** Called when a virtual cluster is no longer synced. */
   onRemove?(tenant: Tenant): void
+  /**
+   * Asks for the event loop on behalf of a tenant, as its requests do, before each piece of its work. Undefined: it may go on at
+   * once. `underWay`: how many it has, with this one. @default it always may
+   */
+  turn?(tenant: Tenant, underWay: number): Promise<void> | undefined
   /** Workers for each direction. The host's answers limit the way down further. @default 256, 256, 8 and 32 */
   readonly workers?: Partial<Record<Direction, number>>
   /** Milliseconds between scans that look for what was missed. 0: none. @default 60000 */
@@ -377,16 +382,20 @@ export class Syncer {
       const taken = await queue.take()
       if (taken === undefined) return
       const { flow, key, item, waited, old } = taken
+      const { session } = item
       // After a start there is much of it, and most is as it should be: done without waiting for anything.
       if (old) for (let full = this.#reviews.full(); full !== undefined; full = this.#reviews.full()) await full
       // Nobody waits for a namespace to be tidied.
       else if (item.what !== 'namespace' && item.what !== 'reviewed')
-        this.#options.onWait?.(direction, item.session.tenant, waited)
+        this.#options.onWait?.(direction, session.tenant, waited)
       try {
-        if (this.#sessions.get(flow) === item.session) await this.#do(direction, item)
+        session.underWay++
+        const turn = old ? undefined : this.#options.turn?.(session.tenant, session.underWay)
+        if (turn !== undefined) await turn
+        if (this.#sessions.get(flow) === session) await this.#do(direction, item)
         queue.forget(flow, key)
       } catch (error) {
-        if (this.#sessions.get(flow) === item.session && !this.#stopped) {
+        if (this.#sessions.get(flow) === session && !this.#stopped) {
           this.#options.onError?.(`sync ${direction} of ${key} failed`, {
             tenant: flow,
             error: error instanceof Error ? error.message : String(error),
@@ -394,6 +403,7 @@ export class Syncer {
           queue.retry(flow, key, item)
         }
       } finally {
+        session.underWay--
         taken.done()
       }
     }

@@ -133,6 +133,11 @@ export class FairShare {
     return this.#turns.enter(cluster, urgent)
   }
 
+  /** The same for work that is no request: {@link Turns.follow}. */
+  follow(cluster: string, underWay: number): Promise<void> | undefined {
+    return this.#turns.follow(cluster, underWay)
+  }
+
   /** Takes seats as soon as there are some. @throws as {@link admit} */
   async take(cluster: string, line: string, seats: number): Promise<void> {
     if (!this.#rounds.enter(line, seats)) await this.#queue(cluster, line, seats, undefined)

@@ -64,6 +64,34 @@ describe('turns', () => {
     assert.equal(loop.turns.waiting, 0)
   })
 
+  test('much that follows from requests takes turns while somebody else is active, and only then', async () => {
+    const loop = new Loop(1)
+    /** Whether the last of three pieces has to wait. */
+    const waits = async (id: string, underWay = 64): Promise<boolean> => {
+      const turns = [0, 1, 2].map(() => {
+        const turn = loop.turns.follow(id, underWay)
+        if (turn === undefined) loop.now += 1
+        return turn
+      })
+      while (await loop.look());
+      return turns[2] !== undefined
+    }
+    await loop.work('big', 1, 0.1)
+    assert.equal(await waits('big'), false, 'beside its own requests')
+    assert.equal(loop.turns.follow('small', 1), undefined)
+    assert.equal(await waits('big'), true, 'beside who has little')
+    assert.equal(await waits('big', 1), true, 'between two waves')
+    loop.now += 100
+    assert.equal(await waits('other'), false)
+    assert.equal(await waits('big'), false, 'beside who has much, too')
+    await loop.work('small', 1, 0.1)
+    await loop.work('big', 1, 0.1)
+    assert.equal(await waits('big'), true, 'beside requests of others')
+    loop.now += 1000
+    await loop.work('small', 1, 0.1)
+    assert.equal(await waits('big', 1), false, 'with little again')
+  })
+
   test('a piece that cannot be cut is paid for', async () => {
     const loop = new Loop(1)
     const all = [loop.work('long', 2, 10), loop.work('b', 20, 1)]

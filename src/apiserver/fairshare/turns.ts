@@ -31,6 +31,11 @@ export interface TurnsOptions {
 /** Milliseconds for which tenants count as active together after they took turns. */
 const TOGETHER = 50
 
+/** Pieces of work under way that are not much yet: see {@link Turns.follow}. */
+const FEW = 8
+/** Milliseconds for which it counts as much afterwards: work comes in waves, and all that shared a commit ends at once. */
+const WAVE = 250
+
 /** What waits, in order; taking from the front costs nothing. */
 class Line {
   #items: (() => void)[] = []
@@ -99,14 +104,17 @@ export class Turns {
   #since = 0
   /** Of those who exceeded their slice lately. */
   readonly #graces = new Map<string, Grace>()
+  /** Until when tenants have much that follows from their requests. */
+  readonly #busy = new Map<string, number>()
   /** When the round before began. */
   #looked = 0
   /** Milliseconds of this round that nobody asked for. */
   #nobodys = 0
   /** Whether the end of what runs now has been asked for. */
   #ending = false
-  /** Who asked last, and until when several count as active. */
+  /** Who was active last and when, and until when several count as active. */
   #last = ''
+  #met = -Infinity
   #together = -Infinity
   /** Milliseconds of a tenant in this round. */
   #slice: number
@@ -135,16 +143,14 @@ export class Turns {
    */
   enter(id: string, urgent = false): Promise<void> | undefined {
     if (!this.#open) this.#start()
-    const tenant = this.#tenant(id)
     const now = this.#clock()
+    this.#meet(id, now)
+    return this.#ask(id, urgent, now)
+  }
+
+  #ask(id: string, urgent: boolean, now: number): Promise<void> | undefined {
+    const tenant = this.#tenant(id)
     this.#charge(now)
-    if (id !== this.#last) {
-      if (this.#last !== '') {
-        this.#together = now + TOGETHER
-        this.#slice = this.#shared
-      }
-      this.#last = id
-    }
     if (!this.#ending && this.#until === Infinity) {
       this.#ending = true
       this.#behind(this.#end)
@@ -158,6 +164,39 @@ export class Turns {
     this.#waiting++
     this.#row.add(tenant)
     return new Promise((resolve) => (urgent ? tenant.urgent : tenant.ordinary).push(resolve))
+  }
+
+  /**
+   * The same for what follows from a tenant's requests: its controllers' work, and the way of its pods. Who has a pod or two on their
+   * way goes on at once. Who has thousands would make every turn of the loop long, and the way of anybody's pod takes ten of them:
+   * its work waits, but only while others ask or have little. Work in long turns costs less, for more of it shares a commit.
+   *
+   * @param underWay pieces of this sort that the tenant has under way, with this one
+   */
+  follow(id: string, underWay: number): Promise<void> | undefined {
+    const now = this.#clock()
+    if (underWay > FEW) {
+      if (this.#busy.size >= REMEMBERED && !this.#busy.has(id))
+        for (const [other, until] of this.#busy) if (until <= now) this.#busy.delete(other)
+      this.#busy.set(id, now + WAVE)
+    } else if ((this.#busy.get(id) ?? now) <= now) {
+      this.#meet(id, now)
+      return undefined
+    }
+    if (now >= (id === this.#last ? this.#together : this.#met + TOGETHER)) return undefined
+    if (!this.#open) this.#start()
+    return this.#ask(id, false, this.#clock())
+  }
+
+  /** A tenant is active. */
+  #meet(id: string, now: number): void {
+    this.#met = now
+    if (id === this.#last) return
+    if (this.#last !== '') {
+      this.#together = now + TOGETHER
+      this.#slice = this.#shared
+    }
+    this.#last = id
   }
 
   /** Counts work that was done for a tenant where nobody could ask, in milliseconds. */

@@ -52,6 +52,9 @@ export interface PackedOptions {
 /** Ranges of virtual clusters, beside that of an embedded host. */
 const PREFIX = 'virtual/'
 
+/** What the cluster of a state is called in its process. */
+export const packedId = (uid: string): string => PREFIX + uid
+
 interface Running {
   readonly cluster: Cluster
   readonly plane: ControlPlane
@@ -169,7 +172,7 @@ export class PackedEngine implements Engine {
     const { runtime, address, advertiseAddress } = this.#options
     const cluster = await startCluster({
       runtime,
-      id: PREFIX + spec.uid,
+      id: packedId(spec.uid),
       name: spec.name,
       ...(spec.seen !== undefined && { seen: spec.seen }),
       ...(spec.incoming !== undefined && { incoming: spec.incoming }),

@@ -49,6 +49,8 @@ export class Session extends View {
   readonly certificates: CertificateRequests
   /** Whether all that was there at its start has been looked at. */
   reviewed = false
+  /** Pieces of its work that have begun and not ended. */
+  underWay = 0
   readonly #stops: (() => void)[] = []
   #stopped = false
   /** Whether what comes is news. */
