@@ -6,7 +6,7 @@ import { AHEAD, LINGER, Processes } from './processes.ts'
 
 const ECHO = 'process.on("message", (orders) => process.send(orders))'
 
-function setUp(t: TestContext) {
+function setUp(t: TestContext, { refusesAhead = false } = {}) {
   const started: { readonly child: ChildProcess; readonly ahead: boolean }[] = []
   const timers = new Set<{ readonly delay: number; readonly run: () => void }>()
   const processes = new Processes({
@@ -18,6 +18,7 @@ function setUp(t: TestContext) {
       },
     },
     start(ahead) {
+      if (ahead && refusesAhead) throw new Error('spawn ENOMEM')
       const child = spawn(process.execPath, ['-e', ECHO], { stdio: ['ignore', 'pipe', 'inherit', 'ipc'] })
       started.push({ child, ahead })
       return { child, key: String(started.length) }
@@ -95,6 +96,13 @@ test('one that has ended while it waited gets no orders, and is not started agai
   pass(LINGER)
   assert.equal(started.length, 2)
   assert.equal(await take('b'), started[2]!.child)
+})
+
+test('one that cannot be started ahead is started when it is asked for', async (t) => {
+  const { started, pass, take } = setUp(t, { refusesAhead: true })
+  await take('a')
+  pass(AHEAD)
+  assert.equal(await take('b'), started[1]!.child)
 })
 
 test('after the end none waits, and none is prepared', async (t) => {

@@ -71,7 +71,13 @@ export class Processes {
   prepare(): void {
     if (this.#spare !== undefined) return
     this.#after(AHEAD, () => {
-      const spare = this.#options.start(true)
+      let spare: Started
+      try {
+        spare = this.#options.start(true)
+      } catch {
+        // As for want of memory. Who asks for the next one hears of it, if it is still so.
+        return
+      }
       this.#spare = spare
       hold(spare.child, false)
       // It is not replaced before another is asked for: what has ended this one may end the next.
