@@ -51,7 +51,7 @@ async function run(command: readonly string[]): Promise<Result[]> {
     .map((line) => JSON.parse(line) as Result)
 }
 
-const commit = execFileSync('git', ['describe', '--always', '--dirty', '--exclude=*'], { cwd: root, encoding: 'utf8' })
+const commit = execFileSync('git', ['rev-parse', '--short', 'HEAD'], { cwd: root, encoding: 'utf8' })
 const machine = `${cpus().length} cores (${cpus()[0]!.model}), ${Math.round(totalmem() / 2 ** 30)} GiB`
 const taken = `${machine}, Node ${process.version}, commit ${commit.trim()}`
 
