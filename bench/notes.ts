@@ -1,9 +1,9 @@
 /** What the numbers do not say by themselves: where missed ones go. Taken by hand from profiles; date and commit are in git. */
 export const notes = `## Where it goes
 
-**Creates and status patches** are 5 to 7 times kube-apiserver's on two cores that also run the client, and 6 is the goal. One
-event loop does them: a create takes 245 µs of it, a status patch 335, HTTP/2 is 22 of them and the registry half, mostly managed
-fields. Under a client in Go, calls of the kernel are 8 % of the event loop's processor time and messages to the database's thread
+**Creates and status patches** are measured on two cores that also run the client. One
+event loop does them: on the AMD EPYC a create takes 245 µs of it, a status patch 335, HTTP/2 is 22 of them and the registry half.
+Under a client in Go, calls of the kernel are 8 % of the event loop's processor time and messages to the database's thread
 1 %; no function of the rest has more than 2 %. That client itself takes nine tenths of what the event loop does, on the same two
 cores and whoever answers. The first 2,000 pods of a fresh server cost the event loop 1.4 times as much as later ones, and V8's
 compilers, on threads of their own, more than twice as much. What decodes a list is the client's own work, too, and is told apart.
@@ -15,29 +15,26 @@ nobody else wants the processor, as clients on other machines would; what sharin
 trips to a process that is busy as long as a get takes alone. Whoever needs more than that has a process of its own (dedicated),
 whose gets stand beside. Sixteen at a time, as the other numbers of a server are taken, wait for each other more than for the neighbour.
 
-**Nine tenants beside a greedy one** wait for turns of the event loop. A pod comes to run in seven to nine of them, beside a greedy
-tenant as without one, but each is more than twice as long: who has 64 requests under way makes two pods in every turn, and the way of each is
-3 ms of the loop, of which its tenant is charged for the request alone. Letting fewer of them go to the host at a time helps little, for
-more are created meanwhile, and costs the greedy tenant pods/s. Host, nodes and manager are one process there. How many pods of a greedy tenant
-come to run while one of a quiet tenant does, some 19, is counted by \`bench/guard.ts\`.
+**Nine tenants beside a greedy one** wait for turns of the event loop: a pod comes to run in some ten of them. While they are active, the
+greedy one's requests, its controllers and the syncer's work for it share one slice of each turn. Nobody is charged for what an embedded
+host does with the pods, and host, nodes and manager are one process there. \`bench/guard.ts\` counts what is written while one pod of a
+quiet tenant comes to run.
 
 **Pods on a real control plane**: it is busy all the time, as straight pods keep it, while the manager waits for it half of the time. It has
-the same requests for each, of pods that are half as large again: annotations by which they are known, variables that lead to the tenant's own API
-server, and the managed fields of both. That costs etcd, API server, scheduler and controllers 19 ms of processor time for each instead of 16,
-and is what is missing of the pods/s. How long the last ones of a burst wait follows from that.
+the same requests for each, of pods that are twice as large: annotations by which they are known, variables that lead to the tenant's own API
+server, and the managed fields of these and of what the tenant's admission has added. That is most of what is missing of the pods/s, and
+how long the last ones of a burst wait follows from it: the floor, the same pods without any syncer, misses both goals as well.
 
-**A dedicated process** has some 74 MiB resident beside its manager. 45 MiB of them are pages of the Node program itself (shared by
-all such processes of a machine; a bare Node has 37), 3 MiB are the text of the program. It has neither a thread for its database nor
-optimizing compilers before there is a load: they are 10 MiB each. Until it has answered it takes some 300 ms of the processor, more
-than the goal leaves for everything: two fifths are the program's modules, which run for the first time, a seventh is the start of the
-cluster, and much of the rest is Node's own start.
+**A dedicated process** has 45 MiB of pages of the Node program itself (shared by all such processes of a machine; a bare Node has 37), and
+3 MiB are the text of the program. It has neither a thread for its database nor optimizing compilers before there is a load: they are 10 MiB
+each. Most of its start is that of Node, the program's modules and code that runs for the first time: the process that waits has done that.
+What is left are its database, keys and certificates, and the syncer's twenty watches on one connection.
 
 **A virtual cluster that nobody has used** is 8 small writes, 12 KB, and some 44 KB of memory, host and history included. Its
 first use is 12 more writes and some 280 KB, which stay. \`node --expose-gc --no-opt bench/guard.ts\` counts that, whatever else the
 machine does. Who makes one alone waits for five commits in a row, and then for two TLS contexts and a handshake. Of 1,000 made at
-once a sixth of the time is their status, a seventh their keys and certificates, a tenth the finalizer. At rest they write nothing:
-what is left is the host's ten commits a minute for Leases, and V8's collections, one of which comes in the database's thread about a
-minute after a load.
+once a sixth of the time is their status, a sixth their keys and certificates, a tenth the finalizer. At rest they write nothing:
+what is left is the host's ten commits a minute for Leases, which it has without them, too.
 
 **Memory after deleting and creating 1,000 again** is what JavaScript and its buffers hold after a collection, without what goes by
 itself: history of the last five minutes, and events, which the host keeps for an hour. The second time it is 3 to 4 MiB more, because
@@ -51,6 +48,6 @@ processor time of a pod's way. gVisor ran on its platform ptrace, which needs no
 
 **Processor time of a pod** on a real control plane, ours alone: what is written into the virtual cluster is a quarter of it (status
 12 %, two events 7.5 %, binding 3 %), translating and creating the host's pod 10 %, messages to the database's thread 6 %, sockets 5 %.
-What the host tells is 12 %: each pod comes three times and once as an answer, and is decoded as a whole, in 30 µs once V8 has compiled that.
-V8's own threads take 1.1 ms a pod in the first 2,000 of a young process and 0.4 later.
+What the host tells is 12 %: each pod comes three times and once as an answer, and is decoded as a whole.
+V8's own threads take nearly three times as much for a pod in the first 2,000 of a young process as later.
 `
