@@ -65,9 +65,14 @@ try {
     await one.ask({ method: 'POST', path, headers: { 'content-type': 'application/json' }, body })
   if ((await load.ask(JSON.stringify(loaded))) !== 'idle')
     toldOfLoad = ', chrt did not work: the load keeps the processor from the server'
-  for (const atOnce of AT_ONCE) await measure(connection, atOnce, apart)
-  connection.close()
   apart.close()
+  for (const atOnce of AT_ONCE) {
+    // A server ends a connection that has been idle for as long as one of these may take.
+    const anew = open(others.apart, 'h2')
+    await measure(connection, atOnce, anew)
+    anew.close()
+  }
+  connection.close()
 } finally {
   floor.close()
   await echo.end()
