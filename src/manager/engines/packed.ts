@@ -79,7 +79,7 @@ export class PackedEngine implements Engine {
   /** Its range is one commit, which need not wait for those of the host. */
   expect(uid: string): void {
     // `ensure` hears of a failure, too.
-    openRange(this.#options.runtime.store, PREFIX + uid, this.#options.serviceRange()).catch(() => undefined)
+    openRange(this.#options.runtime.store, packedId(uid), this.#options.serviceRange()).catch(() => undefined)
   }
 
   ensure(spec: ControlPlaneSpec): Promise<ControlPlane> {
@@ -121,7 +121,7 @@ export class PackedEngine implements Engine {
     // With nodes of its own it has Services of its own.
     const { nodes } = about.virtualCluster.spec as VirtualClusterSpec
     const range = nodes === 'own' ? undefined : this.#options.serviceRange()
-    return savedAtRest(this.#options.runtime.store, PREFIX + uid, range, about)
+    return savedAtRest(this.#options.runtime.store, packedId(uid), range, about)
   }
 
   async stop(uid: string): Promise<void> {
@@ -132,7 +132,7 @@ export class PackedEngine implements Engine {
 
   async remove(uid: string): Promise<void> {
     await this.stop(uid)
-    await this.#options.runtime.store.drop(PREFIX + uid)
+    await this.#options.runtime.store.drop(packedId(uid))
   }
 
   async close(): Promise<void> {
