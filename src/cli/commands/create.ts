@@ -94,7 +94,7 @@ export const command: Command = {
     print(text(input, 'output'), summary(running), () => `${name}\n`)
     if (input.options['connect'] === true) {
       const { connect } = await import('./connect.ts')
-      return connect(host, { ...input, options: { ...input.options, background: true } })
+      return await connect(host, { ...input, options: { ...input.options, background: true } })
     }
     say(`go on with: ${host.again(`connect ${name}`)} -- kubectl get namespaces`)
     return exitCodes.ok
