@@ -2,6 +2,7 @@
 import { OUTDATED_EXIT } from '../cluster/seen.ts'
 import { ConnectionError, ForeignAnswer } from '../client/failure.ts'
 import { StatusError } from '../machinery/status.ts'
+import { escapeForTerminal, escapeMessage } from './terminal-text.ts'
 
 /** Exit codes. {@link meanings} documents them. */
 export const exitCodes = {
@@ -43,7 +44,8 @@ export async function conclude(work: () => Promise<number>): Promise<void> {
     process.exitCode = await work()
   } catch (error) {
     const { message, hint, code } = explain(error)
-    process.stderr.write(`tenantry: ${message}${hint === undefined ? '' : `\n${hint}`}\n`)
+    const advice = hint === undefined ? '' : `${escapeForTerminal(hint, { keepNewlines: true })}\n`
+    process.stderr.write(`tenantry: ${escapeMessage(message)}\n${advice}`)
     process.exitCode = code
   }
 }

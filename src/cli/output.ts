@@ -1,10 +1,18 @@
-/** Results on standard output: a table for people, JSON or YAML for programs. Progress goes to standard error. */
+/**
+ * Results go to standard output: a table for people, JSON or YAML for programs. Progress goes to standard error. Every
+ * function here escapes control characters, so commands need not know which text came from a tenant.
+ */
 import { dump } from 'js-yaml'
+import { jsonLog } from '../cluster/log.ts'
+import { parseJson } from '../machinery/codec/json.ts'
+import { escapeForTerminal, escapeMessage } from './terminal-text.ts'
 
-/** Columns padded to their widest cell, three spaces between them, as kubectl does. */
+const escapeLines = (text: string): string => escapeForTerminal(text, { keepNewlines: true })
+
+/** Pads columns to their widest cell, with three spaces between them, as kubectl does. */
 export function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
-  const all = [header, ...rows]
-  const widths = header.map((_, column) => Math.max(...all.map((row) => row[column]!.length)))
+  const all = [header, ...rows].map((row) => row.map((cell) => escapeForTerminal(cell)))
+  const widths = header.map((_, column) => all.reduce((width, row) => Math.max(width, row[column]!.length), 0))
   return (
     all
       .map((row) =>
@@ -14,14 +22,31 @@ export function table(header: readonly string[], rows: readonly (readonly string
   )
 }
 
-/** Prints a value in the asked format; `asTable` is called for tables only. */
+/** Prints a value in the requested format. `asTable` is called only for formats other than JSON and YAML. */
 export function print(format: string | undefined, value: unknown, asTable: () => string): void {
-  if (format === 'json') process.stdout.write(`${JSON.stringify(value, null, 2)}\n`)
-  else if (format === 'yaml') process.stdout.write(dump(value, { noRefs: true, lineWidth: -1 }))
-  else process.stdout.write(asTable())
+  if (format === 'json') process.stdout.write(escapeLines(`${JSON.stringify(value, null, 2)}\n`))
+  else if (format === 'yaml') process.stdout.write(formatYaml(value))
+  else process.stdout.write(escapeLines(asTable()))
 }
 
-/** A line for people, on standard error. */
+/**
+ * js-yaml writes bidirectional controls raw, and an escape is valid only in double quotes. Each such character therefore
+ * passes through js-yaml as a marker that starts with U+0001, which forces double quotes.
+ */
+function formatYaml(value: unknown): string {
+  const marker = crypto.randomUUID()
+  const marked = JSON.stringify(value).replace(/[^ -~]/g, (character) =>
+    escapeForTerminal(character).replace('\\u', `\\u0001${marker}`),
+  )
+  return dump(parseJson(marked), { noRefs: true, lineWidth: -1 }).replaceAll(`\\x01${marker}`, '\\u')
+}
+
+/** Prints a message for people on standard error. */
 export function say(line: string): void {
-  process.stderr.write(`${line}\n`)
+  process.stderr.write(`${escapeMessage(line)}\n`)
+}
+
+/** Creates the JSON log of a long-running command, on standard error. */
+export function createStderrLog(level: 'info' | 'warn'): ReturnType<typeof jsonLog> {
+  return jsonLog((line) => process.stderr.write(escapeLines(line)), level)
 }

@@ -9,7 +9,6 @@ import type { HostLoops } from '../../controllers/sets.ts'
 import { isCidr, parsePrefix } from '../../machinery/ip.ts'
 import type { PodGuard } from '../../apiserver/admission/pod-guard.ts'
 import type { ClusterFacts } from '../../cluster/contract.ts'
-import { jsonLog } from '../../cluster/log.ts'
 import { OutdatedError } from '../../cluster/seen.ts'
 import { ONLY_CLUSTER, openStore } from '../../cluster/store.ts'
 import type { PodRules } from '../../syncer/rules/walls.ts'
@@ -17,6 +16,7 @@ import { integer, text, type Command } from '../command.ts'
 import { authenticationOf, authenticationOptions } from '../serving/authentication.ts'
 import { auditOf, auditOptions } from '../serving/audit.ts'
 import { CliError, exitCodes } from '../errors.ts'
+import { createStderrLog } from '../output.ts'
 import { makeDataDir } from '../paths.ts'
 import { reachOf, reachOptions } from '../serving/reach.ts'
 import { interrupted, parentEnded } from '../signals.ts'
@@ -160,7 +160,7 @@ export const command: Command = {
       import('../../cluster/simulated.ts'),
     ])
     const child = process.send === undefined ? undefined : await import('../serving/child.ts')
-    const runtime = new Runtime({ log: jsonLog((line) => process.stderr.write(line), 'warn'), store: await opening })
+    const runtime = new Runtime({ log: createStderrLog('warn'), store: await opening })
     const manager = tenants ? child?.parent() : undefined
     let optimizes = manager === undefined
     if (manager !== undefined) {

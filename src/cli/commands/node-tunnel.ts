@@ -3,9 +3,9 @@ import { systemClock } from '../../client/clock.ts'
 import { loadContext } from '../../client/kubeconfig.ts'
 import { keepNodeTunnel } from '../../client/node-tunnel/node-tunnel.ts'
 import { Streams } from '../../client/streams/streams.ts'
-import { jsonLog } from '../../cluster/log.ts'
 import { text, type Command } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
+import { createStderrLog } from '../output.ts'
 import { interrupted } from '../signals.ts'
 
 const KUBELET = '127.0.0.1:10250'
@@ -52,7 +52,7 @@ export const command: Command = {
         kubelet,
         clock: systemClock,
         random: Math.random,
-        log: jsonLog((line) => process.stderr.write(line), 'info'),
+        log: createStderrLog('info'),
       },
       over.signal,
     )

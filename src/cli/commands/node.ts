@@ -1,10 +1,9 @@
 import { hostname } from 'node:os'
 import { systemClock } from '../../client/clock.ts'
-import { jsonLog } from '../../cluster/log.ts'
 import { text, type Command } from '../command.ts'
 import { exitCodes } from '../errors.ts'
 import { openHost } from '../host.ts'
-import { say } from '../output.ts'
+import { createStderrLog, say } from '../output.ts'
 import { interrupted } from '../signals.ts'
 
 export const command: Command = {
@@ -42,7 +41,7 @@ export const command: Command = {
       import('../../dataplane/find.ts'),
       import('../../dataplane/node-services.ts'),
     ])
-    const log = jsonLog((line) => process.stderr.write(line), 'info')
+    const log = createStderrLog('info')
     const services = new NodeServices({ client: host.client, node, clock: systemClock, log, find: findPlaces })
     services.start()
     log.info('leads pods to Services', { node })

@@ -3,11 +3,11 @@ import { systemClock } from '../../client/clock.ts'
 import { resources } from '../../client/resources.ts'
 import { ControllerEngine } from '../../controllers/engine.ts'
 import { joiningNodes } from '../../controllers/sets.ts'
-import { jsonLog } from '../../cluster/log.ts'
 import { FencedClient } from '../../manager/tenure/fenced.ts'
 import { TakenError, Tenure } from '../../manager/tenure/tenure.ts'
 import { integer, type Command } from '../command.ts'
 import { CliError, exitCodes, explain } from '../errors.ts'
+import { createStderrLog } from '../output.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import { interrupted } from '../signals.ts'
 
@@ -44,7 +44,7 @@ async function simulate(host: OpenHost, nodes: number, signal: AbortSignal): Pro
   const there = await host.client.list(resources.nodes).catch((error: unknown) => {
     throw explain(error, `no nodes can join ${host.label}`)
   })
-  const log = jsonLog((line) => process.stderr.write(line), 'info')
+  const log = createStderrLog('info')
   const over = Promise.withResolvers<void>()
   signal.addEventListener('abort', () => over.resolve(), { once: true })
   const tenure = new Tenure({

@@ -1,11 +1,10 @@
 import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { jsonLog } from '../../cluster/log.ts'
 import { announce, goOnBehind, keepShort } from '../background.ts'
 import { integer, text, wordsOf, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
 import { ensureNamespace } from '../new-cluster.ts'
-import { say } from '../output.ts'
+import { createStderrLog, say } from '../output.ts'
 import { defaultDataDir, makeDataDir } from '../paths.ts'
 import { reachOf, reachOptions } from '../serving/reach.ts'
 import { rulesOf, rulesOptions } from '../serving/rules.ts'
@@ -79,7 +78,7 @@ export async function startUp(input: Input, dataDir = dataDirOf(input)): Promise
   }
   const { LocalHost } = await import('../../manager/local.ts')
   makeDataDir(dataDir)
-  const log = jsonLog((line) => process.stderr.write(line), 'warn')
+  const log = createStderrLog('warn')
   const rules = await rulesOf(input)
   let local: LocalHost
   try {
