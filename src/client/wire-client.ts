@@ -133,7 +133,7 @@ export class WireClient implements Client {
   async #frames(): Promise<(chunk: Uint8Array) => Iterable<WatchEvent>> {
     const { decodeEvent } = await protobuf()
     const frames = new FrameSplitter()
-    return (chunk) => frames.push(chunk).values().map(decodeEvent)
+    return (chunk) => decodeEach(frames.push(chunk), decodeEvent)
   }
 
   async create<T extends KubeObject = KubeObject>(
@@ -233,7 +233,12 @@ export class WireClient implements Client {
 
 function lines(decode: (line: string) => unknown): (chunk: Uint8Array) => Iterable<WatchEvent> {
   const splitter = new LineSplitter()
-  return (chunk) => splitter.push(chunk).values().map(decode) as Iterable<WatchEvent>
+  return (chunk) => decodeEach(splitter.push(chunk), decode) as Iterable<WatchEvent>
+}
+
+/** Decodes lazily, so that the events before a broken one are delivered. Node 20 has no iterator helpers for this. */
+function* decodeEach<T, U>(pieces: readonly T[], decode: (piece: T) => U): Generator<U> {
+  for (const piece of pieces) yield decode(piece)
 }
 
 /** Fills in what an object is, which servers insist on. Objects of a subresource are of another kind: left alone. */
