@@ -32,6 +32,8 @@ resources:
     memory: 512Mi
   limits:
     memory: 2Gi
+# How much data a virtual cluster without spec.storeLimit may store.
+storeLimit: 256Mi
 # Group that the volume is given to, so that the manager may write whatever user it runs as. 0: none. Left out on OpenShift, which has its own.
 fsGroup: 65532
 # Seconds that the manager has to stop.

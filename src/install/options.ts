@@ -3,6 +3,7 @@
  * schema, and the documentation. The default says what an option is without a word of the user; an empty one means
  * "left out" unless `about` says else.
  */
+import { BYTES_PATTERN, DEFAULT_STORE_LIMIT } from '../manager/memory/store-limit.ts'
 import { INSTALLATION } from '../manager/virtual-cluster.ts'
 import type { Json } from './template.ts'
 
@@ -117,6 +118,13 @@ export const OPTIONS = {
     type: 'object',
     default: { requests: { cpu: '100m', memory: '512Mi' }, limits: { memory: '2Gi' } },
     about: 'What the manager requests, and its limits.',
+  },
+  storeLimit: {
+    type: 'text',
+    default: DEFAULT_STORE_LIMIT,
+    about: 'How much data a virtual cluster without spec.storeLimit may store.',
+    pattern: BYTES_PATTERN,
+    like: 'an amount such as 256Mi',
   },
   fsGroup: {
     type: 'integer',

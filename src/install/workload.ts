@@ -93,6 +93,8 @@ const container: Members = {
     each('namespaces', text(WORKS_IN, item)),
     when(nodeServices, '--service-gate'),
     when(nodeServices, image),
+    '--store-limit',
+    option('storeLimit'),
     each('extraArgs'),
   ],
   env: [

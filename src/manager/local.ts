@@ -24,7 +24,7 @@ import { hostServices } from './services.ts'
 import { syncerMetrics } from './metrics.ts'
 import { HostUsage } from './usage.ts'
 
-export interface LocalHostOptions extends StoreChoice {
+export interface LocalHostOptions extends StoreChoice, Pick<ManagerSetup, 'storeLimitBytes' | 'memoryLimitBytes'> {
   readonly log: Log
   /** Port of the host's API server. @default a free one, and the same again after a restart */
   readonly port?: number
@@ -76,6 +76,10 @@ export interface ManagerSetup
   readonly rules?: Partial<HostRules>
   /** For VirtualClusters that do not say what their pods are kept behind. */
   readonly isolation?: IsolationDefaults
+  /** For VirtualClusters without `spec.storeLimit`. @default 256 MiB */
+  readonly storeLimitBytes?: number
+  /** Of this process and its children. @default the cgroup's limit, else the machine's memory */
+  readonly memoryLimitBytes?: number
   /** Where control planes listen. @default '127.0.0.1' */
   readonly address?: string
   /**

@@ -1,5 +1,6 @@
 /** The definition of VirtualCluster, as the host's API server checks it. */
 import type { KubeObject } from '../machinery/object.ts'
+import { BYTES_PATTERN } from './memory/store-limit.ts'
 import { MAX_NAME } from './virtual-cluster.ts'
 
 /** Of the status of any kind. */
@@ -273,6 +274,13 @@ export const definition: KubeObject = {
                     default: 1,
                     description: 'Share of the syncer beside other tenants.',
                   },
+                  storeLimit: {
+                    type: 'string',
+                    maxLength: 24,
+                    pattern: BYTES_PATTERN,
+                    description:
+                      "How much data the virtual cluster may store, such as 512Mi. Past it, writes that add data are rejected. The default is the manager's --store-limit, 256Mi unless set.",
+                  },
                   paused: {
                     type: 'boolean',
                     description:
@@ -327,6 +335,14 @@ export const definition: KubeObject = {
                     type: 'object',
                     additionalProperties: { type: 'string' },
                     description: 'What it uses of the quota.',
+                  },
+                  store: {
+                    type: 'object',
+                    description: 'How much data the virtual cluster stores.',
+                    properties: {
+                      used: { type: 'string', description: 'Stored data without events, rounded up to 1Mi.' },
+                      limit: { type: 'string', description: "spec.storeLimit, or the manager's default." },
+                    },
                   },
                   outdatedPods: {
                     type: 'integer',

@@ -26,6 +26,8 @@ export interface VirtualClusterSpec {
   readonly nodeView: 'needed' | 'all'
   /** Share of the syncer's work beside other tenants, 1 to 100. */
   readonly weight: number
+  /** How much data the virtual cluster may store, as a quantity. @default the manager's `--store-limit` */
+  readonly storeLimit?: string
   /** Its API server does not answer, and its pods are taken off the host. Everything else stays. @default false */
   readonly paused?: boolean
   /** apiserver.config.k8s.io/v1 AuthenticationConfiguration without kind and version: identity tokens, anonymous. */
@@ -110,6 +112,8 @@ export interface VirtualClusterStatus {
   readonly isolation?: Walls
   /** What it uses of `isolation.quota`. */
   readonly used?: StringMap
+  /** Stored data and its limit, as quantities. */
+  readonly store?: { readonly used: string; readonly limit: string }
   /** Pods that run and could not be made today: the operator has tightened what they are kept behind. @default 0 */
   readonly outdatedPods?: number
   /** That its last changes waited until the host was told, on average; less than twice or half as much is not told anew. */

@@ -111,6 +111,11 @@ spec:
                       minimum: 1
                       maximum: 100
                       description: Share of the syncer beside other tenants.
+                    storeLimit:
+                      type: string
+                      maxLength: 24
+                      pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?(k|Ki|M|Mi|G|Gi|T|Ti)?$
+                      description: How much data the virtual cluster may store, such as 512Mi. Past it, writes that add data are rejected. The default is the manager's --store-limit, 256Mi unless set.
                     paused:
                       type: boolean
                       description: Whether its API server is stopped and its pods are taken off this cluster. Everything else stays.
@@ -593,6 +598,11 @@ spec:
                               minimum: 1
                               maximum: 100
                               description: Share of the syncer beside other tenants.
+                            storeLimit:
+                              type: string
+                              maxLength: 24
+                              pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?(k|Ki|M|Mi|G|Gi|T|Ti)?$
+                              description: How much data the virtual cluster may store, such as 512Mi. Past it, writes that add data are rejected. The default is the manager's --store-limit, 256Mi unless set.
                             paused:
                               type: boolean
                               description: Whether its API server is stopped and its pods are taken off this cluster. Everything else stays.

@@ -124,6 +124,11 @@ spec:
                   maximum: 100
                   default: 1
                   description: Share of the syncer beside other tenants.
+                storeLimit:
+                  type: string
+                  maxLength: 24
+                  pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?(k|Ki|M|Mi|G|Gi|T|Ti)?$
+                  description: How much data the virtual cluster may store, such as 512Mi. Past it, writes that add data are rejected. The default is the manager's --store-limit, 256Mi unless set.
                 paused:
                   type: boolean
                   description: Whether its API server is stopped and its pods are taken off this cluster. Everything else stays.
@@ -451,6 +456,16 @@ spec:
                   additionalProperties:
                     type: string
                   description: What it uses of the quota.
+                store:
+                  type: object
+                  description: How much data the virtual cluster stores.
+                  properties:
+                    used:
+                      type: string
+                      description: Stored data without events, rounded up to 1Mi.
+                    limit:
+                      type: string
+                      description: spec.storeLimit, or the manager's default.
                 outdatedPods:
                   type: integer
                   format: int32

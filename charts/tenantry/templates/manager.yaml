@@ -220,6 +220,8 @@ spec:
             - {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | toJson }}
             {{- end }}
             {{- end }}
+            - --store-limit
+            - {{ .Values.storeLimit | toJson }}
             {{- with .Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -13,6 +13,7 @@ import { openHost, type OpenHost } from '../host.ts'
 import type { ManagerSetup } from '../../manager/local.ts'
 import { say } from '../output.ts'
 import { defaultDataDir, makeDataDir } from '../paths.ts'
+import { memoryOptions, readMemoryFlags } from '../serving/memory.ts'
 import { serveGuardedMetrics, serveLocalMetrics } from '../serving/metrics.ts'
 import { ownPod, POD_DATA_DIR, POD_LOCAL_METRICS_PORT, POD_METRICS_PORT, POD_PROBE_PORT } from '../serving/pod.ts'
 import { serveProbes, type Check } from '../serving/probes.ts'
@@ -59,6 +60,7 @@ export const command: Command = {
     },
     ...reachOptions,
     ...rulesOptions,
+    ...memoryOptions,
     'metrics-port': {
       type: 'string',
       value: 'N',
@@ -85,6 +87,7 @@ export const command: Command = {
     const dataDir = resolve(text(input, 'data-dir') ?? (pod === undefined ? defaultDataDir() : POD_DATA_DIR))
     const probePort = integer(input, 'probe-port', 1, 65_535) ?? (pod === undefined ? undefined : POD_PROBE_PORT)
     const rules = await rulesOf(input)
+    const memory = readMemoryFlags(input)
     const store = (text(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
     await using host = await openHost({ ...input, options: { kubeconfig: input.options['kubeconfig'] } })
     let ready = false
@@ -124,6 +127,7 @@ export const command: Command = {
       store,
       reach: reachOf(input),
       ...rules,
+      ...memory,
       ...addresses(text(input, 'address'), text(input, 'advertise-address')?.split(',') ?? pod?.ips),
     })
     const render = (): string => runtime.registry.render()

@@ -6,6 +6,7 @@ import { CliError, exitCodes } from '../errors.ts'
 import { ensureNamespace } from '../new-cluster.ts'
 import { createStderrLog, say } from '../output.ts'
 import { defaultDataDir, makeDataDir } from '../paths.ts'
+import { memoryOptions, readMemoryFlags } from '../serving/memory.ts'
 import { reachOf, reachOptions } from '../serving/reach.ts'
 import { rulesOf, rulesOptions } from '../serving/rules.ts'
 import { runOptions } from '../serving/run-options.ts'
@@ -23,6 +24,7 @@ export const command: Command = {
     ...runOptions,
     ...reachOptions,
     ...rulesOptions,
+    ...memoryOptions,
   },
   words: [0, 0],
   stays: true,
@@ -88,6 +90,7 @@ export async function startUp(input: Input, dataDir = dataDirOf(input)): Promise
       store,
       reach: reachOf(input),
       ...rules,
+      ...readMemoryFlags(input),
       ...(port !== undefined && { port }),
       ...(nodes !== undefined && { nodes }),
     })
