@@ -25,6 +25,7 @@ import type { HostLoops } from './controllers/sets.ts'
 import { isReason } from './machinery/status.ts'
 import type { HostRules } from './syncer/rules/rules.ts'
 import type { Manager } from './manager/manager.ts'
+import { quoteQuantities } from './manager/quantities.ts'
 import { KUBECONFIG_KEY, type VirtualCluster, type VirtualClusterSpec } from './manager/virtual-cluster.ts'
 
 export { resources } from './client/resources.ts'
@@ -169,7 +170,7 @@ export async function createVirtualCluster(options: CreateVirtualClusterOptions)
     .catch((error: unknown) => {
       if (!isReason(error, 'AlreadyExists')) throw error
     })
-  const spec = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined))
+  const spec = Object.fromEntries(Object.entries(quoteQuantities(given)).filter(([, value]) => value !== undefined))
   const made = await host.client.create<VirtualCluster>(
     resources.virtualclusters,
     { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name, namespace }, spec },

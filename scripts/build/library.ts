@@ -9,17 +9,35 @@ export type * from './index.js' with { 'resolution-mode': 'import' }
 export declare const createCluster: typeof library.createCluster
 export declare const createVirtualCluster: typeof library.createVirtualCluster
 export declare const defaultRules: typeof library.defaultRules
+export declare const HostCluster: typeof library.HostCluster
+export type HostCluster = library.HostCluster
 export declare const resources: typeof library.resources
 export declare const StatusError: typeof library.StatusError
 export type StatusError = library.StatusError
 `
 
-/** Node 20 lacks it, and nobody wants their own Promise changed. */
-const RESOLVERS = `const withResolvers = () => {
+/**
+ * Stand-ins for what Node 20 lacks, local to the bundle so that the test's globals stay untouched. Raw JSON holds
+ * integers beyond 2^53, which must survive a read followed by an update.
+ */
+const POLYFILLS = `const withResolvers = () => {
   const made = {}
   made.promise = new Promise((resolve, reject) => Object.assign(made, { resolve, reject }))
   return made
 }
+const exactJson = JSON.rawJSON ? JSON : (() => {
+  const mark = Math.random().toString(36).slice(2)
+  const marked = new RegExp('"raw' + mark + '(-?[0-9]+)"', 'g')
+  class RawJson {
+    constructor(text) { this.rawJSON = text }
+    toJSON() { return 'raw' + mark + this.rawJSON }
+  }
+  return {
+    rawJSON: (text) => new RawJson(text),
+    isRawJSON: (value) => value instanceof RawJson,
+    stringify: (...args) => JSON.stringify(...args)?.replace(marked, '$1'),
+  }
+})()
 `
 
 /** `root` is the repository. */
@@ -32,14 +50,19 @@ export async function buildLibrary(root: string): Promise<void> {
     target: 'node20',
     logLevel: 'warning',
   }
-  const define = { 'Promise.withResolvers': 'withResolvers' }
-  await build({ ...common, format: 'esm', outfile: 'dist/library/index.js', define, banner: { js: RESOLVERS } })
+  const define = {
+    'Promise.withResolvers': 'withResolvers',
+    'JSON.rawJSON': 'exactJson.rawJSON',
+    'JSON.isRawJSON': 'exactJson.isRawJSON',
+    'JSON.stringify': 'exactJson.stringify',
+  }
+  await build({ ...common, format: 'esm', outfile: 'dist/library/index.js', define, banner: { js: POLYFILLS } })
   await build({
     ...common,
     format: 'cjs',
     outfile: 'dist/library/index.cjs',
     define: { ...define, 'import.meta.url': 'ownUrl' },
-    banner: { js: `${RESOLVERS}const ownUrl = require('node:url').pathToFileURL(__filename).href\n` },
+    banner: { js: `${POLYFILLS}const ownUrl = require('node:url').pathToFileURL(__filename).href\n` },
   })
   writeFileSync(join(root, 'dist/library/index.d.cts'), TYPES)
 }

@@ -105,10 +105,12 @@ export class WireClient implements Client {
   ): AsyncGenerator<WatchEvent<T>> {
     const { namespace, subresource: _, signal, unmanaged = false, ...parameters } = query
     const decode = unmanaged ? parseUnmanaged : parseJson
-    const initial = parameters.sendInitialEvents === true
-    const path =
-      resourcePath(resource, namespace) +
-      queryString({ watch: true, ...parameters, ...(initial ? { resourceVersionMatch: 'NotOlderThan' } : {}) })
+    // `false` differs from an absent parameter, with which the server sends the current state first.
+    const initial = parameters.sendInitialEvents !== undefined && {
+      sendInitialEvents: String(parameters.sendInitialEvents),
+      resourceVersionMatch: 'NotOlderThan',
+    }
+    const path = resourcePath(resource, namespace) + queryString({ watch: true, ...parameters, ...initial })
     const ended = signal === undefined ? this.#closed.signal : AbortSignal.any([signal, this.#closed.signal])
     if (ended.aborted) return
     let events: ((chunk: Uint8Array) => Iterable<WatchEvent>) | undefined

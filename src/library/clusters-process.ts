@@ -20,6 +20,9 @@ interface Waiting {
 export class ClustersProcess {
   readonly #child: ChildProcess
   readonly #waiting = new Map<number, Waiting>()
+  readonly #log: Log | undefined
+  readonly #endHandlers: (() => void)[] = []
+  readonly #exited: Promise<void>
   #last = 0
   #ended: Error | undefined
 
@@ -32,9 +35,18 @@ export class ClustersProcess {
 
   private constructor(child: ChildProcess, log: Log | undefined) {
     this.#child = child
-    child.on('message', (message) => this.#hear(message as Answer, log))
-    child.once('error', (error) => this.#end(error))
-    child.once('exit', (code, signal) => this.#end(new Error(`the clusters' process ended with ${signal ?? code}`)))
+    this.#log = log
+    child.on('message', (message) => this.#hear(message as Answer))
+    this.#exited = new Promise((resolve) => {
+      const lost = (error: Error): void => {
+        // Requests fail with the error; informers would stop without a trace.
+        if (this.#ended === undefined) this.#warn(error.message)
+        this.#end(error)
+        resolve()
+      }
+      child.on('error', lost)
+      child.once('exit', (code, signal) => lost(new Error(`the clusters' process ended with ${signal ?? code}`)))
+    })
     // A test that forgets to close its clusters ends all the same, and they with it.
     child.unref()
     child.channel?.unref()
@@ -52,19 +64,43 @@ export class ClustersProcess {
       server,
       call: async ({ signal, guard, ...call }) => {
         guard?.()
-        return this.ask({ do: 'call', cluster, call }, signal)
+        return this.#logged(server, call, this.ask({ do: 'call', cluster, call }, signal))
       },
-      open: ({ signal, ...call }) => this.#open(cluster, call, signal),
+      open: ({ signal, ...call }) => this.#logged(server, call, this.#open(cluster, call, signal)),
       close: () => Promise.resolve(),
     }
   }
 
+  /** Whether the process was stopped or has exited. */
+  get ended(): boolean {
+    return this.#ended !== undefined
+  }
+
+  /** Calls `handler` when the process is stopped or exits, before pending requests fail. */
+  onEnd(handler: () => void): void {
+    if (this.ended) handler()
+    else this.#endHandlers.push(handler)
+  }
+
   stop(): Promise<void> {
-    if (this.#ended !== undefined) return Promise.resolve()
-    const ended = new Promise<void>((resolve) => this.#child.once('exit', () => resolve()))
+    this.#end(new Error('the host cluster is closed'))
     this.#child.ref()
-    this.#child.disconnect()
-    return ended
+    if (this.#child.connected) this.#child.disconnect()
+    return this.#exited
+  }
+
+  async #logged<T>(server: string, { method, path }: Request, response: Promise<T>): Promise<T> {
+    const started = performance.now()
+    const log = (result: string): void =>
+      this.#log?.debug(`${method} ${server}${path}: ${result} (${Math.round(performance.now() - started)} ms)`)
+    try {
+      const value = await response
+      log('ok')
+      return value
+    } catch (error) {
+      log(error instanceof StatusError ? `${error.code} ${error.reason}` : String(error))
+      throw error
+    }
   }
 
   async #open(cluster: number, call: Request, signal?: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
@@ -129,14 +165,24 @@ export class ClustersProcess {
       error: (error) => (done(), waiting.error(error)),
     })
     this.#child.channel?.ref()
-    this.#child.send({ id, ...question })
+    this.#send({ id, ...question })
     return id
   }
 
   #abort(id: number): void {
     if (!this.#waiting.has(id)) return
     this.#forget(id)
-    if (this.#child.connected) this.#child.send({ abort: id } satisfies Abort)
+    this.#send({ abort: id })
+  }
+
+  /** A message can only be lost when the process exits, and the exit fails every pending request. */
+  #send(message: (Question & { readonly id: number }) | Abort): void {
+    this.#child.send(message, () => undefined)
+  }
+
+  #warn(message: string): void {
+    if (this.#log === undefined) process.emitWarning(message, 'TenantryWarning')
+    else this.#log.warn(message)
   }
 
   #forget(id: number): void {
@@ -144,8 +190,10 @@ export class ClustersProcess {
     if (this.#waiting.size === 0) this.#child.channel?.unref()
   }
 
-  #hear(answer: Answer, log: Log | undefined): void {
-    if ('log' in answer) return log?.[answer.log](answer.msg, answer.fields)
+  #hear(answer: Answer): void {
+    if ('warning' in answer) return this.#warn(answer.warning)
+    // `console` would print a missing argument as "undefined".
+    if ('log' in answer) return this.#log?.[answer.log](answer.msg, ...(answer.fields ? [answer.fields] : []))
     const waiting = this.#waiting.get(answer.id)
     if ('piece' in answer) waiting?.piece?.(answer.piece)
     else if ('error' in answer) waiting?.error(errorOf(answer.error))
@@ -154,6 +202,7 @@ export class ClustersProcess {
 
   #end(error: Error): void {
     this.#ended ??= error
+    for (const handler of this.#endHandlers.splice(0)) handler()
     for (const waiting of this.#waiting.values()) waiting.error(error)
   }
 }

@@ -2,6 +2,7 @@
  * What a test has of a cluster. It runs in a process of its own, so that a test may wait synchronously (`execFileSync` of
  * kubectl), and on whatever Node and test runner there is.
  */
+import type { Limit } from '../apiserver/admission/limit-ranger.ts'
 import type { ReachOptions } from '../apiserver/dial/reach.ts'
 import type {
   DeleteQuery,
@@ -15,11 +16,30 @@ import type {
   Where,
   WriteQuery,
 } from '../client/contract.ts'
-import type { KubeObject } from '../machinery/object.ts'
+import type { KubeObject, ObjectMeta } from '../machinery/object.ts'
 import type { VirtualCluster, VirtualClusterSpec } from '../manager/virtual-cluster.ts'
 import type { HostRules } from '../syncer/rules/rules.ts'
 
-/** `T`: any type of a Kubernetes object, such as those of `kubernetes-types` and `@kubernetes/client-node`. */
+/** An object literal with the fields that the server may add. Interfaces and classes declare their own fields. */
+type Extended<T> = T extends readonly (infer Item)[]
+  ? ([Item] extends [never] ? KubeObject[string] : Extended<Item>)[]
+  : T extends Record<string, unknown>
+    ? { [Field in keyof T]: Extended<T[Field]> } & Record<string, KubeObject[string]>
+    : T
+
+/** The result of a write: the type `T` if the caller names or expects one, else the type of the object that was sent. */
+type Written<T, Sent> = [T] extends [never]
+  ? Sent extends Record<string, unknown>
+    ? { metadata: ObjectMeta } & Extended<Sent> & Sent & KubeObject
+    : Sent
+  : T
+
+/**
+ * `T`: any type of a Kubernetes object, such as those of `kubernetes-types` and `@kubernetes/client-node`.
+ *
+ * A call on a single object that names no namespace uses `default`, or the namespace of an existing cluster's context.
+ * When a write resolves, the informers of the same client show it.
+ */
 export interface Client {
   get<T extends object = KubeObject>(resource: Resource, name: string, where?: Where): Promise<T>
   list<T extends object = KubeObject>(resource: Resource, query?: ListQuery): Promise<List<T>>
@@ -29,15 +49,21 @@ export interface Client {
     query?: WatchQuery,
   ): AsyncIterable<WatchEvent<T & KubeObject>>
   /** With a subresource (`binding`, `eviction`, `token`), `name` says whose. */
-  create<T extends object = KubeObject>(
+  create<T extends object = never, Sent extends object = T | KubeObject>(
     resource: Resource,
-    object: T,
+    object: Sent,
     query?: WriteQuery & { readonly name?: string },
-  ): Promise<T>
-  update<T extends object = KubeObject>(resource: Resource, object: T, query?: WriteQuery): Promise<T>
+  ): Promise<Written<T, Sent>>
+  update<T extends object = never, Sent extends object = T | KubeObject>(
+    resource: Resource,
+    object: Sent,
+    query?: WriteQuery,
+  ): Promise<Written<T, Sent>>
+  /** The field manager of an apply patch is `tenantry` unless `query` names one. */
   patch<T extends object = KubeObject>(resource: Resource, name: string, patch: Patch, query?: WriteQuery): Promise<T>
   /** Answers the object if it still exists (finalizers, grace), else nothing. */
   delete(resource: Resource, name: string, query?: DeleteQuery): Promise<KubeObject | undefined>
+  /** Without a namespace, this deletes the matching objects of all namespaces. */
   deleteCollection(
     resource: Resource,
     query?: DeleteQuery & { readonly labelSelector?: string; readonly fieldSelector?: string },
@@ -59,7 +85,7 @@ export interface List<T> {
 interface Definitions {
   /**
    * Files with CustomResourceDefinitions, or folders of such files (`.yaml`, `.yml`, `.json`): served when the promise
-   * resolves. Other objects in them are left out.
+   * resolves. A warning names every file, subfolder and other object that is skipped.
    */
   readonly crds?: string | readonly string[]
 }
@@ -92,7 +118,10 @@ export interface CreateClusterOptions extends Definitions {
   readonly reach?: ReachOptions
   /** What objects of virtual clusters may say to this one. @default `defaultRules` */
   readonly rules?: Partial<HostRules>
-  /** @default none */
+  /**
+   * Receives each step (`info`), each request of the library's clients (`debug`), and the clusters' own messages.
+   * @default warnings about files go to `process.emitWarning`
+   */
   readonly log?: Log
 }
 
@@ -127,16 +156,87 @@ export interface TestCluster extends AsyncDisposable {
   close(): Promise<void>
 }
 
-/** A cluster that can carry virtual ones. */
+/** A running control plane of a virtual cluster. */
+export interface ControlPlane {
+  readonly endpoint: { readonly host: string; readonly port: number }
+  /** The tenant admin's, as text. */
+  readonly kubeconfig: string
+  /** Acts as the syncer's user. */
+  readonly client: Client
+  /** Acts as the tenant's admin. */
+  readonly admin: Client
+}
+
+/** The syncer of a host. `uid` is the uid of a VirtualCluster. */
+export interface Syncer {
+  /** Does nothing: the syncer is already running. */
+  start(): Promise<void>
+  stop(): Promise<void>
+  /** Always rejects: a tenant's client cannot be passed to another process. `tenantry/in-process` supports it. */
+  add(tenant: object): Promise<void>
+  /** Stops syncing a virtual cluster; its host objects stay. */
+  remove(uid: string): void
+  setWeight(uid: string, weight: number): void
+  /** The virtual clusters that have objects on the host. */
+  clustersOnHost(): Set<string>
+  /** Deletes the host objects of a removed virtual cluster, and resolves when they are gone. */
+  purge(uid: string, signal?: AbortSignal): Promise<void>
+  /** Compares all tenant objects with their host objects once. */
+  scan(): Promise<void>
+  hostPod(
+    uid: string,
+    namespace: string,
+    name: string,
+  ): { readonly pod: KubeObject; readonly node: KubeObject | undefined } | undefined
+  hostService(uid: string, namespace: string, name: string): KubeObject | undefined
+  /** The number of queued changes: `down` to the host, `up` to the tenant. */
+  waiting(direction: 'down' | 'up', uid?: string): number
+}
+
+/** The manager of a host: it runs a control plane for each VirtualCluster. */
+export interface Manager {
+  readonly syncer: Syncer
+  /** Does nothing: the manager is already running. */
+  start(): Promise<void>
+  /** Stops all control planes; their data and their host objects stay. */
+  stop(): Promise<void>
+  /** The running control plane of the VirtualCluster with this uid. */
+  controlPlane(uid: string): ControlPlane | undefined
+  /** Reconciles a virtual cluster again as if its control plane had exited. */
+  revisit(uid: string): void
+}
+
+/** The key of the method that creates a virtual cluster. Registered, so that `import` and `require` share it. */
+export const virtual: unique symbol = Symbol.for('tenantry.virtual')
+
+/** A cluster that can run virtual clusters. */
 export interface HostCluster extends TestCluster {
+  /** The manager, started by the first call or the first virtual cluster. */
+  manager(): Promise<Manager>
   /** @internal */
   readonly [virtual]: (options: CreateVirtualClusterOptions) => Promise<TestVirtualCluster>
 }
 
-/** How a virtual cluster gets onto its host. */
-export const virtual: unique symbol = Symbol('virtual')
+/** The class of what `createCluster` returns. All members are own properties, so that a host can be destructured. */
+export const HostCluster = class HostCluster {
+  constructor(members: object) {
+    Object.assign(this, members)
+  }
+} as new (members: HostCluster) => HostCluster
 
-export interface CreateVirtualClusterOptions extends Partial<VirtualClusterSpec>, Definitions {
+/** As in YAML, a quantity is a string or a number: `'500m'`, `0.5`. */
+type Quantities = Readonly<Record<string, string | number>>
+
+type Isolation = Omit<NonNullable<VirtualClusterSpec['isolation']>, 'quota' | 'limits'> & {
+  /** As `spec.hard` of a ResourceQuota, summed over all namespaces. */
+  readonly quota?: Quantities
+  /** As `spec.limits` of a LimitRange, in every namespace. */
+  readonly limits?: readonly { readonly [Field in keyof Limit]: Field extends 'type' ? string : Quantities }[]
+}
+
+export interface CreateVirtualClusterOptions extends Partial<Omit<VirtualClusterSpec, 'isolation'>>, Definitions {
+  /** An isolation profile, and settings that override it. */
+  readonly isolation?: Isolation
   /** Unique in its namespace. */
   readonly name: string
   /** Namespace of the VirtualCluster on the host. @default 'tenantry' */

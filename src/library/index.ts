@@ -11,20 +11,23 @@
  * ```
  */
 import { resolve } from 'node:path'
-import { WireClient } from '../client/wire-client.ts'
+import { LibraryClient } from './client.ts'
 import { ClustersProcess } from './clusters-process.ts'
 import {
+  HostCluster,
   virtual,
   type AddedUser,
   type Client,
   type CreateClusterOptions,
   type CreateVirtualClusterOptions,
-  type HostCluster,
+  type Manager,
   type TestCluster,
   type TestVirtualCluster,
 } from './contract.ts'
 import type { Started } from './messages.ts'
+import { connectManager } from './remote-manager.ts'
 
+export { HostCluster } from './contract.ts'
 export { resources } from '../client/resources.ts'
 export { StatusError } from '../machinery/status.ts'
 export { defaultRules, type HostRules } from '../syncer/rules/rules.ts'
@@ -35,11 +38,13 @@ export type { VirtualCluster, VirtualClusterSpec } from '../manager/virtual-clus
 export type {
   AddedUser,
   Client,
+  ControlPlane,
   CreateClusterOptions,
   CreateVirtualClusterOptions,
-  HostCluster,
   List,
   Log,
+  Manager,
+  Syncer,
   TestCluster,
   TestVirtualCluster,
   User,
@@ -51,15 +56,21 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
   const running = await ClustersProcess.start(log)
   try {
     const started = await running.ask<Started>({ do: 'start', options: located(rest), logs: log !== undefined })
-    const host: HostCluster = {
+    let manager: Promise<Manager> | undefined
+    const host: HostCluster = new HostCluster({
       ...clusterOf(running, started, () => running.stop()),
+      manager: () => (manager ??= connectManager(running, (plane) => openClient(running, plane))),
       [virtual]: async (asked) => {
         const { host: _, ...wanted } = asked
         const made = await running.ask<Started>({ do: 'virtual', options: located(wanted) })
-        const close = () => running.ask<void>({ do: 'close', cluster: made.cluster })
+        // Closing the host closes its virtual clusters, so there is nothing left to fail.
+        const close = () =>
+          running.ask<void>({ do: 'close', cluster: made.cluster }).catch((error: unknown) => {
+            if (!running.ended) throw error
+          })
         return { ...clusterOf(running, made, close), host, object: made.object! }
       },
-    }
+    })
     return host
   } catch (error) {
     await running.stop()
@@ -85,27 +96,31 @@ function located<T extends { readonly crds?: string | readonly string[] }>(optio
   return options.crds === undefined ? options : { ...options, crds: [options.crds].flat().map((path) => resolve(path)) }
 }
 
-function clusterOf(
-  running: ClustersProcess,
-  { cluster, url, kubeconfig }: Started,
-  end: () => Promise<void>,
-): TestCluster {
-  const client = clientOf(running, cluster, url)
+function clusterOf(running: ClustersProcess, started: Started, end: () => Promise<void>): TestCluster {
+  const { cluster, url, kubeconfig } = started
+  const client = openClient(running, started)
+  const clients = [client]
   let closing: Promise<void> | undefined
-  const close = (): Promise<void> => (closing ??= client.close().then(end))
+  const close = (): Promise<void> => (closing ??= Promise.all(clients.map((one) => one.close())).then(end))
   return {
     client,
     url,
     kubeconfig,
     async addUser(user): Promise<AddedUser> {
       const added = await running.ask<Started>({ do: 'user', cluster, user })
-      return { kubeconfig: added.kubeconfig, client: clientOf(running, added.cluster, url) }
+      const own = openClient(running, added)
+      clients.push(own)
+      return { kubeconfig: added.kubeconfig, client: own }
     },
     close,
     [Symbol.asyncDispose]: close,
   }
 }
 
-/** What types say of objects is the caller's word: nobody looks at it at run time. */
-const clientOf = (running: ClustersProcess, cluster: number, url: string): Client =>
-  new WireClient(running.wire(cluster, url)) as unknown as Client
+/** The client closes with the clusters' process: its informers would otherwise retry for ever. */
+function openClient(running: ClustersProcess, { cluster, url, namespace }: Started): Client {
+  const client = new LibraryClient(running.wire(cluster, url), namespace)
+  running.onEnd(() => void client.close())
+  // The caller's object types are not checked at run time.
+  return client as unknown as Client
+}

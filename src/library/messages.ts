@@ -2,7 +2,14 @@
 import type { Call } from '../client/transport.ts'
 import type { Status } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/virtual-cluster.ts'
-import type { CreateClusterOptions, CreateVirtualClusterOptions, User } from './contract.ts'
+import type {
+  ControlPlane,
+  CreateClusterOptions,
+  CreateVirtualClusterOptions,
+  Manager,
+  Syncer,
+  User,
+} from './contract.ts'
 
 /** What can be told of a call. */
 export type Request = Omit<Call, 'signal' | 'guard'>
@@ -14,11 +21,26 @@ export type Question =
   | { readonly do: 'user'; readonly cluster: number; readonly user: User }
   | { readonly do: 'call' | 'open'; readonly cluster: number; readonly call: Request }
   | { readonly do: 'close'; readonly cluster: number }
+  | { readonly do: 'manager' }
+  | { readonly do: 'manage'; readonly call: ManagerCall }
+
+export interface ManagerCall {
+  readonly method: Exclude<keyof Manager, 'start' | 'syncer'> | `syncer.${Exclude<keyof Syncer, 'start' | 'add'>}`
+  readonly args: readonly unknown[]
+}
+
+export interface RunningControlPlane {
+  readonly endpoint: ControlPlane['endpoint']
+  readonly admin: Started
+  readonly asSyncer: Started
+}
 
 export interface Started {
   readonly cluster: number
   readonly url: string
   readonly kubeconfig: string
+  /** The namespace of the kubeconfig's context. */
+  readonly namespace?: string
   readonly object?: VirtualCluster
 }
 
@@ -38,6 +60,8 @@ export type Answer =
   | { readonly id: number; readonly error: Failure }
   /** A piece of what `open` gives; it ends with a value. */
   | { readonly id: number; readonly piece: string }
+  /** Must reach the user even without a log. */
+  | { readonly warning: string }
   | {
       readonly log: 'debug' | 'info' | 'warn' | 'error'
       readonly msg: string

@@ -1,14 +1,18 @@
 /** The process of a test's clusters: does what {@link Question}s ask until the test's process lets go. */
+import { SYNCER_USER } from '../apiserver/authn/engine.ts'
 import { HttpsClient } from '../client/https.ts'
 import { podsCanBeMade } from '../client/informer/found.ts'
 import { formatKubeconfig, loadKubeconfig, parseKubeconfig } from '../client/kubeconfig.ts'
 import type { Connection } from '../client/connection.ts'
-import { Transport } from '../client/transport.ts'
-import { createCluster, createVirtualCluster, type HostCluster } from '../index.ts'
+import { Transport, type TransportOptions } from '../client/transport.ts'
+import { createCluster, createVirtualCluster, type CreateVirtualClusterOptions, type HostCluster } from '../index.ts'
 import type { Log } from '../controllers/contract.ts'
 import { StatusError } from '../machinery/status.ts'
-import { installDefinitions } from './definitions.ts'
-import type { Abort, Answer, Failure, Question, Started } from './messages.ts'
+import type { ControlPlane } from '../manager/contract.ts'
+import type { Manager } from '../manager/manager.ts'
+import { serveBlockingCalls } from './blocking-channel.ts'
+import { installDefinitions, readDefinitions } from './definitions.ts'
+import type { Abort, Answer, Failure, ManagerCall, Question, RunningControlPlane, Started } from './messages.ts'
 import { newUser } from './users.ts'
 
 interface Served {
@@ -22,50 +26,126 @@ const asked = new Map<number, AbortController>()
 let last = 0
 let host: HostCluster | undefined
 
-const tell = (answer: Answer): void => void (process.connected && process.send!(answer))
+/** The test's process may disconnect while a message is being written; without a callback, that error is fatal. */
+const tell = (answer: Answer): void => void (process.connected && process.send!(answer, () => undefined))
 
-const log = (level: keyof Log) => (msg: string, fields?: Record<string, unknown>) =>
+const forward = (level: keyof Log) => (msg: string, fields?: Record<string, unknown>) =>
   tell({ log: level, msg, ...(fields !== undefined && { fields }) })
+const log: Log = { debug: forward('debug'), info: forward('info'), warn: forward('warn'), error: forward('error') }
+const warn = (warning: string): void => tell({ warning })
 
-function serve(connection: Connection, kubeconfig: string, close: () => Promise<void>): Started {
+function serve(
+  connection: Connection,
+  kubeconfig: string,
+  close = (): Promise<void> => Promise.resolve(),
+  options?: TransportOptions,
+): Started {
   const cluster = ++last
-  served.set(cluster, { connection, transport: new Transport(connection), close })
-  return { cluster, url: connection.server, kubeconfig }
+  const { server: url, namespace } = connection
+  served.set(cluster, { connection, transport: new Transport(connection, options), close })
+  return { cluster, url, kubeconfig, ...(namespace !== undefined && { namespace }) }
 }
 
 async function start({ options, logs }: Question & { do: 'start' }): Promise<Started> {
   const { existing, crds, ...rest } = options
+  const definitions = await readDefinitions(crds, warn)
   if (existing !== undefined) {
     const { kubeconfig: path, context } = existing
     const connection = await loadKubeconfig({
       ...(path !== undefined && { path }),
       ...(context !== undefined && { context }),
     })
-    await installDefinitions(connection, crds)
-    return serve(connection, formatKubeconfig('existing', connection), async () => undefined)
+    log.info(`using the existing cluster at ${connection.server}`)
+    await installDefinitions(connection, definitions, log)
+    return serve(connection, formatKubeconfig('existing', connection))
   }
-  const heard = { debug: log('debug'), info: log('info'), warn: log('warn'), error: log('error') }
-  const made = await createCluster({ ...rest, ...(logs && { log: heard }) })
-  host = made
-  const connection = parseKubeconfig(made.kubeconfig)
-  await installDefinitions(connection, crds)
-  return serve(connection, made.kubeconfig, async () => made[Symbol.asyncDispose]())
+  host = await createCluster({ ...rest, ...(logs && { log }) })
+  log.info(`host cluster is ready at ${host.url}`)
+  const connection = parseKubeconfig(host.kubeconfig)
+  await installDefinitions(connection, definitions, log)
+  return serve(connection, host.kubeconfig)
+}
+
+function embeddedHost(): HostCluster {
+  if (host !== undefined) return host
+  throw new Error('an existing cluster has its own manager: create virtual clusters there with "tenantry create"')
 }
 
 async function startVirtual({ options }: Question & { do: 'virtual' }): Promise<Started> {
-  if (host === undefined)
-    throw new Error('virtual clusters on an existing cluster are made by its manager: see "tenantry create"')
   const { crds, ...rest } = options
-  const made = await createVirtualCluster({ ...rest, host })
-  const connection = parseKubeconfig(made.kubeconfig)
-  await podsCanBeMade(made.client)
-  await installDefinitions(connection, crds)
-  return { ...serve(connection, made.kubeconfig, async () => made[Symbol.asyncDispose]()), object: made.object }
+  const definitions = await readDefinitions(crds, warn)
+  const made = await createVirtualCluster({ ...rest, host: embeddedHost() } as CreateVirtualClusterOptions)
+  const close = async (): Promise<void> => {
+    await made[Symbol.asyncDispose]()
+    log.info(`virtual cluster "${rest.name}" is deleted`)
+  }
+  try {
+    const connection = parseKubeconfig(made.kubeconfig)
+    await podsCanBeMade(made.client)
+    log.info(`virtual cluster "${rest.name}" is ready at ${made.url}`)
+    await installDefinitions(connection, definitions, log)
+    return { ...serve(connection, made.kubeconfig, close), object: made.object }
+  } catch (error) {
+    // The caller gets no handle with which to free the name.
+    await close()
+    throw error
+  }
+}
+
+const planes = new WeakMap<ControlPlane, RunningControlPlane>()
+
+function servePlane(plane: ControlPlane): RunningControlPlane {
+  const { endpoint, kubeconfig } = plane
+  const known = planes.get(plane)
+  if (known?.admin.kubeconfig === kubeconfig) return known
+  const connection = parseKubeconfig(kubeconfig)
+  const asSyncer = serve(connection, kubeconfig, undefined, { actAs: SYNCER_USER })
+  const running = { endpoint, admin: serve(connection, kubeconfig), asSyncer }
+  planes.set(plane, running)
+  return running
+}
+
+function callManager(manager: Manager, { method, args }: ManagerCall, signal?: AbortSignal): unknown {
+  const { syncer } = manager
+  const [uid, namespace, name] = args as [string, string, string]
+  switch (method) {
+    case 'controlPlane': {
+      const plane = manager.controlPlane(uid)
+      return plane && servePlane(plane)
+    }
+    case 'revisit':
+      return manager.revisit(uid)
+    case 'stop':
+      return manager.stop()
+    case 'syncer.stop':
+      return syncer.stop()
+    case 'syncer.scan':
+      return syncer.scan()
+    case 'syncer.purge':
+      return syncer.purge(uid, signal)
+    case 'syncer.remove':
+      return syncer.remove(uid)
+    case 'syncer.setWeight':
+      return syncer.setWeight(uid, args[1] as number)
+    case 'syncer.clustersOnHost':
+      return [...syncer.clustersOnHost().keys()]
+    case 'syncer.hostPod':
+      return syncer.hostPod(uid, namespace, name)
+    case 'syncer.hostService':
+      return syncer.hostService(uid, namespace, name)
+    case 'syncer.waiting':
+      return syncer.waiting(...(args as Parameters<typeof syncer.waiting>))
+  }
 }
 
 async function answer(id: number, question: Question, signal: AbortSignal): Promise<unknown> {
   if (question.do === 'start') return start(question)
   if (question.do === 'virtual') return startVirtual(question)
+  if (question.do === 'manage') return callManager(await embeddedHost().manager(), question.call, signal)
+  if (question.do === 'manager') {
+    const manager = await embeddedHost().manager()
+    return serveBlockingCalls<ManagerCall>((call) => callManager(manager, call))
+  }
   const cluster = served.get(question.cluster)
   if (cluster === undefined) throw new Error('this cluster is closed')
   if (question.do === 'call') return cluster.transport.call({ ...question.call, signal })
@@ -73,7 +153,7 @@ async function answer(id: number, question: Question, signal: AbortSignal): Prom
     const client = new HttpsClient(cluster.connection)
     try {
       const connection = await newUser(client, cluster.connection, question.user)
-      return serve(connection, formatKubeconfig(question.user.name, connection), async () => undefined)
+      return serve(connection, formatKubeconfig(question.user.name, connection))
     } finally {
       await client.close()
     }

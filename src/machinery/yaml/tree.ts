@@ -60,6 +60,12 @@ export function readDocument(
   return new Parser(text, maxDepth).document()
 }
 
+/** The roots of all documents in a text; an empty document is an empty scalar. @throws YamlError */
+export function readDocuments(text: string, maxDepth: number): Node[] {
+  if (CONTROL.test(text)) throw new YamlError('control characters are not allowed')
+  return new Parser(text, maxDepth).documents()
+}
+
 type Type = Token['type']
 
 const DEFAULT_TAGS: readonly (readonly [string, string])[] = [
@@ -84,6 +90,18 @@ class Parser {
     const ends: readonly Type[] = ['document end', 'document start']
     while (ends.includes(this.next())) this.tokens.take()
     return { root, more: this.next() !== 'stream end' }
+  }
+
+  documents(): Node[] {
+    const roots: Node[] = []
+    for (let root = this.root(); root !== undefined; root = this.root()) {
+      roots.push(root)
+      this.tags.clear()
+      const separators: readonly Type[] = ['directive', 'document start', 'document end', 'stream end']
+      if (!separators.includes(this.next())) throw this.wrong('did not find expected <document start>')
+      while (this.next() === 'document end') this.tokens.take()
+    }
+    return roots
   }
 
   private root(): Node | undefined {

@@ -5,7 +5,7 @@
  */
 import { goSyntax } from '../../apply/gotext.ts'
 import { YamlError } from '../../yaml/error.ts'
-import { type MappingNode, type Node, type ScalarNode, readDocument } from '../../yaml/tree.ts'
+import { type MappingNode, type Node, type ScalarNode, readDocument, readDocuments } from '../../yaml/tree.ts'
 import { DecodeError } from '../error.ts'
 import { setOwn } from '../exact.ts'
 import type { Decoded } from '../json.ts'
@@ -22,8 +22,17 @@ const MAX_ALIAS_VALUES = 400_000
 
 /** Decodes one YAML document to JSON; bytes may be in any encoding that {@link textOf} knows. @throws DecodeError */
 export function decodeYaml(source: string | Uint8Array): Decoded {
-  const { root, more } = parse(typeof source === 'string' ? source : textOf(source))
+  const { root, more } = parse(readDocument, typeof source === 'string' ? source : textOf(source))
   if (more) throw new DecodeError('yaml: the body holds more than one document')
+  return compose(root)
+}
+
+/** Decodes every document of a file. @throws DecodeError */
+export function decodeYamlDocuments(text: string): Decoded[] {
+  return parse(readDocuments, text).map(compose)
+}
+
+function compose(root: Node | undefined): Decoded {
   const composer = new Composer()
   const value = root === undefined ? null : composer.value(root)
   return { value, problems: composer.duplicates.length === 0 ? NONE : [duplicateKeys(composer.duplicates)] }
@@ -31,9 +40,9 @@ export function decodeYaml(source: string | Uint8Array): Decoded {
 
 const NONE: readonly string[] = []
 
-function parse(text: string): ReturnType<typeof readDocument> {
+function parse<T>(read: (text: string, maxDepth: number) => T, text: string): T {
   try {
-    return readDocument(text, MAX_DEPTH)
+    return read(text, MAX_DEPTH)
   } catch (error) {
     if (error instanceof YamlError) throw new DecodeError(`yaml: ${error.message}`)
     throw error

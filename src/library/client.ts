@@ -1,0 +1,146 @@
+/**
+ * The client that the library hands to tests. It adds to the wire client what programs expect of a test cluster: a
+ * default namespace, a default field manager, and informers that show the client's own writes.
+ */
+import type { DeleteQuery, Informer, InformerOptions, Patch, Resource, Where, WriteQuery } from '../client/contract.ts'
+import type { Wire } from '../client/transport.ts'
+import { WireClient } from '../client/wire-client.ts'
+import type { KubeObject } from '../machinery/object.ts'
+
+/** The name that the API server derives from the user agent for every other kind of write. */
+const FIELD_MANAGER = 'tenantry'
+/** How long a write waits for an informer whose watch is interrupted. The write itself has succeeded by then. */
+const CATCH_UP_TIMEOUT_MS = 2000
+
+type CollectionQuery = DeleteQuery & { readonly labelSelector?: string; readonly fieldSelector?: string }
+
+export class LibraryClient extends WireClient {
+  readonly #namespace: string
+  readonly #open = new Map<Informer, { readonly resource: Resource; readonly options: InformerOptions }>()
+
+  /** @param namespace used by calls on a single object that name no namespace */
+  constructor(wire: Wire, namespace = 'default') {
+    super(wire)
+    this.#namespace = namespace
+  }
+
+  override get<T extends KubeObject>(resource: Resource, name: string, where: Where = {}): Promise<T> {
+    return super.get<T>(resource, name, this.#locate(where))
+  }
+
+  override async create<T extends KubeObject>(
+    resource: Resource,
+    object: Partial<KubeObject>,
+    query: WriteQuery & { readonly name?: string } = {},
+  ): Promise<T> {
+    const metadata = object.metadata ?? {}
+    const created = await super.create<T>(resource, { ...object, metadata }, this.#locate(query, object))
+    await this.#catchUp(resource, query.name ?? created.metadata?.name)
+    return created
+  }
+
+  override async update<T extends KubeObject>(
+    resource: Resource,
+    object: KubeObject,
+    query: WriteQuery = {},
+  ): Promise<T> {
+    const updated = await super.update<T>(resource, object, this.#locate(query, object))
+    await this.#catchUp(resource, object.metadata.name)
+    return updated
+  }
+
+  override async patch<T extends KubeObject>(
+    resource: Resource,
+    name: string,
+    patch: Patch,
+    query: WriteQuery = {},
+  ): Promise<T> {
+    const located = this.#locate(query, patch.type === 'apply' ? patch.body : {})
+    const fieldManager = query.fieldManager ?? FIELD_MANAGER
+    const patched = await super.patch<T>(resource, name, patch, { ...located, fieldManager })
+    await this.#catchUp(resource, name)
+    return patched
+  }
+
+  override async delete(resource: Resource, name: string, query: DeleteQuery = {}): Promise<KubeObject | undefined> {
+    const remaining = await super.delete(resource, name, this.#locate(query))
+    await this.#catchUp(resource, name)
+    return remaining
+  }
+
+  /** Without a namespace, this deletes what `list` returns: the matching objects of all namespaces. */
+  override async deleteCollection(resource: Resource, query: CollectionQuery = {}): Promise<void> {
+    const namespaces =
+      resource.namespaced && !query.namespace
+        ? (await this.list(resource, selectionOf(query))).items.map(({ metadata }) => metadata.namespace!)
+        : [query.namespace ?? '']
+    for (const namespace of new Set(namespaces)) await super.deleteCollection(resource, { ...query, namespace })
+    await this.#catchUp(resource)
+  }
+
+  override informer<T extends KubeObject>(resource: Resource, options: InformerOptions = {}): Informer<T> {
+    const informer = super.informer<T>(resource, options)
+    this.#open.set(informer, { resource, options })
+    return informer
+  }
+
+  override close(): Promise<void> {
+    this.#open.clear()
+    return super.close()
+  }
+
+  #locate<Query extends Where>(query: Query, object: Partial<KubeObject> = {}): Query {
+    return { ...query, namespace: query.namespace || object.metadata?.namespace || this.#namespace }
+  }
+
+  /** Waits until the open informers of a resource show the current state of the named object, or of all objects. */
+  async #catchUp(written: Resource, name?: string): Promise<void> {
+    for (const [informer, { resource, options }] of this.#open) {
+      if (options.signal?.aborted === true) this.#open.delete(informer)
+      else if (informer.synced && resource.group === written.group && resource.resource === written.resource) {
+        const byName = name === undefined ? undefined : `metadata.name=${name.replace(/[\\,=]/g, '\\$&')}`
+        const fieldSelector = [options.fieldSelector, byName].filter(Boolean).join(',')
+        // The informer reports its own failures, and they must not fail a write that has succeeded.
+        const current = await this.list(resource, { ...selectionOf(options), fieldSelector }).catch(() => undefined)
+        if (current !== undefined)
+          await waitForState(informer, current.items, Number(current.metadata.resourceVersion), name)
+      }
+    }
+  }
+}
+
+function selectionOf({ namespace = '', labelSelector = '', fieldSelector = '' }: InformerOptions): InformerOptions {
+  return { namespace, labelSelector, fieldSelector }
+}
+
+const revisionOf = (object: KubeObject | undefined): number => Number(object?.metadata.resourceVersion ?? 0)
+
+/** Resolves when the cache is at least as new as `listed`, which the server returned at `revision`. */
+function waitForState(
+  informer: Informer,
+  listed: readonly KubeObject[],
+  revision: number,
+  name: string | undefined,
+): Promise<void> {
+  const uids = new Set(listed.map(({ metadata }) => metadata.uid))
+  const isCached = (object: KubeObject): boolean =>
+    revisionOf(informer.get(object.metadata.namespace ?? '', object.metadata.name!)) >= revisionOf(object)
+  const isStale = ({ metadata }: KubeObject): boolean =>
+    (name === undefined || metadata.name === name) && !uids.has(metadata.uid)
+  const isCurrent = (): boolean => listed.every(isCached) && !informer.list().some(isStale)
+  if (isCurrent()) return Promise.resolve()
+  let timer: NodeJS.Timeout
+  let unsubscribe: () => void
+  return new Promise<void>((resolve) => {
+    timer = setTimeout(resolve, CATCH_UP_TIMEOUT_MS)
+    // A new handler first receives the whole cache; checking the state for each of those objects would be quadratic.
+    let isReplay = true
+    unsubscribe = informer.onEvent(({ object }) => {
+      if (revisionOf(object) >= revision || (!isReplay && isCurrent())) resolve()
+    })
+    isReplay = false
+  }).finally(() => {
+    clearTimeout(timer)
+    unsubscribe()
+  })
+}

@@ -1,0 +1,55 @@
+/**
+ * The one reader for the content of files that users provide: manifests, values, rules and kubeconfigs. It accepts what
+ * kubectl accepts: UTF-8 and UTF-16, JSON and YAML 1.1, several documents, and lists of objects. Unlike kubectl, it
+ * rejects a key that appears twice, because one of the two values would be lost.
+ */
+import { DecodeError } from './error.ts'
+import { decodeJson, type Decoded } from './json.ts'
+import { textOf } from './text.ts'
+import { decodeYamlDocuments } from './yaml/read.ts'
+
+/** Whether a decoded value is a mapping. Large integers are objects too, so they are excluded. */
+export function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !JSON.isRawJSON(value)
+}
+
+/** The non-empty documents of a file, with each `kind: List` replaced by its items. @throws DecodeError */
+export function decodeUserFile(content: string | Uint8Array): unknown[] {
+  // Concatenated files have a byte-order mark at the start of each part.
+  const text = (typeof content === 'string' ? content : textOf(content)).replace(/^\ufeff/gm, '')
+  if (text.includes('\0')) throw new DecodeError('it is binary, or UTF-16 without a byte-order mark; save it as UTF-8')
+  const documents = decodeAsJson(text) ?? decodeYamlDocuments(text)
+  const [duplicate] = documents.flatMap(({ problems }) => problems)
+  if (duplicate !== undefined) throw new DecodeError(duplicate)
+  return documents.flatMap(({ value }) => expandList(value))
+}
+
+/** The only document of a file, or `undefined` if the file has nothing but comments. @throws DecodeError */
+export function decodeUserDocument(content: string | Uint8Array): unknown {
+  const documents = decodeUserFile(content)
+  if (documents.length > 1)
+    throw new DecodeError(
+      `it has ${documents.length} documents, but only one is allowed; merge them or remove the others`,
+    )
+  return documents[0]
+}
+
+/** JSON has escapes that YAML 1.1 lacks (`\/`, surrogate pairs). A text that is not JSON may still be YAML. */
+function decodeAsJson(text: string): Decoded[] | undefined {
+  if (!/^\s*\{\s*"/.test(text)) return undefined
+  try {
+    return [decodeJson(text)]
+  } catch {
+    return undefined
+  }
+}
+
+function expandList(document: unknown): unknown[] {
+  if (document === null) return []
+  if (!isRecord(document)) return [document]
+  const { apiVersion, kind, items } = document
+  if (typeof kind !== 'string' || !kind.endsWith('List') || !(items === null || Array.isArray(items))) return [document]
+  // The API omits the type of each item in a typed list, such as a CustomResourceDefinitionList.
+  const type = kind === 'List' ? {} : { apiVersion, kind: kind.slice(0, -'List'.length) }
+  return (items ?? []).flatMap((item: unknown) => expandList(isRecord(item) ? { ...type, ...item } : item))
+}
