@@ -14,6 +14,7 @@ import type { Complaint } from './complaint.ts'
 import { tenantText } from './kinds/event.ts'
 import { WALL_POLICIES } from './kinds/network-policy.ts'
 import { wasOnHost } from './kinds/pod/binding.ts'
+import type { PodDepartures } from './kinds/pod/departure.ts'
 import { kindsOf, type SyncedKind } from './kinds.ts'
 import type { Namespaces } from './host/namespaces.ts'
 import type { Session } from './session/session.ts'
@@ -40,6 +41,7 @@ export interface Translated {
 export interface DownOptions {
   readonly host: Host
   readonly namespaces: Namespaces
+  readonly departures: PodDepartures
   readonly complain: Complain
   /** Called when a pod no longer waits for the host: see {@link Window}. */
   left(session: Session, key: string): void
@@ -106,13 +108,13 @@ export class Down {
       if (!under) await this.#host.delete(resources.pods, host, { gracePeriodSeconds: grace })
       return
     }
-    await forget(session, pod)
+    await this.#options.departures.finish(session, pod)
   }
 
   async #create(place: Place): Promise<void> {
     const { session, kind, object } = place
     // A pod that ran already and has no host pod is over, wherever it went while nobody watched.
-    if (kind === 'Pod' && wasOnHost(object)) return forget(session, object)
+    if (kind === 'Pod' && wasOnHost(object)) return this.#options.departures.finish(session, object)
     if (kind === 'Pod' && isTerminal(object)) return
     const key = `${object.metadata.namespace!}/${object.metadata.name!}`
     if (kind === 'Pod' && !session.window.enter(key)) return
@@ -414,17 +416,4 @@ async function tellLost(session: Session, kind: SyncedKind, object: KubeObject):
   const where = { namespace: namespace!, subresource: 'status' }
   const body = { metadata: { uid }, status }
   await ifThere(session.tenant.client.patch(session.caches.resource(kind), name!, { type: 'merge', body }, where))
-}
-
-/** Removes a tenant pod whose host pod is gone. */
-export async function forget(session: Session, pod: KubeObject): Promise<void> {
-  try {
-    await session.tenant.client.delete(resources.pods, pod.metadata.name!, {
-      namespace: pod.metadata.namespace!,
-      gracePeriodSeconds: 0,
-      preconditions: { uid: pod.metadata.uid! },
-    })
-  } catch (error) {
-    if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
-  }
 }

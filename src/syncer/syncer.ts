@@ -13,6 +13,7 @@ import { Down, type Complain } from './down.ts'
 import { HostWatch } from './host/host-watch.ts'
 import { Host } from './host/host.ts'
 import { annotations, identityOf, labels } from './identity.ts'
+import { PodDepartures } from './kinds/pod/departure.ts'
 import { Limiter } from './pace/limiter.ts'
 import { Network } from './network/network.ts'
 import { Namespaces } from './host/namespaces.ts'
@@ -115,13 +116,14 @@ export class Syncer {
     }
     const sessions = this.#sessions
     const purges = new Purges(host)
+    const departures = new PodDepartures(now)
     const onChange = (object: KubeObject, gone: boolean): void => {
       purges.changed(object)
       if (!gone) return
       this.#namespaces.gone(object)
       this.#down.gone(object)
     }
-    const watch = new HostWatch({ client: options.host, host, projected, queues, sessions, onChange })
+    const watch = new HostWatch({ client: options.host, host, projected, queues, sessions, departures, onChange })
     const onError = (error: unknown): void => options.onError?.('a scan ended early', { error: String(error) })
     this.#host = host
     this.#network = new Network({
@@ -143,13 +145,14 @@ export class Syncer {
     this.#down = new Down({
       host,
       namespaces: this.#namespaces,
+      departures,
       complain,
       left: (session, key) => queues.left(session, key),
       again: (session, kind, namespace, name) => queues.edited(session, kind, namespace, name),
       look: ({ tenant }, addresses) => this.#network.find(tenant, addresses),
     })
     this.#nodes = new NodeWriter(host)
-    this.#up = new Up(host, this.#nodes, complain)
+    this.#up = new Up(host, this.#nodes, departures, complain)
     this.#ranges = new Ranges(options.host, () => {
       for (const session of sessions.values()) queues.ranges(session)
     })

@@ -3,12 +3,13 @@ import { resources } from '../client/resources.ts'
 import { isTerminal } from '../controllers/pods.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { isReason } from '../machinery/status.ts'
-import { forget, type Complain } from './down.ts'
+import type { Complain } from './down.ts'
 import { mergeDiff } from './diff.ts'
 import type { Host } from './host/host.ts'
 import { identityOf } from './identity.ts'
 import { toTenantEvent } from './kinds/event.ts'
 import { wasOnHost } from './kinds/pod/binding.ts'
+import type { PodDepartures } from './kinds/pod/departure.ts'
 import type { SyncedKind } from './kinds.ts'
 import { copyMade } from './made.ts'
 import { isView } from '../apiserver/home.ts'
@@ -19,9 +20,11 @@ import { showVolume } from './storage/volumes.ts'
 export class Up {
   readonly #host: Host
   readonly #nodes: NodeWriter
+  readonly #departures: PodDepartures
   readonly #complain: Complain
 
-  constructor(host: Host, nodes: NodeWriter, complain: Complain) {
+  constructor(host: Host, nodes: NodeWriter, departures: PodDepartures, complain: Complain) {
+    this.#departures = departures
     this.#host = host
     this.#complain = complain
     this.#nodes = nodes
@@ -31,24 +34,22 @@ export class Up {
   async sync(session: Session, kind: SyncedKind, namespace: string, name: string): Promise<'down' | undefined> {
     const object = session.get(kind, namespace, name)
     const host = this.#host.find(kind, session.tenant, namespace, name)
+    if (kind === 'Pod') {
+      const isOver = host === undefined && object !== undefined && (isDeleting(object) || wasOnHost(object))
+      if (isOver) await this.#departures.finish(session, object)
+      // A deletion that was remembered during the call above has queued this key again, and finds the pod finished.
+      this.#departures.forget(session, namespace, name)
+      if (isOver) return undefined
+    }
     if (object === undefined) return host === undefined ? undefined : 'down'
     if (host === undefined) {
       const lost = this.#host.knows(kind) ? session.kinds.of(kind).lost?.(object, session) : undefined
       if (lost !== undefined) await this.#patch(session, kind, object, 'merge', { status: lost }, 'status')
-      const over = kind === 'Pod' && (object.metadata.deletionTimestamp !== undefined || wasOnHost(object))
-      if (!over) return 'down'
-      await forget(session, object)
-      return undefined
+      return 'down'
     }
     if (identityOf(host)!.uid !== object.metadata.uid) return 'down'
     if (kind === 'Pod' && session.walls.quota !== undefined && isTerminal(object) && !isTerminal(host)) return 'down'
-    if (
-      kind === 'Pod' &&
-      host.metadata.deletionTimestamp !== undefined &&
-      object.metadata.deletionTimestamp === undefined
-    ) {
-      await this.#deleteTenantPod(session, object, host)
-    }
+    if (kind === 'Pod' && isDeleting(host) && !isDeleting(object)) await this.#departures.evict(session, object, host)
     const upward = session.kinds.of(kind).toTenant?.(object, host, session)
     if (upward === undefined) return undefined
     if (upward.bind !== undefined) {
@@ -101,14 +102,6 @@ export class Up {
       .catch(ignoreGone)
   }
 
-  async #deleteTenantPod(session: Session, pod: KubeObject, host: KubeObject): Promise<void> {
-    await session.tenant.client.delete(resources.pods, pod.metadata.name!, {
-      namespace: pod.metadata.namespace!,
-      gracePeriodSeconds: host.metadata.deletionGracePeriodSeconds ?? 0,
-      preconditions: { uid: pod.metadata.uid! },
-    })
-  }
-
   async #bind(session: Session, pod: KubeObject, node: string): Promise<void> {
     // Node events keep a view that is there.
     if (session.nodes.get(node) === undefined) await this.#nodes.sync(session, node, true)
@@ -146,6 +139,8 @@ export class Up {
     }
   }
 }
+
+const isDeleting = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp !== undefined
 
 /** The object is gone; the cache will say so. */
 function ignoreGone(error: unknown): void {

@@ -17,6 +17,7 @@ import type { Session } from '../session/session.ts'
 import { TOLERANT } from '../session/view.ts'
 import { madeFor } from '../made.ts'
 import { isProjected, makeAgain, type Projected } from '../projected.ts'
+import type { PodDepartures } from '../kinds/pod/departure.ts'
 import { lookedAt } from '../pace/window.ts'
 
 export interface HostWatchOptions {
@@ -26,6 +27,7 @@ export interface HostWatchOptions {
   readonly queues: Queues
   /** By tenant. */
   readonly sessions: ReadonlyMap<string, Session>
+  readonly departures: PodDepartures
   /** Called with an object of ours that has come or gone. */
   readonly onChange: (object: KubeObject, gone: boolean) => void
 }
@@ -145,10 +147,16 @@ export class HostWatch {
     }
   }
 
+  #rememberDeparture(pod: KubeObject): void {
+    const session = this.#options.sessions.get(identityOf(pod)?.tenant ?? '')
+    if (session !== undefined) this.#options.departures.remember(session, pod)
+  }
+
   #watch(kind: SyncedKind): void {
     const { host, projected, queues, sessions, onChange } = this.#options
     this.#stops.push(
       host.informers[kind].onEvent((event) => {
+        if (kind === 'Pod' && event.type === 'delete') this.#rememberDeparture(event.object)
         this.changed(kind, event.object, event.type === 'delete')
         if (kind === 'Pod') this.#watchAddresses(event)
         if ((kind === 'Service' || kind === 'Gateway') && event.type === 'add') this.#appeared(kind, event.object)
