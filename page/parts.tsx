@@ -7,7 +7,7 @@ import { age } from './units.ts'
 const GOOD = new Set(['Running', 'Succeeded'])
 const BAD = new Set(['Failed', 'Unknown'])
 /** Somebody wanted it so. */
-const CALM = new Set(['Paused'])
+const CALM = new Set(['Pausing', 'Paused'])
 
 export function State({ phase, problem }: { phase: string; problem?: boolean }) {
   const how = BAD.has(phase) || problem === true ? 'bad' : GOOD.has(phase) ? 'good' : CALM.has(phase) ? 'calm' : 'soon'

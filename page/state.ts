@@ -39,7 +39,7 @@ function listed<Row extends ClusterRow | PodRow>(
 
 /** What its operator should look at; that it is paused is what somebody wanted. */
 export function troubleOf({ phase, problem, ailing }: ClusterRow): string | undefined {
-  if (problem !== undefined) return phase === 'Paused' ? undefined : problem
+  if (problem !== undefined) return phase === 'Paused' || phase === 'Pausing' ? undefined : problem
   if (ailing === undefined) return undefined
   const { count, first } = ailing
   return count === 1 ? first : `${first} (and ${count - 1} more)`

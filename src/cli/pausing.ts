@@ -8,11 +8,14 @@ import { say } from './output.ts'
 import { silenceOn } from './silence.ts'
 import { getVirtualCluster, namespaceOf, waitFor } from './virtual-clusters.ts'
 
-/** What both commands do. `phase`: in which it is then. */
+/** A pause waits for the pods, whose grace period the manager limits to 600 s. */
+export const PAUSE_TIMEOUT_SECONDS = 660
+
+/** Sets `spec.paused` and waits for `phase`. */
 export async function setPaused(input: Input, paused: boolean, phase: Phase): Promise<number> {
   const name = input.words[0]!
   const namespace = namespaceOf(input)
-  const timeout = seconds(input, 'timeout') ?? 60
+  const timeout = seconds(input, 'timeout') ?? (paused ? PAUSE_TIMEOUT_SECONDS : 60)
   await using host = await openHost(input)
   try {
     const { metadata: { uid }, status } = await getVirtualCluster(host, namespace, name) // prettier-ignore
@@ -41,7 +44,7 @@ export async function setPaused(input: Input, paused: boolean, phase: Phase): Pr
   say(
     paused
       ? `virtual cluster "${name}" is paused; "${host.again(`resume ${name}`)}" lets it go on`
-      : `virtual cluster "${name}" runs; its controllers make its pods again`,
+      : `virtual cluster "${name}" is running; its pods are starting again`,
   )
   return exitCodes.ok
 }

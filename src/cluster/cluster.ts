@@ -37,6 +37,7 @@ import { PacedClient } from './paced.ts'
 import { PatientClient } from './patient.ts'
 import { portsFor } from './port.ts'
 import { openRange } from './range.ts'
+import { prepareResume } from './resume.ts'
 import type { Cluster, ClusterFacts, ClusterOptions, Preparation } from './contract.ts'
 import { assemble, proxyAuthorities, trusted, type Parts } from './parts.ts'
 import { Sleepers } from './sleepers.ts'
@@ -48,6 +49,8 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const range = await rangeOf(options, serviceCidr)
   const serviceIp = options.serviceIp ?? firstAddress(serviceCidr)
   const advanced = options.seen !== undefined && catchUp(range, options.seen)
+  if (options.pausedAt !== undefined)
+    await prepareResume(range, { since: options.pausedAt, until: runtime.now() }, options.mixed === true)
   const naming = (more: readonly string[]) => ({
     name: options.name,
     addresses: [...new Set([address, serviceIp, ...more])],

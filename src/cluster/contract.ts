@@ -35,6 +35,8 @@ export interface ClusterOptions {
   readonly seen?: Seen
   /** A backup that its state is made of before anything else. @default the state as it is */
   readonly incoming?: Incoming
+  /** The cluster resumes from a pause that began at this time, in milliseconds since the epoch: see resume.ts. */
+  readonly pausedAt?: number
   /** Name in certificates and kubeconfigs. */
   readonly name: string
   /** Address to listen on and to tell clients; all addresses are told as this machine's own. @default '127.0.0.1' */

@@ -40,6 +40,8 @@ export interface ControlPlaneSpec {
   readonly seen?: Seen
   /** A backup that its state is made of first. @default its state as it is */
   readonly incoming?: Incoming
+  /** The cluster resumes from a pause that began at this time, in milliseconds since the epoch. */
+  readonly pausedAt?: number
 }
 
 /** A running control plane. */

@@ -297,6 +297,8 @@ export class Manager {
       syncer: this.syncer,
       now,
       signal: this.#ending.signal,
+      requeue: ({ metadata: { namespace = '', name = '' } }, delayMs) =>
+        this.#queue.addAfter(`${namespace}/${name}`, 'virtualcluster', { namespace, name }, delayMs),
       event: (object, type, reason, message) =>
         void clock.after(EVENT_PAUSE, () => recorder.record(object, { type, reason, message })),
     })

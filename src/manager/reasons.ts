@@ -4,7 +4,8 @@ import type { Condition } from './virtual-cluster.ts'
 export const REASONS = {
   Ready: {
     Serving: 'its API server answers',
-    Paused: '`spec.paused` is set: its API server is stopped, and its pods are off the host',
+    Pausing: '`spec.paused` is set and pods are terminating; the message names them',
+    Paused: '`spec.paused` is set; the pods and the API server are stopped',
     Invalid: 'a field or an annotation cannot be; the message names it',
     Error: 'something failed that is tried again; the message says what',
     StateLost: 'its state is not in the data directory of the manager',

@@ -22,6 +22,7 @@ import type { Identified } from './state/identify.ts'
 import { IsolationError, wallsOf, type IsolationDefaults } from './walls/isolation.ts'
 import { deleteKubeconfig, writeKubeconfig } from './kubeconfig-secret.ts'
 import { type Notes, Overtaken, type Finding } from './notes.ts'
+import { areAllStuck, describePausing, getPauseStart, getPollDelayMs, PAUSED, SYNC_PAUSED } from './pause.ts'
 import { ReferenceError, type References } from './references.ts'
 import type { Transfers } from './transfer/transfers.ts'
 import { keyOf, type States, type Tombstone } from './state/states.ts'
@@ -55,6 +56,8 @@ export interface ReconcilerOptions {
   now(): number
   /** Ends waiting for the host. */
   readonly signal: AbortSignal
+  /** Reconciles the VirtualCluster again after a delay. */
+  requeue(object: VirtualCluster, delayMs: number): void
   /** Writes an event on the VirtualCluster. */
   event(object: VirtualCluster, type: 'Normal' | 'Warning', reason: string, message: string): void
 }
@@ -110,7 +113,7 @@ export class Reconciler {
       current = await this.#notes.mark(object, state.id, !isLost(object, state) || decisionOf(object) !== undefined)
       await this.#options.transfers.admit(current, state)
       if (object.spec.paused === true) await this.#pause(current, state.id)
-      else {
+      else if (await this.#completePause(current, state.id)) {
         await this.#restoring(current, state)
         await this.#run(current, state)
       }
@@ -368,21 +371,43 @@ export class Reconciler {
     }
   }
 
-  /** Stops it and takes its pods off the host. Once it goes on, its controllers make others. */
+  /** Stops the pods, then the control plane. See pause.ts. */
   async #pause(object: VirtualCluster, id: string): Promise<void> {
-    const { engines, syncer, volatile } = this.#options
-    if (volatile)
+    if (this.#options.volatile)
       throw new Unacceptable(
-        'this manager keeps state in memory alone, which a pause would end: set spec.paused to false',
+        'spec.paused: the manager runs with --store memory, so a pause would lose all data; set spec.paused to false',
       )
-    this.lost(id)
-    await engines[object.spec.engine].stop(id)
-    await syncer.withdraw(id)
-    if (object.status?.phase !== 'Paused') this.#options.event(object, 'Normal', 'Paused', 'it was paused')
-    await this.#notes.status(object, 'Paused', {}, [
-      ['Ready', 'False', 'Paused', 'it is paused: its API server is stopped, and its pods are off the host'],
-      ['Synced', 'False', 'Paused', 'nothing is carried to the host cluster'],
-    ])
+    const running = this.#running.get(id)
+    // The new entry cancels the syncer's deferred start, and makes #run add the cluster to the syncer again.
+    if (running !== undefined) this.#running.set(id, { ...running, behind: '' })
+    this.#options.syncer.remove(id)
+    if (getPauseStart(this.#notes.latest(object)) === undefined)
+      await this.#notes.status(object, 'Pausing', {}, [describePausing([], this.#options.now()), SYNC_PAUSED])
+    if (!(await this.#drain(object, id))) return
+    if (this.#notes.latest(object).status?.phase !== 'Paused')
+      this.#options.event(object, 'Normal', 'Paused', 'the virtual cluster was paused')
+    await this.#notes.status(object, 'Paused', {}, [PAUSED, SYNC_PAUSED])
+  }
+
+  /** A resume first completes a pause that is in progress. Returns whether the cluster may start. */
+  async #completePause(object: VirtualCluster, id: string): Promise<boolean> {
+    const latest = this.#notes.latest(object)
+    return getPauseStart(latest) === undefined || latest.status?.phase === 'Paused' || this.#drain(object, id)
+  }
+
+  /** Deletes the running host pods, and stops the control plane once they are gone. Returns false while pods remain. */
+  async #drain(object: VirtualCluster, id: string): Promise<boolean> {
+    const { engines, syncer } = this.#options
+    const pods = await syncer.withdraw(id)
+    const now = this.#options.now()
+    if (areAllStuck(pods, now)) {
+      this.lost(id)
+      await engines[object.spec.engine].stop(id)
+    }
+    if (pods.length === 0) return true
+    await this.#notes.status(object, 'Pausing', {}, [describePausing(pods, now), SYNC_PAUSED])
+    this.#options.requeue(object, getPollDelayMs(now - (getPauseStart(this.#notes.latest(object)) ?? now)))
+    return false
   }
 
   /** @throws Undecided */
@@ -405,9 +430,10 @@ export class Reconciler {
     const expected =
       spec.incoming !== undefined || this.#options.volatile || state === 'lost' || decisionOf(object) !== undefined
     const older = expected ? 'accept' : 'refuse'
+    const pausedAt = object.spec.nodes === 'own' ? undefined : getPauseStart(this.#notes.latest(object))
     try {
       const seen = revision > 0 && { seen: { revision, older } as const }
-      return await engines[object.spec.engine].ensure({ ...spec, ...seen })
+      return await engines[object.spec.engine].ensure({ ...spec, ...seen, ...(pausedAt !== undefined && { pausedAt }) })
     } catch (error) {
       if (!(error instanceof OutdatedError)) throw error
       throw new Undecided('StateOutdated', `${error.message}. Nothing was changed on the host. ${choices}`)

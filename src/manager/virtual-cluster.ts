@@ -28,7 +28,7 @@ export interface VirtualClusterSpec {
   readonly weight: number
   /** How much data the virtual cluster may store, as a quantity. @default the manager's `--store-limit` */
   readonly storeLimit?: string
-  /** Its API server does not answer, and its pods are taken off the host. Everything else stays. @default false */
+  /** Stops the pods and then the API server. All objects and volumes are kept. @default false */
   readonly paused?: boolean
   /** apiserver.config.k8s.io/v1 AuthenticationConfiguration without kind and version: identity tokens, anonymous. */
   readonly authentication?: object
@@ -92,7 +92,7 @@ export interface Condition {
 }
 
 /** `Waiting`: for a decision of the host's operator, see LOST_STATE. */
-export type Phase = 'Pending' | 'Running' | 'Paused' | 'Waiting' | 'Failed' | 'Terminating'
+export type Phase = 'Pending' | 'Running' | 'Pausing' | 'Paused' | 'Waiting' | 'Failed' | 'Terminating'
 
 export interface VirtualClusterStatus {
   readonly phase: Phase

@@ -287,8 +287,8 @@ export class Syncer {
     return this.#purges.purge(uid, signal)
   }
 
-  /** Deletes the pods of a cluster from the host, and nothing else. The cluster must have been removed. */
-  withdraw(uid: string): Promise<void> {
+  /** Deletes the unfinished host pods of a removed cluster. Returns those that are still terminating. */
+  withdraw(uid: string): Promise<readonly KubeObject[]> {
     return this.#purges.withdraw(uid)
   }
 

@@ -103,6 +103,7 @@ export const command: Command = {
     'new-volumes': { type: 'boolean', description: 'claims whose volumes are not there get new ones' },
     'pods-run': { type: 'boolean', description: 'pods that the state has already run on the host of its manager' },
     'accept-older': { type: 'boolean', description: 'go on with an older copy, at the revision that was seen' },
+    'paused-at': { type: 'string', value: 'MS', description: 'resume from a pause that began at this Unix time' },
     ...reachOptions,
     ...authenticationOptions,
     ...auditOptions,
@@ -135,6 +136,7 @@ export const command: Command = {
     const names = (text(input, 'tls-san') ?? '').split(',').filter((name) => name !== '')
     const serviceIp = text(input, 'kubernetes-service-ip')
     const seen = integer(input, 'seen-revision', 0, Number.MAX_SAFE_INTEGER)
+    const pausedAt = integer(input, 'paused-at', 0, Number.MAX_SAFE_INTEGER)
     const older = input.options['accept-older'] === true ? 'accept' : 'refuse'
     const backup = text(input, 'from-backup')
     const role = text(input, 'role') ?? 'host'
@@ -177,6 +179,7 @@ export const command: Command = {
     const starting = startCluster({
       runtime,
       ...(seen !== undefined && { seen: { revision: seen, older } }),
+      ...(pausedAt !== undefined && { pausedAt }),
       ...(backup !== undefined && {
         incoming: {
           file: backup,

@@ -1,13 +1,13 @@
 import { hostOptions, type Command } from '../command.ts'
-import { setPaused } from '../pausing.ts'
+import { PAUSE_TIMEOUT_SECONDS, setPaused } from '../pausing.ts'
 
 export const command: Command = {
   name: 'pause',
-  summary: 'stop a virtual cluster and take its pods off the host; everything else stays',
+  summary: 'stop the pods and the API server of a virtual cluster; its objects and volumes are kept',
   usage: 'pause NAME [OPTIONS]',
   options: {
     ...hostOptions,
-    timeout: { type: 'string', value: 'TIME', description: 'how long to wait', default: '60' },
+    timeout: { type: 'string', value: 'TIME', description: 'how long to wait', default: String(PAUSE_TIMEOUT_SECONDS) },
   },
   words: [1, 1],
   names: true,

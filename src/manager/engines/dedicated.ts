@@ -188,6 +188,7 @@ export class DedicatedEngine implements Engine {
       args.push('--seen-revision', String(spec.seen.revision))
       if (spec.seen.older === 'accept') args.push('--accept-older')
     }
+    if (spec.pausedAt !== undefined) args.push('--paused-at', String(spec.pausedAt))
     if (spec.incoming !== undefined) {
       args.push('--from-backup', spec.incoming.file)
       if (spec.incoming.copy) args.push('--copy')

@@ -176,6 +176,7 @@ export class PackedEngine implements Engine {
       name: spec.name,
       ...(spec.seen !== undefined && { seen: spec.seen }),
       ...(spec.incoming !== undefined && { incoming: spec.incoming }),
+      ...(spec.pausedAt !== undefined && { pausedAt: spec.pausedAt }),
       ...(address !== undefined && { address }),
       ...(advertiseAddress !== undefined && { advertiseAddress }),
       names: spec.names,

@@ -2,6 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
+import type { Pod } from '../../controllers/objects.ts'
+import { isTerminal } from '../../controllers/pods.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isHollow } from './ending.ts'
 import type { Host } from './host.ts'
@@ -10,7 +12,11 @@ import type { SyncedKind } from '../kinds.ts'
 
 /** Milliseconds before the host is asked again while the caches do not show yet what it has, at first. */
 const BEHIND = 100
+/** A tenant cannot delay the pause or deletion of its cluster for longer than this. */
+const MAX_GRACE_SECONDS = 600
+
 type Kind = SyncedKind | 'Namespace' | 'ServiceAccount'
+type ObjectsOf = (kind: Kind) => readonly KubeObject[]
 
 export class Purges {
   readonly #host: Host
@@ -54,12 +60,21 @@ export class Purges {
     }
   }
 
-  /** Takes the pods of a cluster off the host, in the time that they ask for. What is on its way there comes first. */
-  async withdraw(uid: string): Promise<void> {
+  /**
+   * Deletes the unfinished pods of a cluster from the host, and returns those that the host still listed. Finished pods stay:
+   * they use no resources, and they hold the tenant's logs.
+   */
+  async withdraw(uid: string): Promise<readonly KubeObject[]> {
     await this.#host.settled(uid)
-    const pods = await this.#host.left(resources.pods, uid)
-    const there = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    await Promise.all(there.map((pod) => this.#host.delete(resources.pods, pod)))
+    const listed = await this.#host.left(resources.pods, uid)
+    const pods = listed.filter((pod) => !isTerminal(pod) || pod.metadata.deletionTimestamp !== undefined)
+    await Promise.all(pods.filter(needsDeletion).map((pod) => this.#deletePod(pod)))
+    return pods
+  }
+
+  #deletePod(pod: KubeObject): Promise<void> {
+    const wanted = pod.metadata.deletionGracePeriodSeconds ?? (pod as Pod).spec.terminationGracePeriodSeconds ?? 0
+    return this.#host.delete(resources.pods, pod, wanted > MAX_GRACE_SECONDS ? { gracePeriodSeconds: MAX_GRACE_SECONDS } : {})
   }
 
   #resource(kind: Kind): Resource {
@@ -67,16 +82,29 @@ export class Purges {
     return kind === 'ServiceAccount' ? resources.serviceaccounts : this.#host.resource(kind)
   }
 
-  async #delete(objectsOf: (kind: Kind) => readonly KubeObject[], asked: Set<string>): Promise<void> {
-    const own = new Set(objectsOf('Namespace').map(({ metadata }) => metadata.name!))
-    for (const kind of this.#all) {
-      const doomed = objectsOf(kind).filter(
-        ({ metadata }) =>
-          !asked.has(metadata.uid!) && !own.has(metadata.namespace ?? '') && metadata.deletionTimestamp === undefined,
+  async #delete(objectsOf: ObjectsOf, asked: Set<string>): Promise<void> {
+    for (const [kind, doomed] of this.#selectDeletions(objectsOf, asked)) {
+      await Promise.all(
+        doomed.map((one) => (kind === 'Pod' ? this.#deletePod(one) : this.#host.delete(this.#resource(kind), one))),
       )
-      await Promise.all(doomed.map((object) => this.#host.delete(this.#resource(kind), object)))
       for (const { metadata } of doomed) asked.add(metadata.uid!)
     }
+  }
+
+  /**
+   * Selects what to delete now. A host namespace takes its contents with it, but is deleted only after the pods are gone: the
+   * host's namespace controller would sleep for half of the longest grace period, however fast the pods stop.
+   */
+  #selectDeletions(objectsOf: ObjectsOf, asked: ReadonlySet<string>): [Kind, KubeObject[]][] {
+    const own = new Set(objectsOf('Namespace').map(({ metadata }) => metadata.name!))
+    const withPods = new Set(objectsOf('Pod').map(({ metadata }) => metadata.namespace!))
+    const isDue = (kind: Kind, object: KubeObject): boolean => {
+      const { uid, name, namespace = '', deletionTimestamp } = object.metadata
+      if (asked.has(uid!)) return false
+      if (kind === 'Pod') return needsDeletion(object)
+      return deletionTimestamp === undefined && (kind === 'Namespace' ? !withPods.has(name!) : !own.has(namespace))
+    }
+    return this.#all.map((kind) => [kind, objectsOf(kind).filter((object) => isDue(kind, object))])
   }
 
   /** An object has come to the host, or gone from it. */
@@ -114,21 +142,19 @@ export class Purges {
   }
 
   #fresh(uid: string, asked: ReadonlySet<string>): boolean {
-    const own = new Set(this.#host.ofTenant('Namespace', uid).map(({ metadata }) => metadata.name!))
-    return this.#all.some((kind) =>
-      this.#host
-        .ofTenant(kind, uid)
-        .some(
-          ({ metadata }) =>
-            !asked.has(metadata.uid!) && !own.has(metadata.namespace ?? '') && metadata.deletionTimestamp === undefined,
-        ),
-    )
+    const deletions = this.#selectDeletions((kind) => this.#host.ofTenant(kind, uid), asked)
+    return deletions.some(([, objects]) => objects.length > 0)
   }
 
   /** Whether the caches show nothing of a cluster. */
   #unseen(uid: string): boolean {
     return this.#all.every((kind) => this.#host.ofTenant(kind, uid).every((object) => isOver(kind, object)))
   }
+}
+
+/** Whether a pod is not terminating yet, or with a grace period above the limit. */
+function needsDeletion({ metadata }: KubeObject): boolean {
+  return metadata.deletionTimestamp === undefined || (metadata.deletionGracePeriodSeconds ?? 0) > MAX_GRACE_SECONDS
 }
 
 /** Nobody is given a name of a namespace again, so that its empty shell is waited for by nobody. */
