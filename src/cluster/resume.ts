@@ -89,7 +89,9 @@ async function rewriteAll(
     const writes = entries.flatMap((entry): Write[] => {
       const object = rewrite(objectOf(entry))
       // The encoder sets the resourceVersion, and the decoded object is shared with readers.
-      return object ? [{ type: 'put', key: entry.key, encode: encoder({ ...object, metadata: { ...object.metadata } }) }] : []
+      return object
+        ? [{ type: 'put', key: entry.key, encode: encoder({ ...object, metadata: { ...object.metadata } }) }]
+        : []
     })
     if (writes.length > 0) await range.write(writes)
     if (remaining === 0) return

@@ -323,7 +323,10 @@ export const definition: KubeObject = {
                 type: 'object',
                 description: 'What is known of the virtual cluster.',
                 properties: {
-                  phase: { type: 'string', enum: ['Pending', 'Running', 'Pausing', 'Paused', 'Waiting', 'Failed', 'Terminating'] },
+                  phase: {
+                    type: 'string',
+                    enum: ['Pending', 'Running', 'Pausing', 'Paused', 'Waiting', 'Failed', 'Terminating'],
+                  },
                   endpoint: { type: 'string', description: 'Where the API server answers.' },
                   version: { type: 'string', description: 'The version of Kubernetes that it has.' },
                   isolation: {

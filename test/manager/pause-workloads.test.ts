@@ -24,7 +24,10 @@ const buildJob = (name: string, annotations: object, spec: object = {}) => ({
   spec: {
     backoffLimit: 0,
     ...spec,
-    template: { metadata: { annotations }, spec: { containers, restartPolicy: 'Never', terminationGracePeriodSeconds: 0 } },
+    template: {
+      metadata: { annotations },
+      spec: { containers, restartPolicy: 'Never', terminationGracePeriodSeconds: 0 },
+    },
   },
 })
 
@@ -40,7 +43,8 @@ suite('pause', () => {
     await host?.[Symbol.asyncDispose]()
   })
 
-  const getPlane = async (name: string) => manager.manager.controlPlane((await host.phase(name, 'Running')).metadata.uid!)!
+  const getPlane = async (name: string) =>
+    manager.manager.controlPlane((await host.phase(name, 'Running')).metadata.uid!)!
   const setPaused = (name: string, paused: boolean) =>
     host.client.patch(resources.virtualclusters, name, { type: 'merge', body: { spec: { paused } } }, at)
   const listHostPods = async (name: string) =>
@@ -53,7 +57,12 @@ suite('pause', () => {
       return items.map((pod) => pod['status'].phase).join() === expected && items
     })
   const setFinalizers = ({ metadata }: KubeObject, finalizers: string[] | null) =>
-    host.client.patch(resources.pods, metadata.name!, { type: 'merge', body: { metadata: { finalizers } } }, { namespace: metadata.namespace! })
+    host.client.patch(
+      resources.pods,
+      metadata.name!,
+      { type: 'merge', body: { metadata: { finalizers } } },
+      { namespace: metadata.namespace! },
+    )
 
   for (const engine of ['packed', 'dedicated'] as const) {
     test(`keeps bare pods, finished pods and running Jobs (${engine})`, async () => {
@@ -72,30 +81,44 @@ suite('pause', () => {
         admissionReviewVersions: ['v1'],
         sideEffects: 'None',
         clientConfig: { service: { namespace: 'default', name: 'absent' } },
-        rules: [{ operations: ['CREATE', 'UPDATE', 'DELETE'], apiGroups: [''], apiVersions: ['v1'], resources: ['pods'] }],
+        rules: [
+          { operations: ['CREATE', 'UPDATE', 'DELETE'], apiGroups: [''], apiVersions: ['v1'], resources: ['pods'] },
+        ],
       }
-      await tenant.create(
-        { group: 'admissionregistration.k8s.io', version: 'v1', resource: 'validatingwebhookconfigurations' },
-        { apiVersion: 'admissionregistration.k8s.io/v1', kind: 'ValidatingWebhookConfiguration', metadata: { name: 'down' }, webhooks: [webhook] },
-      )
+      await tenant.create(resources.validatingwebhookconfigurations, {
+        apiVersion: 'admissionregistration.k8s.io/v1',
+        kind: 'ValidatingWebhookConfiguration',
+        metadata: { name: 'down' },
+        webhooks: [webhook],
+      })
 
       await setPaused(engine, true)
       const paused = await host.phase(engine, 'Paused')
-      assert.deepEqual((await listHostPods(engine)).map((pod) => pod['status'].phase), ['Succeeded'])
+      assert.deepEqual(
+        (await listHostPods(engine)).map((pod) => pod['status'].phase),
+        ['Succeeded'],
+      )
       const since = Date.parse(paused.status!.conditions!.find(({ type }) => type === 'Synced')!.lastTransitionTime)
       await eventually('the pause has lasted a second', async () => Date.now() > since + 1000)
       await setPaused(engine, false)
       tenant = (await getPlane(engine)).admin
 
       const resumed = await waitForPhases(tenant, 'Running,Succeeded,Running,Running')
-      assert.deepEqual(resumed.map(({ metadata }) => metadata.uid), pods.map(({ metadata }) => metadata.uid))
+      assert.deepEqual(
+        resumed.map(({ metadata }) => metadata.uid),
+        pods.map(({ metadata }) => metadata.uid),
+      )
       assert.equal((await listHostPods(engine)).length, 4)
       assert.equal(resumed[3]!['spec'].nodeName, node!.metadata.name)
       const { status } = await tenant.get(workloads.jobs, 'import', where)
       assert.deepEqual([status.failed, status.conditions, status.active], [undefined, undefined, 1])
       assert.ok(status.startTime > started.startTime, 'the pause does not count towards activeDeadlineSeconds')
-      await eventually('the finished pod is bound to its host pod again', async () =>
-        (await tenant.get(resources.pods, pods[1]!.metadata.name!, where))['spec'].nodeName === pods[1]!['spec'].nodeName)
+      await eventually(
+        'the finished pod is bound to its host pod again',
+        async () =>
+          (await tenant.get(resources.pods, pods[1]!.metadata.name!, where))['spec'].nodeName ===
+          pods[1]!['spec'].nodeName,
+      )
     })
   }
 
@@ -114,11 +137,20 @@ suite('pause', () => {
       await setPaused('slow', true)
       await eventually('the status names the pod', async () => {
         const { status } = await host.get('slow')
-        return status?.phase === 'Pausing' && status.conditions!.some(({ message }) => message.endsWith('default/leader'))
+        return (
+          status?.phase === 'Pausing' && status.conditions!.some(({ message }) => message.endsWith('default/leader'))
+        )
       })
       stop()
-      assert.equal(grace.find((seconds) => seconds !== undefined), 600)
-      await client.create(resources.configmaps, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'bye' } }, where)
+      assert.equal(
+        grace.find((seconds) => seconds !== undefined),
+        600,
+      )
+      await client.create(
+        resources.configmaps,
+        { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'bye' } },
+        where,
+      )
 
       const { metadata } = await setPaused('slow', false)
       const waiting = await eventually('the resume is seen', async () => {
@@ -145,11 +177,19 @@ suite('pause', () => {
     const [hostPod] = await listHostPods('doomed')
     await setFinalizers(hostPod!, ['example.com/hold'])
     await host.client.delete(resources.virtualclusters, 'doomed', at)
-    await eventually('the pod has stopped', async () => (await listHostPods('doomed'))[0]!.metadata.deletionGracePeriodSeconds === 0)
+    await eventually(
+      'the pod has stopped',
+      async () => (await listHostPods('doomed'))[0]!.metadata.deletionGracePeriodSeconds === 0,
+    )
     const namespace = await host.client.get(resources.namespaces, hostPod!.metadata.namespace!)
     assert.equal(namespace.metadata.deletionTimestamp, undefined)
     await setFinalizers(hostPod!, null)
-    await eventually('the virtual cluster is gone', () => host.get('doomed').then(() => false, () => true))
+    await eventually('the virtual cluster is gone', () =>
+      host.get('doomed').then(
+        () => false,
+        () => true,
+      ),
+    )
     await assert.rejects(host.client.get(resources.namespaces, namespace.metadata.name!), /not found/)
   })
 })

@@ -24,7 +24,8 @@ suite('PodDepartures', () => {
   after(() => chain[Symbol.asyncDispose]())
 
   const waitForFailure = (name: string) => chain.pod(name, 'has failed', (pod) => pod['status'].phase === 'Failed')
-  const findCondition = (pod: KubeObject, type: string) => pod['status'].conditions?.find((one: { type: string }) => one.type === type)
+  const findCondition = (pod: KubeObject, type: string) =>
+    pod['status'].conditions?.find((one: { type: string }) => one.type === type)
   const waitForJobPod = (namespace: string, previous?: string) =>
     eventually('a pod of the Job runs', async () => {
       const { items } = await chain.tenant.client.list(resources.pods, { namespace, labelSelector: 'job-name=import' })
@@ -56,7 +57,11 @@ suite('PodDepartures', () => {
   test('lets a Job with a pod failure policy replace a pod that the host deletes', async () => {
     await chain.tenant.client.create(workloads.jobs, importJob, at)
     const first = (await waitForJobPod('default')).metadata.name!
-    await chain.host.client.delete(resources.pods, (await chain.twin(resources.pods, first)).metadata.name!, chain.hostAt)
+    await chain.host.client.delete(
+      resources.pods,
+      (await chain.twin(resources.pods, first)).metadata.name!,
+      chain.hostAt,
+    )
     await waitForJobPod('default', first)
     assert.equal((await chain.tenant.client.get(workloads.jobs, 'import', at))['status'].failed, undefined)
   })

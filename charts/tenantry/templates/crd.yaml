@@ -437,6 +437,7 @@ spec:
                   enum:
                     - Pending
                     - Running
+                    - Pausing
                     - Paused
                     - Waiting
                     - Failed

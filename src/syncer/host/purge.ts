@@ -74,7 +74,11 @@ export class Purges {
 
   #deletePod(pod: KubeObject): Promise<void> {
     const wanted = pod.metadata.deletionGracePeriodSeconds ?? (pod as Pod).spec.terminationGracePeriodSeconds ?? 0
-    return this.#host.delete(resources.pods, pod, wanted > MAX_GRACE_SECONDS ? { gracePeriodSeconds: MAX_GRACE_SECONDS } : {})
+    return this.#host.delete(
+      resources.pods,
+      pod,
+      wanted > MAX_GRACE_SECONDS ? { gracePeriodSeconds: MAX_GRACE_SECONDS } : {},
+    )
   }
 
   #resource(kind: Kind): Resource {

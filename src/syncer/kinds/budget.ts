@@ -1,8 +1,6 @@
 /**
  * Disruption budgets: drains and autoscalers of the host keep to them. The host's pods have no controllers there whose scale
  * a percentage could be of, so that the host gets the number that the tenant's cluster has worked out.
- *
- * Host pods are owned by their namespace, so that drains and autoscalers evict them like others.
  */
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'

@@ -6,6 +6,7 @@ import { equalJson } from '../../machinery/equality.ts'
 import type { Descriptor, TenantView, Translation, Upward } from '../contract.ts'
 import { hostTolerations } from './pod/tolerations.ts'
 import { avoidClosedNodes, pinTo, restrictAffinity } from './pod/affinity.ts'
+import { getAutoscalerAnnotations, warnOfKarpenter } from './pod/autoscaling.ts'
 import { awaitedResources, isBoundHere, waitsForScheduler } from './pod/binding.ts'
 import { isElsewhere, podChange, podParts, podSubresources } from './pod/changes.ts'
 import { claimDevices, tellClaims } from './pod/devices.ts'
@@ -114,8 +115,17 @@ export const pods: Descriptor = {
         },
         spec,
       },
-      annotations,
-      told: [...unranked, ...unfit, ...unset, ...unnamed, ...told, ...unseen, ...undebugged],
+      annotations: { ...annotations, ...getAutoscalerAnnotations(pod) },
+      told: [
+        ...unranked,
+        ...unfit,
+        ...unset,
+        ...unnamed,
+        ...told,
+        ...unseen,
+        ...undebugged,
+        ...warnOfKarpenter(pod, view),
+      ],
     }
   },
 

@@ -51,6 +51,8 @@ export interface HostRules {
   readonly priorityClasses: readonly string[]
   /** Whether classes are offered, too, whose pods evict others: also those of other tenants and of the host. */
   readonly preemption: boolean
+  /** Whether pods of DaemonSets run on the host. Each keeps Karpenter from consolidating its node. */
+  readonly daemonSets: boolean
   /** Custom resources of the host that tenants may use: its programs work on them. */
   readonly customResources: CustomRules
   /** Objects of the host that virtual clusters show. */
@@ -105,6 +107,7 @@ export const defaultRules: HostRules = {
   gateways: [],
   priorityClasses: [],
   preemption: false,
+  daemonSets: true,
   customResources: {},
   fromHost: [],
   exclusiveHosts: false,
@@ -145,6 +148,7 @@ const TYPES: Readonly<Record<keyof HostRules, 'texts' | 'ranges' | 'switch' | 't
   gateways: 'texts',
   priorityClasses: 'texts',
   preemption: 'switch',
+  daemonSets: 'switch',
   customResources: 'custom',
   fromHost: 'shown',
   exclusiveHosts: 'switch',

@@ -4,6 +4,7 @@ import type { Level } from '../../../machinery/podsecurity/policy.ts'
 import { violations } from '../../rules/isolation.ts'
 import type { HostRules } from '../../rules/rules.ts'
 import type { TenantView } from '../../contract.ts'
+import { checkDaemonPod } from './autoscaling.ts'
 import { POD_FIELDS } from './fields.ts'
 import { runtimeRefusal } from './runtime.ts'
 
@@ -51,7 +52,7 @@ export function unoffered(pod: KubeObject, rules: HostRules): string | undefined
     if (kind !== undefined && !rules.volumes.includes(kind))
       return `spec.volumes[${i}].${kind} names storage outside, which the host's operator does not offer (rule volumes): use a claim; ${offered(rules.volumes)}`
   }
-  return undefined
+  return checkDaemonPod(pod, rules)
 }
 
 /** The CSI driver of an inline volume that is not offered: as on nodes without this driver, its pod waits. */
