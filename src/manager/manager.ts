@@ -20,7 +20,7 @@ import { FencedClient } from './tenure/fenced.ts'
 import { Fronts } from './reach/front.ts'
 import type { IsolationDefaults } from './walls/isolation.ts'
 import { followKubeconfigs } from './kubeconfig-secret.ts'
-import { Names } from './reach/names.ts'
+import { hostDomains, Names } from './reach/names.ts'
 import { Reconciler } from './reconcile.ts'
 import { keyOf, States, STATES } from './state/states.ts'
 import { References } from './references.ts'
@@ -131,7 +131,7 @@ export class Manager {
       newQueue: () => options.newQueue(),
       clock: options.clock,
       onError: (message, fields) => options.log.warn(message, fields),
-      ...(options.rules !== undefined && { rules: options.rules }),
+      rules: { clusterDomain: hostDomains()[0] ?? 'cluster.local', ...options.rules },
       ...(options.turn !== undefined && { turn: options.turn }),
       onWait: (direction, tenant, milliseconds) => {
         if (direction === 'down') this.#waits.add(tenant.uid, milliseconds)

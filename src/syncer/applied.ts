@@ -10,6 +10,7 @@ import type { KubeObject, StringMap } from '../machinery/object.ts'
 import type { Descriptor, TenantView, Touched } from './contract.ts'
 import { annotations, marks } from './identity.ts'
 import { carriedAnnotations, carriedLabels } from './metadata.ts'
+import { isOwnershipKey } from './rules/host-keys.ts'
 import { matches } from './rules/rules.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 
@@ -64,7 +65,7 @@ export function stamp(
   const carried = carriedAnnotations(view, source)
   const former = host !== undefined && isFormer(host)
   const labels: StringMap = {
-    ...carriedLabels(view, descriptor.kind, source),
+    ...carriedLabels(view, descriptor.kind, source, host),
     ...(former && keptKeys(source.metadata.labels, host, annotations.managedLabels)),
   }
   for (const key of Object.keys(desired.metadata.labels ?? {})) delete labels[key]
@@ -108,7 +109,8 @@ export function stamp(
 function keptKeys(own: StringMap | undefined, host: KubeObject, list: string): StringMap {
   const out = Object.create(null) as StringMap
   for (const key of host.metadata.annotations?.[list]?.split(',') ?? [])
-    if (own !== undefined && Object.hasOwn(own, key)) out[key] = own[key]!
+    if (own !== undefined && Object.hasOwn(own, key) && (host.kind === 'Pod' || !isOwnershipKey(key)))
+      out[key] = own[key]!
   return out
 }
 

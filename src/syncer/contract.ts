@@ -99,6 +99,8 @@ export interface TenantView {
   claim(namespace: string, name: string): KubeObject | undefined
   /** A volume, or the content of a snapshot, as the tenant sees it. */
   volume(name: string): KubeObject | undefined
+  /** A Service of the tenant's. */
+  service(namespace: string, name: string): KubeObject | undefined
   /** A Gateway of the tenant's. */
   gateway(namespace: string, name: string): KubeObject | undefined
   /** Whether a ReferenceGrant of the tenant's lets an object name one of another namespace. */

@@ -246,6 +246,10 @@ export class Down {
     let change = descriptor.change(desired, host, touched)
     if (change !== undefined && isApplied(desired, host) && this.#insists(host, change.body)) change = undefined
     if (kind === 'Service' && change !== undefined && (await this.#waits(session, object, host, change.body))) return
+    // Pods get renamed labels before a policy or budget selects by them, so that none is unprotected in between.
+    if (change !== undefined && (kind === 'NetworkPolicy' || kind === 'PodDisruptionBudget'))
+      for (const pod of this.#host.unlabelled(session.tenant.uid).map((one) => identityOf(one)!))
+        await this.sync(session, 'Pod', pod.namespace, pod.name)
     // Pods of the first form have none.
     const owner =
       kind === 'Pod' && host.metadata.ownerReferences?.some((o) => o.controller === true) !== true

@@ -27,6 +27,8 @@ export interface ViewOptions {
   readonly hostAddresses?: TenantView['hostAddresses']
   /** NetworkPolicies of the tenant. */
   readonly policies?: readonly KubeObject[]
+  /** Services of the tenant. */
+  readonly services?: readonly KubeObject[]
   /** Gateways of the tenant. */
   readonly gateways?: readonly KubeObject[]
   /** Its ReferenceGrants. */
@@ -68,6 +70,7 @@ export function tenantView({
   servers = [],
   hostAddresses = { pods: ['10.1.0.0/16'], nodes: [], own: ['10.9.0.2/32', '10.96.0.0/16'] },
   policies = [],
+  services = [],
   gateways = [],
   grants = [],
   classes = {},
@@ -123,6 +126,8 @@ export function tenantView({
     claim: () => undefined,
     volume: () => undefined,
     offered: () => Object.keys(classes).filter((name) => classes[name] === 'host'),
+    service: (namespace, name) =>
+      services.find(({ metadata }) => metadata.namespace === namespace && metadata.name === name),
     gateway: (namespace, name) =>
       gateways.find(({ metadata }) => metadata.namespace === namespace && metadata.name === name),
     granted: (own, target) =>

@@ -7,7 +7,8 @@
 import { createHash } from 'node:crypto'
 import type { KubeObject, StringMap } from '../machinery/object.ts'
 import type { TenantView } from './contract.ts'
-import { DOMAIN } from './identity.ts'
+import { annotations as markKeys, DOMAIN } from './identity.ts'
+import { isAllowedAnnotation, isOwnershipKey } from './rules/host-keys.ts'
 import { matches } from './rules/rules.ts'
 
 /** Labels by which people and tools group what belongs together, on any kind. */
@@ -21,6 +22,8 @@ const HEARD = [
   '*.cni.cncf.io/*', '*.cilium.io/*', 'cni.projectcalico.org/*', '*.istio.io/*', 'linkerd.io/*', '*.linkerd.io/*', 'karpenter.sh/*',
   'cluster-autoscaler.kubernetes.io/*', 'service.beta.kubernetes.io/*', 'metallb.*/*', 'external-dns.alpha.kubernetes.io/*',
   'vault.hashicorp.com/*', 'azure.workload.identity/*', 'iam.amazonaws.com/*', 'networking.gke.io/*', 'cloud.google.com/*',
+  'io.katacontainers.*', 'dev.gvisor.*', 'io.kubernetes.cri-o.*', 'io.kubernetes.cri.*', 'io.containerd.*', 'io.containers.*',
+  'io.microsoft.*', 'run.oci.*', 'org.systemd.*', '*.crio.io', '*.crio.io/*', 'cdi.k8s.io/*', '*.nri.io/*', 'module.wasm.image/*',
   '*.ingress.kubernetes.io/*', 'haproxy.org/*', 'cert-manager.io/*', 'replicator.v1.mittwald.de/*', 'reflector.v1.k8s.emberstack.com/*',
 ] // prettier-ignore
 
@@ -33,7 +36,11 @@ function reserved(key: string): boolean {
 
 /** The key under which the host has a tenant's label. */
 export function labelKey({ tenant, rules }: TenantView, key: string): string {
-  const plain = tenant.placement.mode === 'namespaces' && !reserved(key) && !matches(rules.reservedLabels, key)
+  const plain =
+    tenant.placement.mode === 'namespaces' &&
+    !reserved(key) &&
+    !isOwnershipKey(key) &&
+    !matches(rules.reservedLabels, key)
   return plain ? key : prefixed('label', key)
 }
 
@@ -79,19 +86,48 @@ export function hostSelector(view: TenantView, selector: LabelSelector): LabelSe
   }
 }
 
-/** The labels of a tenant's object on the host. */
-export function carriedLabels(view: TenantView, kind: string, { metadata }: KubeObject): StringMap {
+/** Whether the syncer wrote an ownership label under its original key and with the tenant's value, as earlier releases did. */
+function hasOriginalLabel({ metadata }: KubeObject, key: string): boolean {
+  const { labels = {}, annotations = {} } = metadata
+  if (!isOwnershipKey(key) || !Object.hasOwn(labels, key)) return false
+  const renamed = labels[prefixed('label', key)]
+  return (renamed ?? labels[key]) === labels[key] && (annotations[markKeys.parts] ?? '').includes(`"labels/${key}"`)
+}
+
+/** Whether a host pod of an earlier release lacks a renamed ownership label, so that translated selectors miss the pod. */
+export function lacksRenamedLabels(pod: KubeObject): boolean {
+  const { labels = {} } = pod.metadata
+  // The key of this label proves placement `single`, which has always renamed every label.
+  if (Object.hasOwn(labels, 'vcluster.loft.sh/namespace')) return false
+  for (const key in labels)
+    if (hasOriginalLabel(pod, key) && !Object.hasOwn(labels, prefixed('label', key))) return true
+  return false
+}
+
+/**
+ * The labels of a tenant's object on the host.
+ *
+ * @param host the host object, if it exists
+ */
+export function carriedLabels(view: TenantView, kind: string, { metadata }: KubeObject, host?: KubeObject): StringMap {
   const { placement } = view.tenant
   const own = metadata.labels ?? {}
   if (kind === 'ConfigMap' || kind === 'Secret') {
     // Programs of the host read such objects of all namespaces by labels: dashboards, clusters, certificates.
     const out = Object.create(null) as StringMap
     if (placement.mode === 'namespaces')
-      for (const key of Object.keys(own)) if (matches(GROUPING, key)) out[key] = own[key]!
+      for (const key of Object.keys(own)) if (matches(GROUPING, key) && !isOwnershipKey(key)) out[key] = own[key]!
     return out
   }
   const out = hostLabels(view, own)
-  if (placement.mode === 'namespaces') return out
+  if (placement.mode === 'namespaces') {
+    // Tools that group by instance still find the label, with a value that names no application of the host.
+    if (own[INSTANCE]) out[INSTANCE] = placement.sealed(metadata.namespace ?? '', own[INSTANCE], MAX_VALUE)
+    // The immutable affinity terms and downward API paths of running pods use the original keys.
+    if (kind === 'Pod' && host !== undefined)
+      for (const key of Object.keys(own)) if (hasOriginalLabel(host, key)) out[key] = own[key]!
+    return out
+  }
   // Tools that group by the usual labels find them, with values that no selector of others has.
   const owner = metadata.ownerReferences?.find((o) => o.controller === true)
   const name = own[NAME] || own['app'] || own['k8s-app'] || owner?.name || metadata.name!
@@ -111,7 +147,7 @@ export function carriedAnnotations(
   const annotations = Object.create(null) as StringMap
   const missed: string[] = []
   for (const key of Object.keys(metadata.annotations ?? {})) {
-    if (matches(rules.annotations, key) && (!reserved(key) || key.startsWith(`simulated.${DOMAIN}/`)))
+    if (isAllowedAnnotation(rules, key) && (!reserved(key) || key.startsWith(`simulated.${DOMAIN}/`)))
       annotations[key] = metadata.annotations![key]!
     else if (matches(HEARD, key)) missed.push(key)
   }

@@ -134,6 +134,7 @@ export class Syncer {
       sessions,
       ranges: () => this.#ranges.known.flat(),
       onClasses: () => options.onOverheads?.(),
+      warn: (message) => options.onError?.(message, {}),
       steady,
     })
     this.#namespaces = new Namespaces(host, steady)

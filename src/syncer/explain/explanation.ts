@@ -9,6 +9,7 @@ import { DOMAIN, identityOf } from '../identity.ts'
 import { toTenantEvent } from '../kinds/event.ts'
 import type { SyncedKind } from '../kinds.ts'
 import { labelKey } from '../metadata.ts'
+import { isOwnershipKey } from '../rules/host-keys.ts'
 import { matches } from '../rules/rules.ts'
 import { differences, inner, type Difference } from './differences.ts'
 import { holdsOf, type There } from './holds.ts'
@@ -131,6 +132,7 @@ function veiled<T extends Difference>(kind: SyncedKind, one: T): T {
 
 const SHARED = 'in a shared namespace of the host no selector of others may find it'
 const HEARD = 'programs of the host listen to it (rule reservedLabels)'
+const OWNED = 'GitOps tools on the host would adopt and prune an object with this label'
 const READ = 'programs of the host read such objects by their labels'
 const GROUPS = 'tools of the host group objects by it'
 const UNSAID = "the host's operator does not let tenants say it there (rule annotations)"
@@ -145,7 +147,8 @@ function metadataChanges(kind: SyncedKind, view: TenantView, object: KubeObject,
     if (hostKey !== undefined) known.add(hostKey)
     if (hostKey === key) continue
     const path = inner('metadata.labels', key)
-    const why = matches(view.rules.reservedLabels, key) ? HEARD : hostKey === undefined ? READ : SHARED
+    const renamed = isOwnershipKey(key) ? OWNED : SHARED
+    const why = matches(view.rules.reservedLabels, key) ? HEARD : hostKey === undefined ? READ : renamed
     out.push({ path, from: value, ...(hostKey !== undefined && { to: `${hostKey}=${value}` }), why })
   }
   for (const [key, value] of Object.entries(labels))

@@ -11,6 +11,7 @@ import { annotations, identityOf, labels, MANAGED_SELECTOR } from '../identity.t
 import { endpointSlices } from '../kinds/endpoint-slice.ts'
 import { isWallPolicy } from '../kinds/network-policy.ts'
 import type { LinkedService } from '../kinds/pod/variables.ts'
+import { lacksRenamedLabels } from '../metadata.ts'
 import { extendedOf } from '../nodes/resources.ts'
 import type { Limiter } from '../pace/limiter.ts'
 import { descriptors, GATEWAY_KINDS, KINDS, kindsOf, mayGo, type Kinds, type SyncedKind } from '../kinds.ts'
@@ -23,7 +24,7 @@ import type { HostRules } from '../rules/rules.ts'
 const BY_CLUSTER = 'cluster'
 /** Pods of the first form by what they refer to: `ConfigMap/namespace/name`. */
 const BY_REFERENCE = 'reference'
-/** Pods of the first form that this release has not written yet, by namespace. */
+/** Pods of earlier releases that lack labels which selectors now use, by host namespace and by tenant. */
 const UNLABELLED = 'unlabelled'
 const BY_ADDRESS = 'address'
 
@@ -110,11 +111,11 @@ export class Host {
         : [`${identity.tenant}/${identity.namespace}`]
     })
     this.informers.Pod.addIndex(BY_REFERENCE, (pod) => (isFormer(pod) ? formerReferences(pod) : []))
-    this.informers.Pod.addIndex(UNLABELLED, (pod) =>
-      isFormer(pod) && pod.metadata.annotations?.[annotations.parts] === undefined && identityOf(pod) !== undefined
-        ? [pod.metadata.namespace!]
-        : [],
-    )
+    this.informers.Pod.addIndex(UNLABELLED, (pod) => {
+      const unwritten = isFormer(pod) && pod.metadata.annotations?.[annotations.parts] === undefined
+      const identity = unwritten || lacksRenamedLabels(pod) ? identityOf(pod) : undefined
+      return identity === undefined ? [] : [pod.metadata.namespace!, identity.tenant]
+    })
     this.nodes =
       client.namespaces === undefined ? client.informer(resources.nodes) : new NodesOfPods(this.informers.Pod, clock)
     this.nodes.onEvent((event) => {
@@ -200,9 +201,9 @@ export class Host {
     return this.informers.Pod.byIndex(BY_REFERENCE, `${kind}/${namespace}/${name}`).length > 0
   }
 
-  /** Pods in a host namespace that have no labels but those that release 0.1.0 gave them. */
-  unlabelled(namespace: string): KubeObject[] {
-    return this.informers.Pod.byIndex(UNLABELLED, namespace)
+  /** Pods of earlier releases that lack labels which selectors now use. @param scope a host namespace or a tenant's uid */
+  unlabelled(scope: string): KubeObject[] {
+    return this.informers.Pod.byIndex(UNLABELLED, scope)
   }
 
   /** Services of a tenant's namespace that do not have their own name here. */

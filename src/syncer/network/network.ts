@@ -27,6 +27,8 @@ export interface NetworkOptions {
   ranges(): readonly string[]
   /** Called when the host's classes are others. */
   onClasses?(): void
+  /** Logs a warning for the host's operator. */
+  warn?(message: string): void
   /** Milliseconds since some moment. */
   steady(): number
 }

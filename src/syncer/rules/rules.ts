@@ -12,7 +12,10 @@ import { equalJson } from '../../machinery/equality.ts'
 import { parsePrefix } from '../../machinery/ip.ts'
 
 export interface HostRules {
-  /** Annotations that reach the host as they are. `*` stands for any text without a slash. The others stay behind. */
+  /**
+   * Annotations that are synced to the host. `*` stands for any text without a slash. A pattern of wildcards alone matches
+   * neither the keys of container runtimes (dots and no slash) nor those by which GitOps tools track objects.
+   */
   readonly annotations: readonly string[]
   /** Labels by which programs of the host choose pods in any namespace: they are carried under another name. */
   readonly reservedLabels: readonly string[]
@@ -33,6 +36,10 @@ export interface HostRules {
   readonly volumes: readonly string[]
   /** Ranges outside the host cluster in which endpoints may be that tenants write themselves. Pods of theirs always may. */
   readonly endpoints: readonly string[]
+  /** Ranges from which tenants may request fixed addresses, in `spec.addresses` of a Gateway or `spec.loadBalancerIP`. */
+  readonly addresses: readonly string[]
+  /** DNS domain of the host's Services. A manager that runs in a pod detects it. */
+  readonly clusterDomain: string
   /** Ingress classes of the host that tenants may use: `*` stands for any text. They appear in virtual clusters. */
   readonly ingressClasses: readonly string[]
   /** Gateway classes of the host that tenants may use, likewise. */
@@ -65,7 +72,7 @@ export interface HostRules {
 
 export const defaultRules: HostRules = {
   annotations: [
-    // Keys without a domain are private to who writes them: people, not programs, read them.
+    // Keys with neither a slash nor a dot are private to their author: see host-keys.ts.
     '*',
     'simulated.tenantry.dev/*',
     'kubectl.kubernetes.io/default-container',
@@ -83,6 +90,12 @@ export const defaultRules: HostRules = {
     'service.beta.kubernetes.io/azure-load-balancer-health-probe-*',
     'cloud.google.com/load-balancer-type',
     'networking.gke.io/load-balancer-type',
+    // Charts set the annotation for an internal load balancer of several clouds at once.
+    'service.beta.kubernetes.io/openstack-internal-load-balancer',
+    'service.beta.kubernetes.io/oci-load-balancer-internal',
+    'oci-network-load-balancer.oraclecloud.com/internal',
+    'service.beta.kubernetes.io/alibaba-cloud-loadbalancer-address-type',
+    'service.kubernetes.io/ibm-load-balancer-cloud-provider-ip-type',
   ],
   reservedLabels: [
     'istio.io/*', '*.istio.io/*', 'linkerd.io/*', '*.linkerd.io/*', 'cilium.io/*', '*.cilium.io/*', 'projectcalico.org/*',
@@ -98,6 +111,8 @@ export const defaultRules: HostRules = {
   csiDrivers: [],
   volumes: [],
   endpoints: ['0.0.0.0/0', '::/0'],
+  addresses: [],
+  clusterDomain: 'cluster.local',
   ingressClasses: [],
   storageClasses: ['*'],
   volumeAttributesClasses: ['*'],
@@ -139,6 +154,8 @@ const TYPES: Readonly<Record<keyof HostRules, 'texts' | 'ranges' | 'switch' | 't
   csiDrivers: 'texts',
   volumes: 'texts',
   endpoints: 'ranges',
+  addresses: 'ranges',
+  clusterDomain: 'text',
   ingressClasses: 'texts',
   storageClasses: 'texts',
   volumeAttributesClasses: 'texts',

@@ -92,7 +92,7 @@ export class Session extends View {
           for (const { metadata } of this.informers.Pod.list(object.metadata.namespace!))
             events.down('Pod', metadata.namespace!, metadata.name!)
         if (kind === 'ReferenceGrant') this.reclassify()
-        if (kind === 'Gateway')
+        if (kind === 'Gateway' || kind === 'Service')
           this.caches.dependents(kind, object.metadata.namespace!, object.metadata.name!, (one, { metadata }) =>
             events.down(one, metadata.namespace!, metadata.name!),
           )

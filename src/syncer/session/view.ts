@@ -215,6 +215,10 @@ export class View implements TenantView {
     return this.#host.hostnameRefusal(ingress, twin)
   }
 
+  service(namespace: string, name: string): KubeObject | undefined {
+    return this.informers.Service.get(namespace, name)
+  }
+
   gateway(namespace: string, name: string): KubeObject | undefined {
     return this.informers.Gateway.get(namespace, name)
   }
