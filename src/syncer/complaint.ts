@@ -8,25 +8,40 @@ export const COMPLAINTS = {
   NotSynced: 'the object is not on the host; the message says what keeps it back, and what to do',
   NotCarried: 'the object is on the host without the part that the message names',
   Outdated: 'the pod runs on, and would be refused if it were made today: the operator has tightened the rules',
+  SyncDelayed:
+    'the object, or its latest change, has waited for the host for more than 3 seconds; the message says for what',
   SyncError: 'the host refuses it, or has something else in its place; it is tried again',
 } as const
 
 export type Complaint = keyof typeof COMPLAINTS
 
+/** Reasons that keep an object or a change off the host. The object's top-level owner gets these events too. */
+export const BLOCKING_REASONS: ReadonlySet<string> = new Set<Complaint>(['NotSynced', 'SyncDelayed', 'SyncError'])
+
+/** The `source.component` of the syncer's events. */
+export const EVENT_SOURCE = 'tenantry-syncer'
+
 /**
- * A warning event on an object. Its name is a hash of what it says: saying it twice makes one event.
+ * Builds an event on an object. Its name is a hash of the problem, so reporting a problem twice gives one event.
  *
  * @param now milliseconds since the epoch
+ * @param problem identifies the problem when its message varies
  */
-export function complaint(object: KubeObject, reason: Complaint, message: string, now: number): KubeObject {
+export function complaint(
+  object: KubeObject,
+  reason: Complaint,
+  message: string,
+  now: number,
+  problem: string = message,
+): KubeObject {
   const { name, namespace, uid } = object.metadata
-  const hash = createHash('sha256').update(`${uid!}/${reason}/${message}`).digest('hex').slice(0, 16)
+  const hash = createHash('sha256').update(`${uid!}/${reason}/${problem}`).digest('hex').slice(0, 16)
   const time = timestamp(now)
   return {
     apiVersion: 'v1',
     kind: 'Event',
     // Of what has no namespace it is told in this one.
-    metadata: { name: `${name!.slice(0, 200)}.${hash}`, namespace: namespace ?? 'default' },
+    metadata: { name: `${name!.slice(0, 200).replace(/[-.]+$/, '')}.${hash}`, namespace: namespace ?? 'default' },
     involvedObject: {
       apiVersion: object.apiVersion ?? 'v1',
       kind: object.kind!,
@@ -40,7 +55,7 @@ export function complaint(object: KubeObject, reason: Complaint, message: string
     count: 1,
     firstTimestamp: time,
     lastTimestamp: time,
-    source: { component: 'tenantry-syncer' },
-    reportingComponent: 'tenantry-syncer',
+    source: { component: EVENT_SOURCE },
+    reportingComponent: EVENT_SOURCE,
   }
 }

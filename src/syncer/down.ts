@@ -1,4 +1,4 @@
-/** The way down: makes one host object what its tenant object says. */
+/** Syncs one tenant object to the host. A sync that cannot finish returns a blocker or throws: see pending/tracker.ts. */
 import { hash } from 'node:crypto'
 import { ifThere } from '../client/failure.ts'
 import { resources } from '../client/resources.ts'
@@ -11,12 +11,22 @@ import { dropped } from './rules/dropped.ts'
 import { hostName, REFERRED, type Host } from './host/host.ts'
 import { annotations, identityOf } from './identity.ts'
 import type { Complaint } from './complaint.ts'
-import { tenantText } from './kinds/event.ts'
 import { WALL_POLICIES } from './kinds/network-policy.ts'
 import { wasOnHost } from './kinds/pod/binding.ts'
 import type { PodDepartures } from './kinds/pod/departure.ts'
 import { kindsOf, type SyncedKind } from './kinds.ts'
 import type { Namespaces } from './host/namespaces.ts'
+import {
+  BlockedError,
+  delayed,
+  findDependency,
+  REPLACING,
+  THROTTLED,
+  waitsFor,
+  type Blocker,
+} from './pending/blocker.ts'
+import { decideAboutService, findMissingServices } from './pending/service-order.ts'
+import type { Outcome, Pending } from './pending/tracker.ts'
 import type { Session } from './session/session.ts'
 
 /** Tells the tenant, as an event on its object, why something is not on the host. */
@@ -45,8 +55,12 @@ export interface DownOptions {
   readonly complain: Complain
   /** Called when a pod no longer waits for the host: see {@link Window}. */
   left(session: Session, key: string): void
-  /** Asks for another look, soon. */
-  again(session: Session, kind: SyncedKind, namespace: string, name: string): void
+  /** Queues another sync after `delay` milliseconds. @default half a second */
+  again(session: Session, kind: SyncedKind, namespace: string, name: string, delay?: number): void
+  /** Returns the state of an object's sync, unless it has succeeded. */
+  pending(session: Session, kind: SyncedKind, namespace: string, name: string): Pending | undefined
+  /** Milliseconds since some moment. */
+  steady(): number
   /** Finds out where addresses are that an object leads to. */
   look(session: Session, addresses: readonly string[]): Promise<void>
 }
@@ -68,7 +82,7 @@ export class Down {
     this.#complain = options.complain
   }
 
-  async sync(session: Session, kind: SyncedKind, namespace: string, name: string): Promise<void> {
+  async sync(session: Session, kind: SyncedKind, namespace: string, name: string): Promise<Outcome> {
     const { tenant } = session
     const object = session.get(kind, namespace, name)
     const wanted = object !== undefined && session.wanted(kind, object)
@@ -79,24 +93,36 @@ export class Down {
     const at = (place: string) => this.#host.at(kind, tenant, namespace, name, place)
     // What is made meanwhile, because the one place is taken, is not in the other one by mistake.
     const misplaced = both.filter((place) => !places.includes(place)).map(at)
-    for (const place of places) await this.#syncPlace({ session, kind, object: object!, hostName: place }, at(place))
+    let outcome: Outcome
+    for (const place of places) {
+      const next = await this.#syncPlace({ session, kind, object: object!, hostName: place }, at(place))
+      if (typeof outcome !== 'object') outcome = next
+    }
     for (const host of misplaced) if (host !== undefined) await this.#remove(kind, host)
+    return outcome
   }
 
   async #remove(kind: SyncedKind, host: KubeObject): Promise<void> {
     await this.#host.delete(this.#host.resource(kind), host, kind === 'Pod' ? { gracePeriodSeconds: 0 } : {})
   }
 
-  async #syncPlace(place: Place, host: KubeObject | undefined): Promise<void> {
+  async #syncPlace(place: Place, host: KubeObject | undefined): Promise<Outcome> {
     const { session, kind, object } = place
     // A new object under an old name: the twin goes first, its deletion brings us back here.
-    if (host !== undefined && identityOf(host)!.uid !== object.metadata.uid) return this.#remove(kind, host)
+    if (host !== undefined && identityOf(host)!.uid !== object.metadata.uid) {
+      await this.#remove(kind, host)
+      return REPLACING
+    }
     const addresses = session.kinds.of(kind).addresses?.(object) ?? []
     if (addresses.length > 0) await this.#options.look(session, addresses)
-    if (object.metadata.deletionTimestamp !== undefined)
-      return kind === 'Pod' ? this.#deletePod(session, object, host) : undefined
+    if (object.metadata.deletionTimestamp !== undefined) {
+      if (kind === 'Pod') await this.#deletePod(session, object, host)
+      return undefined
+    }
     if (host === undefined) return this.#create(place)
-    if (host.metadata.deletionTimestamp === undefined) await this.#update(place, host)
+    if (host.metadata.deletionTimestamp === undefined) return this.#update(place, host)
+    // A pod that the host deletes is deleted in the virtual cluster too. Any other object is created again afterwards.
+    return kind === 'Pod' ? undefined : REPLACING
   }
 
   /** The host pod ends with the tenant pod's grace; the tenant pod goes when the host pod has gone. */
@@ -111,48 +137,49 @@ export class Down {
     await this.#options.departures.finish(session, pod)
   }
 
-  async #create(place: Place): Promise<void> {
+  async #create(place: Place): Promise<Outcome> {
     const { session, kind, object } = place
     // A pod that ran already and has no host pod is over, wherever it went while nobody watched.
-    if (kind === 'Pod' && wasOnHost(object)) return this.#options.departures.finish(session, object)
-    if (kind === 'Pod' && isTerminal(object)) return
+    if (kind === 'Pod' && wasOnHost(object)) {
+      await this.#options.departures.finish(session, object)
+      return undefined
+    }
+    if (kind === 'Pod' && isTerminal(object)) return undefined
     const key = `${object.metadata.namespace!}/${object.metadata.name!}`
-    if (kind === 'Pod' && !session.window.enter(key)) return
-    let made = false
+    if (kind === 'Pod' && !session.window.enter(key)) return THROTTLED
+    let outcome: Outcome
     try {
-      made = await this.#make(place)
+      outcome = await this.#make(place)
+      return outcome
     } finally {
       // A pod that is not on the host now is in nobody's way.
-      if (kind === 'Pod' && !made) this.#options.left(session, key)
+      if (kind === 'Pod' && outcome !== 'created') this.#options.left(session, key)
     }
   }
 
-  /** Answers whether the host has the object now. */
-  async #make(place: Place): Promise<boolean> {
+  async #make(place: Place): Promise<Outcome> {
     const { session, kind, object } = place
     const { namespace = '' } = object.metadata
     if (kind === 'Pod') await session.nameIt()
-    const desired = this.#translate(place)
-    if (desired === 'absent') await tellLost(session, kind, object)
-    if (desired === undefined || desired === 'absent') return false
+    const translation = this.#translate(place)
+    const { object: desired } = translation
+    if (translation.absent === true) await tellLost(session, kind, object)
+    if (desired === undefined) return findTranslationBlocker(session, kind, object, translation)
     const missing = this.#host.missing(kind)
-    if (missing !== undefined) {
-      this.#complain(session, object, 'NotSynced', missing)
-      return false
-    }
+    if (missing !== undefined) return { reason: 'NotSynced', message: missing }
     const unwalled = kind === 'Pod' && session.walls.networkPolicy !== undefined && this.#host.missing('NetworkPolicy')
-    if (typeof unwalled === 'string') {
-      this.#complain(session, object, 'NotSynced', `no pod runs without the wall around its network: ${unwalled}`)
-      return false
-    }
+    if (typeof unwalled === 'string')
+      return { reason: 'NotSynced', message: `no pod runs without the wall around its network: ${unwalled}` }
+    const awaited = kind === 'Pod' ? this.#awaitServices(session, object) : undefined
+    if (awaited !== undefined) return awaited
     const obstacle = namespace === '' ? undefined : this.#namespaces.obstacle(session, namespace)
-    if (obstacle !== undefined) this.#complain(session, object, 'NotSynced', obstacle)
+    if (obstacle !== undefined) throw new BlockedError({ reason: 'NotSynced', message: obstacle }, undefined)
     desired.metadata.annotations![annotations.revision] = object.metadata.resourceVersion!
     if (kind === 'Pod') {
       desired.metadata.ownerReferences = [await this.#namespaces.ensureForPod(session, namespace)]
       await this.#wall(session, namespace)
     } else if (namespace !== '') await this.#namespaces.ensure(session, namespace)
-    if (session.stopped) return false
+    if (session.stopped) return undefined
     try {
       await this.#insist(place, desired, async (body) => {
         const made = await this.#host.create(this.#host.resource(kind), body as unknown as KubeObject)
@@ -161,14 +188,40 @@ export class Down {
       })
       if (object['spec']?.ephemeralContainers !== undefined)
         this.#options.again(session, kind, namespace, object.metadata.name!)
-      return true
+      return 'created'
     } catch (error) {
-      if (!isReason(error, 'AlreadyExists')) {
-        this.#explain(session, object, desired, error)
-        throw error
-      }
+      if (!isReason(error, 'AlreadyExists')) throw error
       return this.#taken(place, desired, error)
     }
+  }
+
+  /** Returns a blocker while a new pod waits for an older Service. Records a warning when the pod starts without one. */
+  #awaitServices(session: Session, pod: KubeObject): Blocker | undefined {
+    const services = findMissingServices(this.#host, session, pod)
+    if (services.length === 0) return undefined
+    const { namespace = '', name = '' } = pod.metadata
+    const now = this.#options.steady()
+    const skipped: string[] = []
+    let awaited: string | undefined
+    for (const service of services) {
+      const serviceName = service.metadata.name!
+      const pending = this.#options.pending(session, 'Service', namespace, serviceName)
+      if (pending === undefined && translated(session, 'Service', service).object === undefined) continue
+      const decision = decideAboutService(pending, now)
+      if (decision === 'retry') this.#options.again(session, 'Service', namespace, serviceName, 0)
+      if (decision === 'skip') skipped.push(serviceName)
+      else awaited ??= serviceName
+    }
+    if (awaited !== undefined) {
+      const waited = now - (this.#options.pending(session, 'Pod', namespace, name)?.since ?? now)
+      this.#options.again(session, 'Pod', namespace, name, Math.min(Math.max(waited, MIN_POLL_MS), MAX_POLL_MS))
+      return waitsFor(`Service ${namespace}/${awaited}`)
+    }
+    if (skipped.length > 0 && pod['spec'].enableServiceLinks !== false) {
+      const message = `the pod starts without the environment variables of these Services, which are not on the host: ${listed(skipped)}; see their events, and restart the pod once they are synced`
+      this.#complain(session, pod, 'NotCarried', message)
+    }
+    return undefined
   }
 
   /** No pod is anywhere before the wall around its network. */
@@ -176,54 +229,55 @@ export class Down {
     if (session.walls.networkPolicy === undefined) return
     for (const name of Object.keys(WALL_POLICIES)) {
       if (this.#host.find('NetworkPolicy', session.tenant, namespace, name) !== undefined) continue
-      await this.sync(session, 'NetworkPolicy', namespace, name)
+      const outcome = await this.sync(session, 'NetworkPolicy', namespace, name)
+      if (typeof outcome === 'object')
+        throw new BlockedError(delayed(`the pod waits for its network isolation policy: ${outcome.message}`), undefined)
     }
   }
 
   /** The place is taken: by our own write that the cache does not show yet, or by somebody else's object. */
-  async #taken(place: Place, desired: KubeObject, error: unknown): Promise<boolean> {
+  async #taken(place: Place, desired: KubeObject, error: unknown): Promise<Outcome> {
     const { session, kind, object } = place
     const { name, namespace } = desired.metadata as { name: string; namespace: string }
     const there = await this.#host.client.get(this.#host.resource(kind), name, { namespace })
     const identity = identityOf(there)
     if (identity?.tenant === session.tenant.uid) {
-      if (identity.uid === object.metadata.uid) return true
+      if (identity.uid === object.metadata.uid) return 'created'
       // The twin of an object that had this name before is on its way out.
-      throw error
+      throw new BlockedError(REPLACING, error)
     }
     const { namespace: of = '' } = object.metadata
     const other = hostName(kind, session.tenant, of, object.metadata.name!, 1)
     const usual = hostName(kind, session.tenant, of, object.metadata.name!, 0)
     // The readable name is another's: there is one that nobody else makes.
     if (name === usual && other !== usual && !REFERRED.has(kind)) return this.#make({ ...place, hostName: other })
-    this.#complain(
-      session,
-      object,
-      'SyncError',
-      `${kind} ${namespace}/${name} on the host is not this object's; it is left alone`,
-    )
-    throw error
+    const message = `${kind} ${namespace}/${name} on the host is not this object's; it is left alone`
+    throw new BlockedError({ reason: 'SyncError', message }, error)
   }
 
-  async #update(place: Place, host: KubeObject): Promise<void> {
+  async #update(place: Place, host: KubeObject): Promise<Outcome> {
     const { session, kind, object } = place
     if (kind === 'Pod') {
       // The tenant has the room of a pod back that is said to have ended: then it ends.
-      if (session.walls.quota !== undefined && isTerminal(object) && !isTerminal(host)) return this.#remove(kind, host)
+      if (session.walls.quota !== undefined && isTerminal(object) && !isTerminal(host)) {
+        await this.#remove(kind, host)
+        return undefined
+      }
       const told = session.outdatedPods.look(object, host, session.walls, session.rules)
       if (told !== undefined) this.#complain(session, object, 'Outdated', told)
     }
-    const desired = this.#translate(place, host)
-    if (desired === 'absent') return this.#remove(kind, host)
-    if (desired === undefined) return
+    const translation = this.#translate(place, host)
+    const { object: desired } = translation
+    if (translation.absent === true) await this.#remove(kind, host)
+    if (desired === undefined) return findTranslationBlocker(session, kind, object, translation)
     const descriptor = session.kinds.of(kind)
-    if (descriptor.outdated?.(desired, host, touchedSince(desired, host)) === true)
-      return this.#host.delete(descriptor.resource, host, { gracePeriodSeconds: 0, unchanged: true })
+    if (descriptor.outdated?.(desired, host, touchedSince(desired, host)) === true) {
+      await this.#host.delete(descriptor.resource, host, { gracePeriodSeconds: 0, unchanged: true })
+      return undefined
+    }
     try {
       await this.#write(place, descriptor, desired, host)
-    } catch (error) {
-      this.#explain(session, object, desired, error)
-      throw error
+      return undefined
     } finally {
       // Trouble with the spec is none of the status.
       const status = descriptor.statusChange?.(object, host)
@@ -354,23 +408,29 @@ export class Down {
     this.#waited.delete(host.metadata.uid!)
   }
 
-  /** Says to the tenant that the host will not have it. What passes by itself is no news. */
-  #explain(session: Session, object: KubeObject, desired: KubeObject, error: unknown): void {
-    if (!(error instanceof StatusError) || !REFUSALS.has(error.code) || PASSING.test(error.message)) return
-    this.#complain(session, object, 'SyncError', tenantText(error.message, desired, object, session.tenant))
+  #translate({ session, kind, object, hostName: name }: Place, host?: KubeObject): Translated {
+    const translation = translated(session, kind, object, host)
+    const { object: desired, told } = translation
+    if (desired === undefined) return translation
+    // The warnings of an unchanged object were recorded when it was written.
+    if (host === undefined || !isApplied(desired, host))
+      for (const why of told) this.#complain(session, object, 'NotCarried', why)
+    desired.metadata.name = name
+    desired.apiVersion = apiVersionOf(this.#host.resource(kind))
+    return translation
   }
+}
 
-  #translate({ session, kind, object, hostName: name }: Place, host?: KubeObject): KubeObject | 'absent' | undefined {
-    const { object: desired, told, absent = false } = translated(session, kind, object, host)
-    // What is on the host was told about when it got there.
-    if (host === undefined || desired === undefined || !isApplied(desired, host))
-      for (const why of told) this.#complain(session, object, desired === undefined ? 'NotSynced' : 'NotCarried', why)
-    if (desired !== undefined) {
-      desired.metadata.name = name
-      desired.apiVersion = apiVersionOf(this.#host.resource(kind))
-    }
-    return absent ? 'absent' : desired
-  }
+/** Returns why a translation has no host object, or undefined when the object does not belong on the host. */
+export function findTranslationBlocker(
+  session: Session,
+  kind: SyncedKind,
+  object: KubeObject,
+  { told }: Translated,
+): Blocker | undefined {
+  if (told.length > 0) return { reason: 'NotSynced', message: told.join('; ') }
+  const hasService = (namespace: string, name: string): boolean => session.get('Service', namespace, name) !== undefined
+  return findDependency(session, kind, object, hasService)
 }
 
 /**
@@ -386,18 +446,25 @@ export function translated(view: TenantView, kind: SyncedKind, source: KubeObjec
   if ('refused' in translation) return { object: undefined, told: [translation.refused] }
   const { annotations, told = [] } = translation
   const { object, missed } = stamp(descriptor, translation.object, source, view, annotations, host)
-  return { object, told: missed.length === 0 ? told : [...told, notCarried(missed)] }
+  // ConfigMaps and Secrets are on the host only to be mounted: no program there needs their annotations or labels.
+  return { object, told: missed.length === 0 || REFERRED.has(kind) ? told : [...told, notCarried(missed)] }
+}
+
+function listed(items: readonly string[]): string {
+  return items.slice(0, 10).join(', ') + (items.length > 10 ? ` and ${items.length - 10} more` : '')
 }
 
 function notKept(fields: readonly string[]): string {
-  const shown = fields.slice(0, 10).join(', ') + (fields.length > 10 ? ` and ${fields.length - 10} more` : '')
-  return `the host does not keep these fields, its version of Kubernetes may be too old for them: ${shown}`
+  return `the host does not keep these fields, its version of Kubernetes may be too old for them: ${listed(fields)}`
 }
 
 function notCarried(keys: readonly string[]): string {
-  const shown = keys.slice(0, 10).join(', ') + (keys.length > 10 ? ` and ${keys.length - 10} more` : '')
-  return `programs of the host do not see these annotations and labels, because its operator has not allowed them: ${shown}`
+  return `programs of the host do not see these annotations and labels, because its operator has not allowed them: ${listed(keys)}`
 }
+
+/** A pod that waits for a Service checks again after as long as it has waited, within these bounds. */
+const MIN_POLL_MS = 10
+const MAX_POLL_MS = 1000
 
 /** What a server says that does not know a subresource. */
 const UNSERVED = /could not find the requested resource/
@@ -406,11 +473,6 @@ const FIELDS_OF: Readonly<Record<string, string>> = {
   ephemeralcontainers: 'ephemeralContainers',
   resize: 'resources',
 }
-
-/** Answers that another attempt alone does not change. */
-const REFUSALS = new Set([400, 403, 413, 422])
-/** A namespace that is being made or unmade. */
-const PASSING = /error looking up service account|because it is being terminated/
 
 /** Says on an object that what the host had of it is gone, where that cannot be made again. */
 async function tellLost(session: Session, kind: SyncedKind, object: KubeObject): Promise<void> {

@@ -6,8 +6,7 @@ import type { FairQueue } from '../client/queue.ts'
 import { resources } from '../client/resources.ts'
 import { Stretches } from '../client/stretches.ts'
 import type { KubeObject, StringMap } from '../machinery/object.ts'
-import { isReason } from '../machinery/status.ts'
-import { complaint, type Complaint } from './complaint.ts'
+import type { Complaint } from './complaint.ts'
 import type { Tenant } from './contract.ts'
 import { Down, type Complain } from './down.ts'
 import { HostWatch } from './host/host-watch.ts'
@@ -20,6 +19,10 @@ import { Namespaces } from './host/namespaces.ts'
 import { isSimulated } from '../controllers/simulation/annotations.ts'
 import { isSimulatedAt, mayBeSimulated } from '../controllers/simulation/network.ts'
 import { NodeWriter } from './nodes/writer.ts'
+import type { Blocker } from './pending/blocker.ts'
+import { EventRecorder } from './pending/recorder.ts'
+import { describeFailure, findSubjects, isTracked, type TrackedWork } from './pending/subjects.ts'
+import { PendingTracker, type Outcome } from './pending/tracker.ts'
 import { Purges } from './host/purge.ts'
 import { syncRanges } from './services/range-views.ts'
 import { Ranges } from './services/ranges.ts'
@@ -82,6 +85,8 @@ export class Syncer {
   readonly #limiter: Limiter
   readonly #projected: Projected
   readonly #queues: Queues
+  readonly #pending: PendingTracker<TrackedWork>
+  readonly #recorder: EventRecorder
   readonly #purges: Purges
   readonly #requests: ServiceRequests
   readonly #ranges: Ranges
@@ -107,7 +112,16 @@ export class Syncer {
       clock: this.#clock,
       rules: this.#rules,
     })
-    const queues = new Queues(() => options.newQueue())
+    this.#recorder = new EventRecorder(this.#clock, (error) => {
+      options.onError?.('event was not written', { error: String(error) })
+    })
+    this.#pending = new PendingTracker({ clock: this.#clock, report: (...blocked) => this.#report(...blocked) })
+    const queues = new Queues(
+      () => options.newQueue(),
+      (key, work) => {
+        if (isTracked(work) && !work.session.stopped) this.#pending.noteQueued(work.session.tenant.uid, key, work)
+      },
+    )
     const complain: Complain = (...about) => void this.#complain(...about)
     const projected = {
       tokens: new Tokens(host, now),
@@ -149,7 +163,12 @@ export class Syncer {
       departures,
       complain,
       left: (session, key) => queues.left(session, key),
-      again: (session, kind, namespace, name) => queues.edited(session, kind, namespace, name),
+      again: (session, kind, namespace, name, delay) => {
+        if (delay === undefined) queues.edited(session, kind, namespace, name)
+        else queues.later('down', { what: 'object', session, kind, namespace, name }, delay)
+      },
+      pending: ({ tenant }, kind, namespace, name) => this.#pending.get(tenant.uid, `${kind}/${namespace}/${name}`),
+      steady,
       look: ({ tenant }, addresses) => this.#network.find(tenant, addresses),
     })
     this.#nodes = new NodeWriter(host)
@@ -245,6 +264,7 @@ export class Syncer {
     this.#network.forget(uid)
     if (session !== undefined) this.#options.onRemove?.(session.tenant)
     this.#queues.remove(uid)
+    this.#pending.removeTenant(uid)
   }
 
   setWeight(uid: string, weight: number): void {
@@ -306,6 +326,7 @@ export class Syncer {
     this.#ranges.stop()
     for (const session of this.#sessions.values()) session.stop()
     this.#queues.close()
+    this.#pending.stop()
     this.#limiter.close()
     await Promise.all(this.#workers)
   }
@@ -392,11 +413,16 @@ export class Syncer {
       // Nobody waits for a namespace to be tidied.
       else if (item.what !== 'namespace' && item.what !== 'reviewed')
         this.#options.onWait?.(direction, session.tenant, waited)
+      const tracked = direction === 'down' && isTracked(item) && !session.stopped ? item : undefined
+      let outcome: Outcome
       try {
         session.underWay++
         const turn = old ? undefined : this.#options.turn?.(session.tenant, session.underWay)
         if (turn !== undefined) await turn
-        if (this.#sessions.get(flow) === session) await this.#do(direction, item)
+        if (this.#sessions.get(flow) === session) {
+          if (tracked !== undefined) this.#pending.noteStarted(flow, key, tracked)
+          outcome = (await this.#do(direction, item)) ?? undefined
+        }
         queue.forget(flow, key)
       } catch (error) {
         if (this.#sessions.get(flow) === session && !this.#stopped) {
@@ -405,15 +431,17 @@ export class Syncer {
             error: error instanceof Error ? error.message : String(error),
           })
           queue.retry(flow, key, item)
+          if (tracked !== undefined) outcome = describeFailure(tracked, error, this.#hostNameOf(tracked))
         }
       } finally {
+        if (tracked !== undefined && !session.stopped) this.#pending.noteFinished(flow, key, outcome)
         session.underWay--
         taken.done()
       }
     }
   }
 
-  async #do(direction: Direction, work: Work): Promise<void> {
+  async #do(direction: Direction, work: Work): Promise<Outcome | void> {
     const { session } = work
     switch (work.what) {
       case 'object':
@@ -422,8 +450,8 @@ export class Syncer {
           if (Number.isFinite(pause) && pause > 0) this.#queues.later(direction, work, pause)
           if (pause > 0) return
         }
-        if (direction === 'down') await this.#down.sync(session, work.kind, work.namespace, work.name)
-        else if ((await this.#up.sync(session, work.kind, work.namespace, work.name)) === 'down') {
+        if (direction === 'down') return this.#down.sync(session, work.kind, work.namespace, work.name)
+        if ((await this.#up.sync(session, work.kind, work.namespace, work.name)) === 'down') {
           this.#queues.object('down', session, work.kind, work.namespace, work.name)
         }
         return
@@ -460,13 +488,25 @@ export class Syncer {
     }
   }
 
-  /** Writes an event on the tenant's own object. */
-  async #complain(session: Session, object: KubeObject, reason: Complaint, message: string): Promise<void> {
+  #hostNameOf(work: TrackedWork): string | undefined {
+    if (work.what !== 'object') return undefined
+    const { session, kind, namespace, name } = work
+    return this.#host.places(kind, session.tenant, namespace, name)[0]
+  }
+
+  /** Records a blocker on the tenant objects that it affects. */
+  async #report(work: TrackedWork, blocker: Blocker, repeated: boolean): Promise<void> {
+    const { client, uid } = work.session.tenant
     try {
-      const event = complaint(object, reason, message, this.#clock.now())
-      await session.tenant.client.create(resources.events, event, { namespace: event.metadata.namespace! })
+      for (const { object, reason, message } of findSubjects(this.#host, work, blocker))
+        await this.#recorder.record(client, object, reason, message, !repeated)
     } catch (error) {
-      if (!isReason(error, 'AlreadyExists')) this.#options.onError?.('event was not written', { error: String(error) })
+      this.#options.onError?.('event was not written', { tenant: uid, error: String(error) })
     }
+  }
+
+  /** Records an event on a tenant object. */
+  #complain(session: Session, object: KubeObject, reason: Complaint, message: string): Promise<void> {
+    return this.#recorder.record(session.tenant.client, object, reason, message)
   }
 }

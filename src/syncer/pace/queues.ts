@@ -48,10 +48,13 @@ const MAX_EVENTS = 1000
 
 export class Queues {
   readonly #queues: Readonly<Record<Direction, FairQueue<Work>>>
+  readonly #onQueued: ((key: string, work: Work) => void) | undefined
   #requests = 0
   #reviewing = false
 
-  constructor(newQueue: () => FairQueue<Work>) {
+  /** @param onQueued is called for work that is due for the host */
+  constructor(newQueue: () => FairQueue<Work>, onQueued?: (key: string, work: Work) => void) {
+    this.#onQueued = onQueued
     this.#queues = { down: newQueue(), up: newQueue(), events: newQueue(), requests: newQueue() }
   }
 
@@ -71,6 +74,7 @@ export class Queues {
   }
 
   #add(queue: FairQueue<Work>, uid: string, key: string, work: Work): void {
+    if (queue === this.#queues.down) this.#onQueued?.(key, work)
     if (this.#reviewing) queue.addOld(uid, key, work)
     else queue.add(uid, key, work)
   }
