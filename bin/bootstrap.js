@@ -138,7 +138,7 @@ function fetched() {
 }
 
 /** The source file in a clone, its compiled form in the published package. */
-export function entry(name) {
+function entry(name) {
   const source = join(root, 'src', `${name}.ts`)
   if (existsSync(source)) return source
   const built = join(root, 'dist', `${name}.js`)
@@ -148,20 +148,42 @@ export function entry(name) {
   )
 }
 
-/** Environment for Node 26: itself first on PATH, compile cache on. */
+export function compileCacheDir() {
+  return process.env['NODE_COMPILE_CACHE'] ?? join(cacheDir(), 'compile')
+}
+
+/** The environment of the repository's scripts and tests: Node 26 first on PATH, compile cache on. */
 export function environment(binary) {
   return {
     ...process.env,
     PATH: `${dirname(binary)}${delimiter}${process.env['PATH'] ?? ''}`,
-    NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] ?? join(cacheDir(), 'compile'),
+    NODE_COMPILE_CACHE: compileCacheDir(),
   }
 }
 
-/** Runs a file on Node 26: in this process when it is one, else in a child that gets our signals. */
+export const FORWARDED_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']
+
+/**
+ * Runs the `tenantry` command on Node 26 with the user's environment unchanged, because `connect -- COMMAND` and credential
+ * plugins inherit it. Whoever signals this process reaches the command.
+ */
+export async function runCommand(args) {
+  const binary = node()
+  if (binary === process.execPath) return handOver(entry('cli/main'), args)
+  // Node 22.15 and later can become the other Node. An IPC channel would not survive that.
+  if (process.execve !== undefined && process.send === undefined)
+    process.execve(binary, [binary, join(root, 'bin', 'tenantry.js'), ...args], process.env)
+  const preload = `${pathToFileURL(join(root, 'bin', 'launched.js')).href}?launcher=${process.pid}`
+  const child = spawn(binary, [`--import=${preload}`, entry('cli/main'), ...args], { stdio: 'inherit' })
+  for (const signal of FORWARDED_SIGNALS) process.on(signal, () => child.kill(signal))
+  exitWith(child)
+}
+
+/** Runs a file of the repository on Node 26: in this process when it is one, else in a child that gets our signals. */
 export async function handOver(file, args, nodeArgs = []) {
   const binary = node()
   if (binary === process.execPath && nodeArgs.length === 0) {
-    module.enableCompileCache(process.env['NODE_COMPILE_CACHE'] ?? join(cacheDir(), 'compile'))
+    module.enableCompileCache(compileCacheDir())
     process.argv = [process.argv[0], file, ...args]
     await import(pathToFileURL(file).href)
     return
@@ -173,6 +195,11 @@ export async function handOver(file, args, nodeArgs = []) {
   // A terminal sends Ctrl-C to both; the child decides what it means.
   process.on('SIGINT', () => {})
   for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
+  exitWith(child)
+}
+
+function exitWith(child) {
+  child.on('error', (error) => fail(`cannot start ${child.spawnfile}: ${error.message}`))
   child.on('exit', (code, signal) => {
     if (signal === null) process.exit(code ?? 1)
     // Ours would keep this process from ending the same way.

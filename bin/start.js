@@ -1,5 +1,5 @@
 // npm start: the whole chain on one machine.
-import { ensureInstalled, entry, handOver } from './bootstrap.js'
+import { ensureInstalled, runCommand } from './bootstrap.js'
 
 ensureInstalled()
-await handOver(entry('cli/main'), ['demo', ...process.argv.slice(2)])
+await runCommand(['demo', ...process.argv.slice(2)])

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-import { ensureInstalled, entry, handOver } from './bootstrap.js'
+import { ensureInstalled, runCommand } from './bootstrap.js'
 
 ensureInstalled()
-await handOver(entry('cli/main'), process.argv.slice(2))
+await runCommand(process.argv.slice(2))

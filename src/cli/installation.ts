@@ -1,12 +1,12 @@
 /** What `install` and `uninstall` share: which cluster, which namespace, and which options. */
-import { readFileSync } from 'node:fs'
-import { decodeYaml } from '../machinery/codec/yaml/read.ts'
+import { isRecord } from '../machinery/codec/user-file.ts'
 import { parseImage } from '../install/image.ts'
 import { OPTIONS, optionNames } from '../install/options.ts'
 import { SetError, type Values } from '../install/set.ts'
 import { checked, gather, OptionError, type Options } from '../install/values.ts'
 import { text, texts, type Command, type Input } from './command.ts'
 import { CliError, exitCodes } from './errors.ts'
+import { describeFile, readSettings } from './user-file.ts'
 
 export const clusterOptions: Command['options'] = {
   kubeconfig: { type: 'string', value: 'FILE', description: 'the cluster', default: 'the current kubeconfig' },
@@ -54,15 +54,12 @@ export function optionsOf(input: Input): Options {
   }
 }
 
-/** What a file says, or standard input for `-`. @throws CliError */
+/** The values in a file, or on standard input for `-`. @throws CliError */
 export function valuesIn(file: string): Values {
-  try {
-    const { value, problems } = decodeYaml(readFileSync(file === '-' ? 0 : file))
-    if (problems.length > 0) throw new Error(problems[0])
-    if (value === null) return {}
-    if (typeof value !== 'object' || Array.isArray(value)) throw new Error('it holds no options')
-    return value as Values
-  } catch (error) {
-    throw new CliError(`cannot read the options in ${file}: ${(error as Error).message}`, exitCodes.usage)
-  }
+  const values = readSettings(file)
+  if (isRecord(values)) return values as Values
+  throw new CliError(
+    `cannot read the options in ${describeFile(file)}: it is not a mapping of options`,
+    exitCodes.usage,
+  )
 }

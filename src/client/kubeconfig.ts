@@ -2,8 +2,8 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path'
-import { CORE_SCHEMA, dump, loadAll } from 'js-yaml'
-import { textOf } from '../machinery/codec/text.ts'
+import { dump } from 'js-yaml'
+import { decodeUserFile } from '../machinery/codec/user-file.ts'
 import type { Connection } from './connection.ts'
 import { homeDirectory } from './credentials/home.ts'
 import { KubeconfigError } from './kubeconfig-error.ts'
@@ -32,7 +32,8 @@ export interface Config {
 export function readConfig(content: string | Uint8Array, source: string): Config {
   let value: unknown
   try {
-    value = loadAll(typeof content === 'string' ? content : textOf(content), { schema: CORE_SCHEMA })[0]
+    // kubectl reads the first document only.
+    value = decodeUserFile(content)[0]
   } catch (error) {
     throw new KubeconfigError(`${source} is no YAML: ${(error as Error).message}`, error)
   }

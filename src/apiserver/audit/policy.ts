@@ -1,5 +1,5 @@
 /** Audit policies, audit.k8s.io/v1: what of which requests is logged. */
-import { decodeYaml } from '../../machinery/codec/yaml/read.ts'
+import { decodeUserDocument } from '../../machinery/codec/user-file.ts'
 import { DecodeError } from '../../machinery/codec/error.ts'
 import { child, index, invalid, notSupported, required, type FieldError } from '../../machinery/field.ts'
 import { isDns1123Subdomain } from '../../machinery/names.ts'
@@ -54,11 +54,12 @@ export class AuditPolicyError extends Error {
 export function readAuditPolicy(text: string | Uint8Array): AuditPolicy {
   let value: unknown
   try {
-    value = decodeYaml(text).value
+    value = decodeUserDocument(text)
   } catch (error) {
     if (error instanceof DecodeError) throw new AuditPolicyError(`failed decoding: ${error.message}`)
     throw error
   }
+  if (value === undefined) throw new AuditPolicyError('it is empty; expected a Policy of audit.k8s.io/v1')
   return checkedAuditPolicy(value)
 }
 

@@ -4,6 +4,7 @@ import type { ClusterOptions } from '../../cluster/contract.ts'
 import { textOf } from '../../machinery/codec/text.ts'
 import { text, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
+import { say } from '../output.ts'
 
 export const authenticationOptions: Command['options'] = {
   'authentication-config': {
@@ -26,8 +27,15 @@ export async function authenticationOf(input: Input): Promise<Pick<ClusterOption
   ])
   return {
     ...(config !== undefined && { authentication: read(config, (file) => readAuthentication(file, [ISSUER])) }),
-    ...(tokens !== undefined && { staticTokens: read(tokens, (file) => staticTokens(textOf(file))) }),
+    ...(tokens !== undefined && {
+      staticTokens: read(tokens, (file) => staticTokens(warnIfEmpty(tokens, textOf(file)))),
+    }),
   }
+}
+
+function warnIfEmpty(file: string, content: string): string {
+  if (!/^[^\S\n]*[^#\s]/m.test(content)) say(`warning: ${file} is empty and sets nothing`)
+  return content
 }
 
 function read<T>(file: string, parse: (file: Uint8Array) => T): T {

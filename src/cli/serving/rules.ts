@@ -1,5 +1,5 @@
-/** Options of commands that carry objects of tenants to a host: what these may say there, and behind what they are kept. */
-import { existsSync, readFileSync } from 'node:fs'
+/** The flags of commands that run a manager: the sync policy and the default isolation. */
+import { existsSync } from 'node:fs'
 import { text, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
 import type { IsolationDefaults } from '../../manager/walls/isolation.ts'
@@ -10,13 +10,13 @@ export const rulesOptions: Command['options'] = {
   rules: {
     type: 'string',
     value: 'FILE|{…}',
-    description: 'what objects of tenants may say to the host, as YAML: {ingressClasses: [public]}; see docs/rules.md',
+    description: 'policy for what is synced to the host, as YAML: {ingressClasses: [public]}; see docs/rules.md',
   },
   isolation: {
     type: 'string',
     value: 'PROFILE|FILE|{…}',
     description:
-      'what virtual clusters are kept behind that do not say it themselves: shared, sandboxed, dedicated, trusted, or YAML: {profile: shared, quota: {pods: 50}}',
+      'default isolation for virtual clusters that do not set spec.isolation: shared, sandboxed, dedicated, trusted, or YAML: {profile: shared, quota: {pods: 50}}',
     default: 'shared',
   },
   'sandbox-class': {
@@ -31,7 +31,7 @@ export const rulesOptions: Command['options'] = {
   },
 }
 
-/** @throws CliError for what is no set of rules */
+/** @throws CliError if a flag or its file is invalid */
 export async function rulesOf(input: Input): Promise<Pick<ManagerSetup, 'rules' | 'isolation'>> {
   const sandbox = text(input, 'sandbox-class')
   const gate = text(input, 'service-gate')
@@ -45,29 +45,39 @@ export async function rulesOf(input: Input): Promise<Pick<ManagerSetup, 'rules' 
 
 async function defaultsOf(given = 'shared'): Promise<IsolationDefaults> {
   if (given === 'shared') return { profile: given }
-  const [{ checkDefaults, PROFILE_NAMES }, { decodeYaml }] = await Promise.all([
+  const [{ checkDefaults, PROFILE_NAMES }, { quoteIsolation }] = await Promise.all([
     import('../../manager/walls/isolation.ts'),
-    import('../../machinery/codec/yaml/read.ts'),
+    import('../../manager/quantities.ts'),
   ])
-  try {
-    const isFile = !PROFILE_NAMES.includes(given) && existsSync(given)
-    return checkDefaults(decodeYaml(isFile ? readFileSync(given) : given).value)
-  } catch (error) {
-    throw new CliError(`--isolation: ${(error as Error).message}`, exitCodes.usage, 'docs/operations.md has them all.')
-  }
+  const isFile = !PROFILE_NAMES.includes(given) && (existsSync(given) || /^[^:{]*[./][^:]*$/.test(given))
+  const check = (value: unknown): IsolationDefaults => checkDefaults(quoteIsolation(value))
+  return readFlag('isolation', given, isFile, check, 'docs/operations.md has them all.')
 }
 
 async function hostRules(given: string | undefined): Promise<{ readonly rules?: Partial<HostRules> }> {
   if (given === undefined) return {}
-  const inline = given.trimStart().startsWith('{')
-  if (!inline && !existsSync(given)) throw new CliError(`--rules: there is no file ${given}`, exitCodes.usage)
-  const [{ checkRules }, { decodeYaml }] = await Promise.all([
-    import('../../syncer/rules/rules.ts'),
-    import('../../machinery/codec/yaml/read.ts'),
+  const { checkRules } = await import('../../syncer/rules/rules.ts')
+  const isFile = !given.trimStart().startsWith('{')
+  return { rules: await readFlag('rules', given, isFile, checkRules, 'docs/rules.md has them all.') }
+}
+
+/** Decodes and checks a flag whose value is YAML or the name of a YAML file. @throws CliError */
+async function readFlag<T>(
+  flag: string,
+  given: string,
+  isFile: boolean,
+  check: (value: unknown) => T,
+  hint: string,
+): Promise<T> {
+  if (isFile && !existsSync(given)) throw new CliError(`--${flag}: there is no file ${given}`, exitCodes.usage)
+  const [{ readSettings }, { decodeUserDocument }] = await Promise.all([
+    import('../user-file.ts'),
+    import('../../machinery/codec/user-file.ts'),
   ])
+  const fromFile = isFile ? readSettings(given) : undefined
   try {
-    return { rules: checkRules(decodeYaml(inline ? given : readFileSync(given)).value) }
+    return check(fromFile ?? decodeUserDocument(given) ?? {})
   } catch (error) {
-    throw new CliError(`--rules: ${(error as Error).message}`, exitCodes.usage, 'docs/rules.md has them all.')
+    throw new CliError(`--${flag}: ${(error as Error).message}${isFile ? ` (in ${given})` : ''}`, exitCodes.usage, hint)
   }
 }

@@ -2,7 +2,7 @@
 import { compile } from '../../../machinery/cel/compile.ts'
 import type { CelProgram, CelType } from '../../../machinery/cel/contract.ts'
 import { DecodeError } from '../../../machinery/codec/error.ts'
-import { decodeYaml } from '../../../machinery/codec/yaml/read.ts'
+import { decodeUserDocument } from '../../../machinery/codec/user-file.ts'
 import { isDns1123Subdomain } from '../../../machinery/names.ts'
 import { child, duplicate, index, invalid, required, type FieldError } from '../../../machinery/field.ts'
 
@@ -70,11 +70,12 @@ export function readAuthentication(
 ): CheckedAuthentication {
   let value: unknown
   try {
-    value = decodeYaml(text).value
+    value = decodeUserDocument(text)
   } catch (error) {
     if (error instanceof DecodeError) throw new AuthenticationConfigError(error.message)
     throw error
   }
+  if (value === undefined) throw new AuthenticationConfigError('it is empty; expected an AuthenticationConfiguration')
   const { apiVersion, kind, ...config } = (isMap(value) ? value : {}) as Record<string, unknown>
   const versions = ['v1', 'v1beta1', 'v1alpha1'].map((version) => `apiserver.config.k8s.io/${version}`)
   if (kind !== 'AuthenticationConfiguration' || !versions.includes(apiVersion as string)) {
@@ -91,7 +92,7 @@ export function readAuthentication(
 export function checkAuthentication(value: unknown, disallowedIssuers: readonly string[] = []): CheckedAuthentication {
   const shape = shapeProblem(value)
   if (shape !== undefined) throw new AuthenticationConfigError(shape)
-  const config = value as AuthenticationConfig
+  const config = withoutNulls(value ?? {}) as AuthenticationConfig
   const check = new Check(disallowedIssuers)
   check.config(config)
   if (check.problems.length > 0) {
@@ -103,6 +104,17 @@ export function checkAuthentication(value: unknown, disallowedIssuers: readonly 
 
 const isMap = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
+
+/** As Go decodes null: a field without a value is absent, and a list item without one is its type's zero value. */
+function withoutNulls(value: unknown, shape: Shape = SHAPE): unknown {
+  if (value === null) return shape === TEXT ? '' : {}
+  if (Array.isArray(value)) return value.map((item) => withoutNulls(item, (shape as readonly [Shape])[0]))
+  if (!isMap(value)) return value
+  const fields = Object.entries(value).filter(([, part]) => part !== null)
+  return Object.fromEntries(
+    fields.map(([name, part]) => [name, withoutNulls(part, (shape as Record<string, Shape>)[name])]),
+  )
+}
 
 const TEXT = 'text'
 const FLAG = 'flag'

@@ -1,0 +1,106 @@
+/** The VirtualCluster that `tenantry create` builds from its files and options. */
+import { SetError, type Values } from '../install/set.ts'
+import { gather } from '../install/values.ts'
+import { isRecord } from '../machinery/codec/user-file.ts'
+import { quoteQuantities } from '../manager/quantities.ts'
+import type { VirtualCluster } from '../manager/virtual-cluster.ts'
+import { integer, text, texts, type Input } from './command.ts'
+import { CliError, exitCodes } from './errors.ts'
+import { say } from './output.ts'
+import { describeFile, readDocuments } from './user-file.ts'
+import { namespaceOf } from './virtual-clusters.ts'
+
+const API_VERSION = 'tenantry.dev/v1alpha1'
+const KIND = 'VirtualCluster'
+const OBJECT_FIELDS = ['apiVersion', 'kind', 'metadata', 'spec', 'status']
+
+/**
+ * Merges the files in order, then `--set`, then the other options.
+ * @returns the object, and the input as if the user had typed the name and the namespace that the files give
+ * @throws CliError
+ */
+export function readManifest(given: Input): { readonly manifest: VirtualCluster; readonly input: Input } {
+  const files = gather({ files: texts(given, 'values').map(readObject) })
+  const { labels, annotations, ...identity } = (files['metadata'] ?? {}) as VirtualCluster['metadata']
+  const name = choose('name', given.words[0], identity.name)
+  if (name === undefined)
+    throw new CliError(
+      'the virtual cluster needs a name',
+      exitCodes.usage,
+      'Run "tenantry create NAME", or pass a file that sets metadata.name with -f.',
+    )
+  const namespace = choose('namespace', text(given, 'namespace'), identity.namespace)
+  const input = { ...given, words: [name], options: { ...given.options, namespace } }
+  const metadata = {
+    name,
+    namespace: namespaceOf(input),
+    ...(labels && { labels }),
+    ...(annotations && { annotations }),
+  }
+  const spec = quoteQuantities(buildSpec(given, files['spec'] as Values | undefined))
+  return { manifest: { apiVersion: API_VERSION, kind: KIND, metadata, spec } as VirtualCluster, input }
+}
+
+/** The command line takes precedence, so that one file can serve as a template for many virtual clusters. */
+function choose(field: string, typed: string | undefined, inFile: unknown): string | undefined {
+  if (inFile === undefined || inFile === null || inFile === '') return typed
+  if (typed === undefined && typeof inFile !== 'string')
+    throw new CliError(
+      `metadata.${field} in the file is ${JSON.stringify(inFile)}, not a string; put it in quotes`,
+      exitCodes.usage,
+    )
+  if (typed !== undefined && typed !== inFile)
+    say(`using the ${field} "${typed}" from the command line instead of ${JSON.stringify(inFile)} from the file`)
+  return typed ?? (inFile as string)
+}
+
+function buildSpec(input: Input, fromFiles: Values = {}): object {
+  const weight = integer(input, 'weight', 1, 100)
+  const [engine, placement, nodeView] = ['engine', 'placement', 'node-view'].map((flag) => text(input, flag))
+  try {
+    // Nested keys are joined first, so that both spellings of a quota name override the file's value.
+    const spec = gather({ files: [quoteQuantities(fromFiles)], set: texts(input, 'set') })
+    return {
+      ...spec,
+      ...(engine && { engine }),
+      ...(placement && { placement }),
+      ...(nodeView && { nodeView }),
+      ...(weight && { weight }),
+    }
+  } catch (error) {
+    if (!(error instanceof SetError)) throw error
+    const hint = String.raw`Write KEY=VALUE. A dot within a key needs a backslash: --set 'isolation.quota.services\.nodeports=0'.`
+    throw new CliError(`--set: ${error.message}`, exitCodes.usage, hint)
+  }
+}
+
+/** A file has a whole VirtualCluster, a part of one, or only the fields of its spec. */
+function readObject(file: string): Values {
+  const documents = readDocuments(file)
+  const reject = (problem: string, hint?: string): CliError =>
+    new CliError(`${describeFile(file)} ${problem}`, exitCodes.usage, hint)
+  if (documents.length > 1) {
+    const kinds = documents.map((one) => (isRecord(one) && typeof one['kind'] === 'string' ? one['kind'] : 'no kind'))
+    throw reject(
+      `has ${documents.length} documents (${[...new Set(kinds)].join(', ')}), but "tenantry create" reads one ${KIND}`,
+      `To create several objects, run "kubectl apply -f ${file}" against the host cluster.`,
+    )
+  }
+  const [document = {}] = documents
+  if (!isRecord(document)) throw reject(`must contain a ${KIND} or the fields of its spec`)
+  if (!OBJECT_FIELDS.some((field) => field in document)) return { spec: document as Values }
+  const { apiVersion = API_VERSION, kind = KIND, metadata, spec } = document
+  if (kind !== KIND) throw reject(`has a ${JSON.stringify(kind)}, not a ${KIND}`)
+  if (apiVersion !== API_VERSION)
+    say(`warning: ${describeFile(file)} has apiVersion ${JSON.stringify(apiVersion)}; it is read as ${API_VERSION}`)
+  const stray = Object.keys(document).filter((field) => !OBJECT_FIELDS.includes(field))
+  if (stray.length > 0)
+    throw reject(
+      `has ${stray.join(', ')} at the top level of a ${KIND}`,
+      'Indent the fields of the spec under "spec:".',
+    )
+  const object = { metadata: metadata ?? {}, spec: spec ?? {} }
+  for (const [field, value] of Object.entries(object))
+    if (!isRecord(value)) throw reject(`has a ${field} that is not a mapping of fields`)
+  return object as unknown as Values
+}
