@@ -14,6 +14,7 @@ import { networkPolicies } from './kinds/network-policy.ts'
 import { pods } from './kinds/pod.ts'
 import { services } from './kinds/service.ts'
 import { snapshots } from './kinds/snapshot.ts'
+import { withAnnotationChecks } from './publishing/annotations.ts'
 import type { CustomRules } from './rules/custom.ts'
 import { offersGateways, type HostRules } from './rules/rules.ts'
 
@@ -59,7 +60,8 @@ export function kindsOf({ customResources }: Pick<HostRules, 'customResources'>)
 
 function withCustom(rules: CustomRules): Kinds {
   const all: Record<string, Descriptor> = { ...descriptors }
-  for (const [definition, rule] of Object.entries(rules)) all[definition] = customKind(definition, rule)
+  for (const [definition, rule] of Object.entries(rules))
+    all[definition] = withAnnotationChecks(customKind(definition, rule))
   // What is known by its definition stands in every record of kinds, as those above do.
   const custom = Object.keys(rules) as SyncedKind[]
   return {

@@ -15,6 +15,8 @@ import { matches } from './rules/rules.ts'
 const GROUPING = ['app', 'k8s-app', 'app.kubernetes.io/*', 'helm.sh/chart']
 const NAME = 'app.kubernetes.io/name'
 const INSTANCE = 'app.kubernetes.io/instance'
+/** The older form of `spec.loadBalancerSourceRanges`; the host gets it as that field, unless the field is set. */
+export const SOURCE_RANGES_ANNOTATION = 'service.beta.kubernetes.io/load-balancer-source-ranges'
 /** Characters of a label's value. */
 const MAX_VALUE = 63
 /** Annotations to which programs on hosts listen: one that stays behind is worth a word. */
@@ -149,7 +151,7 @@ export function carriedAnnotations(
   for (const key of Object.keys(metadata.annotations ?? {})) {
     if (isAllowedAnnotation(rules, key) && (!reserved(key) || key.startsWith(`simulated.${DOMAIN}/`)))
       annotations[key] = metadata.annotations![key]!
-    else if (matches(HEARD, key)) missed.push(key)
+    else if (matches(HEARD, key) && key !== SOURCE_RANGES_ANNOTATION) missed.push(key)
   }
   return { annotations, missed }
 }

@@ -9,11 +9,18 @@ import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import type { Descriptor, TenantView, Translation } from '../contract.ts'
 import { mergeDiff } from '../diff.ts'
+import {
+  ACTIONS_PREFIX,
+  listAnnotatedServices,
+  translateAnnotationReferences,
+} from '../publishing/annotation-references.ts'
+import { publishAnnotations } from '../publishing/annotations.ts'
+import { claimHosts } from '../publishing/host-names.ts'
 import { refusedIn, type Fields } from '../rules/fields.ts'
-import { matches } from '../rules/rules.ts'
+import { isAllowedAnnotation } from '../rules/host-keys.ts'
 
 interface Backend {
-  readonly service?: { readonly name: string; readonly port?: object }
+  readonly service?: { readonly name: string; readonly port?: { readonly name?: string } }
 }
 interface Path {
   readonly path?: string
@@ -46,13 +53,14 @@ export const INGRESS_FIELDS: Fields = {
 const refused = refusedIn(INGRESS_FIELDS, 'io.k8s.api.networking.v1.IngressSpec')
 
 const CLASS = 'kubernetes.io/ingress.class'
-/** Annotations whose value is the name of a Secret, perhaps with its namespace before it. */
-const SECRETS = [
-  'nginx.ingress.kubernetes.io/auth-secret',
-  'nginx.ingress.kubernetes.io/auth-tls-secret',
-  'nginx.ingress.kubernetes.io/proxy-ssl-secret',
-  'haproxy.org/auth-secret',
-]
+/** Classes of GKE's controller, which reads only the annotation. Other controllers prefer the annotation to the IngressClass. */
+const ANNOTATED_CLASS = /^gce(?:-|$)/
+/** The port name by which a backend means an action of the AWS Load Balancer Controller instead of a Service. */
+const ACTION_PORT = 'use-annotation'
+/** Prefix of the annotations in which that controller finds further conditions for a backend, by the backend's name. */
+const CONDITIONS_PREFIX = 'alb.ingress.kubernetes.io/conditions.'
+/** Characters of an annotation key after its slash. */
+const MAX_KEY_NAME_LENGTH = 63
 
 const specOf = (ingress: KubeObject): Spec => (ingress['spec'] ?? {}) as Spec
 const classOf = (ingress: KubeObject): string | undefined =>
@@ -63,31 +71,65 @@ const backendsOf = ({ defaultBackend, rules = [] }: Spec): readonly Backend[] =>
   ...rules.flatMap(({ http }) => (http?.paths ?? []).map(({ backend }) => backend)),
 ]
 
-/** Secrets of an Ingress that goes to the host, as `namespace/name`. */
-function secretsOf(ingress: KubeObject, { rules }: TenantView): readonly string[] {
-  const { namespace = '', annotations = {} } = ingress.metadata
-  const named = SECRETS.filter((key) => Object.hasOwn(annotations, key) && matches(rules.annotations, key))
-  const own = (specOf(ingress).tls ?? []).flatMap(({ secretName = '' }) => (secretName === '' ? [] : [`${namespace}/${secretName}`])) // prettier-ignore
-  return [...own, ...named.map((key) => withNamespace(annotations[key]!, namespace))]
+const isAction = ({ service }: Backend): boolean => service?.port?.name === ACTION_PORT
+
+function listServices(ingress: KubeObject): string[] {
+  const { namespace = '' } = ingress.metadata
+  const own = backendsOf(specOf(ingress)).flatMap(({ service }) =>
+    service === undefined ? [] : [`Service/${namespace}/${service.name}`],
+  )
+  return [...own, ...listAnnotatedServices(ingress)]
 }
 
-const withNamespace = (name: string, namespace: string): string => (name.includes('/') ? name : `${namespace}/${name}`)
+/** The same Ingress with only those annotations that the host gets. */
+function withAllowedAnnotations(ingress: KubeObject, { rules }: TenantView): KubeObject {
+  const allowed = Object.entries(ingress.metadata.annotations ?? {}).filter(
+    ([key]) => key === CLASS || isAllowedAnnotation(rules, key),
+  )
+  return { ...ingress, kind: 'Ingress', metadata: { ...ingress.metadata, annotations: Object.fromEntries(allowed) } }
+}
+
+/** The annotations that the AWS controller looks up by a backend's name, under the backend's name on the host. */
+function translateBackendAnnotations(
+  ingress: KubeObject,
+  hostNameOf: (backend: Backend) => string,
+): { readonly annotations: StringMap } | { readonly absent: string } {
+  const own = ingress.metadata.annotations ?? {}
+  const annotations: StringMap = {}
+  for (const backend of backendsOf(specOf(ingress))) {
+    const { name } = backend.service!
+    if (isAction(backend) && own[ACTIONS_PREFIX + name] === undefined) {
+      return {
+        absent: `the backend ${name} with the port ${ACTION_PORT} needs the annotation ${ACTIONS_PREFIX}${name}: add it, and ask the host's operator to allow it (rule annotations)`,
+      }
+    }
+    const conditions = own[CONDITIONS_PREFIX + name]
+    if (conditions === undefined) continue
+    const key = CONDITIONS_PREFIX + hostNameOf(backend)
+    if (key.length - key.indexOf('/') - 1 > MAX_KEY_NAME_LENGTH) {
+      return {
+        absent: `the annotation ${CONDITIONS_PREFIX}${name} would be too long with the Service's name on the host: shorten the name, or use an action`,
+      }
+    }
+    annotations[key] = conditions
+  }
+  return { annotations }
+}
 
 export const ingresses: Descriptor = {
   kind: 'Ingress',
   resource: resources.ingresses,
   paired: true,
 
-  references(ingress) {
-    const { namespace = '' } = ingress.metadata
-    return backendsOf(specOf(ingress)).flatMap(({ service }) =>
-      service === undefined ? [] : [`Service/${namespace}/${service.name}`],
-    )
-  },
+  references: listServices,
 
   uses(ingress, view) {
-    const goes = view.classOf('IngressClass', classOf(ingress) ?? '') === 'host'
-    return goes ? secretsOf(ingress, view).map((name) => `Secret/${name}`) : []
+    if (view.classOf('IngressClass', classOf(ingress) ?? '') !== 'host') return []
+    const { namespace = '' } = ingress.metadata
+    const certificates = (specOf(ingress).tls ?? []).flatMap(({ secretName = '' }) =>
+      secretName === '' ? [] : [`Secret/${namespace}/${secretName}`],
+    )
+    return [...certificates, ...translateAnnotationReferences(view, ingress).uses]
   },
 
   toHost(ingress, view, host): Translation {
@@ -104,17 +146,30 @@ export const ingresses: Descriptor = {
         absent: `spec.ingressClassName ${asked}; ${offered.length === 0 ? "the host's operator offers none" : `offered: ${offered.join(', ')}`}`,
       }
     }
-    const spec = specOf(ingress)
-    const wrong = refused(spec, 'spec')
+    const wrong = refused(specOf(ingress), 'spec')
     if (wrong.length > 0) return { absent: wrong.join('; ') }
-    const taken = view.hostnameRefusal(ingress, host)
-    if (taken !== undefined) return { absent: taken }
+    const annotatedClass = ingress.metadata.annotations?.[CLASS]
+    if (annotatedClass !== undefined && annotatedClass !== className) {
+      return {
+        absent: `the annotation ${CLASS} is ${annotatedClass}, but spec.ingressClassName is ${className}: remove one of them`,
+      }
+    }
+    const published = publishAnnotations(view, ingress, { host, backends: listServices(ingress), except: CLASS })
+    if ('absent' in published) return published
 
-    // A Service that is not there has a name that nobody else's has.
-    const serviceName = (name: string) =>
-      view.hostName('Service', namespace, name) ?? placement.sealed(namespace, name, 63)
-    const backend = ({ service }: Backend): Backend => ({ service: { ...service!, name: serviceName(service!.name) } })
-    const { defaultBackend, rules, tls } = spec
+    // An action is found by its name among the annotations. A missing Service gets a name that no other Service has.
+    const hostNameOf = (one: Backend): string => {
+      const { name } = one.service!
+      return isAction(one) ? name : (view.hostName('Service', namespace, name) ?? placement.sealed(namespace, name, 63))
+    }
+    const allowed = withAllowedAnnotations(ingress, view)
+    const byBackend = translateBackendAnnotations(allowed, hostNameOf)
+    if ('absent' in byBackend) return byBackend
+    const claimed = claimHosts(view, allowed, host)
+    if ('absent' in claimed) return claimed
+
+    const backend = (one: Backend): Backend => ({ service: { ...one.service!, name: hostNameOf(one) } })
+    const { defaultBackend, rules, tls } = specOf(claimed.object)
     return {
       object: {
         apiVersion: 'networking.k8s.io/v1',
@@ -142,7 +197,13 @@ export const ingresses: Descriptor = {
           }),
         },
       },
-      annotations: secretAnnotations(ingress, view),
+      annotations: {
+        ...published.annotations,
+        ...byBackend.annotations,
+        ...claimed.annotations,
+        ...((annotatedClass !== undefined || ANNOTATED_CLASS.test(className!)) && { [CLASS]: className! }),
+      },
+      told: claimed.warnings,
     }
   },
 
@@ -155,19 +216,4 @@ export const ingresses: Descriptor = {
     const status = host['status'] ?? {}
     return equalJson(status, ingress['status'] ?? {}) ? {} : { status }
   },
-}
-
-/** What names a Secret names the one that the syncer made, where the operator lets that be said at all. */
-function secretAnnotations({ metadata }: KubeObject, { tenant, rules }: TenantView): StringMap {
-  const out: StringMap = {}
-  for (const key of SECRETS) {
-    const value = metadata.annotations?.[key]
-    if (value === undefined || !matches(rules.annotations, key)) continue
-    const full = withNamespace(value, metadata.namespace!)
-    const slash = full.indexOf('/')
-    const [namespace, name] = [full.slice(0, slash), full.slice(slash + 1)]
-    const host = tenant.placement.sealed(namespace, name)
-    out[key] = value.includes('/') ? `${tenant.placement.namespace(namespace)}/${host}` : host
-  }
-  return out
 }

@@ -59,6 +59,8 @@ export const MAX_NAMES = 5000
 const DNS_PODS = { namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } } as const
 /** What clients and policies take for the port of an API server. */
 const API_PORTS: readonly number[] = [443, 6443]
+/** Ports of the DNS server and the API server at their cluster IPs. */
+const SERVICE_PORTS = { dns: 53, api: 443 } as const
 /** The manager's own pods, wherever it is installed. Tenants' pods have no such label. */
 const MANAGER_PODS: Peer = {
   namespaceSelector: {},
@@ -262,14 +264,16 @@ function serverRules(rule: EgressRule, namespace: string, view: TenantView): rea
   if (view.walls.networkPolicy === undefined && (rule.to ?? []).length + (rule.ports ?? []).length === 0) return []
   return view.servers
     .filter((server) => meansPort(rule.ports, server) && meansPeer(rule.to, server, namespace, view))
-    .map(({ addresses, protocol, port }) => ({
-      to: [
-        MANAGER_PODS,
-        ...addresses.map((address) => ({ ipBlock: { cidr: `${address}/${address.includes(':') ? 128 : 32}` } })),
-      ],
-      ports: [{ protocol, port }],
-    }))
+    .flatMap(({ answers, addresses, clusterIPs, protocol, port }) => [
+      { to: [MANAGER_PODS, ...addresses.map(toPeer)], ports: [{ protocol, port }] },
+      // The Amazon VPC CNI checks egress before the cluster IP is translated. An empty list of peers would allow all.
+      ...(clusterIPs.length === 0
+        ? []
+        : [{ to: clusterIPs.map(toPeer), ports: [{ protocol, port: SERVICE_PORTS[answers] }] }]),
+    ])
 }
+
+const toPeer = (address: string): Peer => ({ ipBlock: { cidr: `${address}/${address.includes(':') ? 128 : 32}` } })
 
 function meansPort(ports: readonly Port[] = [], { answers, protocol, portName, port: real }: Server): boolean {
   if (ports.length === 0) return true

@@ -9,6 +9,8 @@ import { tenantView } from '../fixture.ts'
 import { askedChange, collides, SERVICE_FIELDS, services } from './service.ts'
 
 const view = tenantView()
+/** What the selector `app: web` is on the host. */
+const hostSelector = { app: 'web', 'tenantry.dev/cluster-uid': view.tenant.uid }
 
 const service = (spec: object, more: object = {}): KubeObject => ({
   apiVersion: 'v1',
@@ -56,7 +58,7 @@ test('down: what is refused is told, and keeps nothing else from the host', () =
     selector: { app: 'web' },
   }
   const made = services.toHost(service(spec), view) as { object: KubeObject; told: string[] }
-  assert.deepEqual(made.object['spec'], { type: 'ClusterIP', selector: { app: 'web' } })
+  assert.deepEqual(made.object['spec'], { type: 'ClusterIP', selector: hostSelector })
   assert.match(made.told.join(), /^spec\.externalIPs would catch traffic of others/)
   assert.equal('told' in services.toHost(service({ ...spec, externalIPs: [] }), view), false)
 })
@@ -92,7 +94,7 @@ test('change: a new port asks for its node port, old ones keep theirs', () => {
 })
 
 test('asked: node ports, families and addresses as the tenant has them now', () => {
-  const host = { ...given, type: 'NodePort', selector: { app: 'web' }, ports: [port(80, 30080)] }
+  const host = { ...given, type: 'NodePort', selector: hostSelector, ports: [port(80, 30080)] }
   const asked = {
     type: 'NodePort',
     ipFamilyPolicy: 'PreferDualStack',
@@ -123,7 +125,7 @@ test('change: what the tenant took away is taken away, keys of the selector too'
   }
   assert.deepEqual(after({ type: 'LoadBalancer', selector: { app: 'web' }, sessionAffinity: 'None' }, host), {
     type: 'LoadBalancer',
-    selector: { app: 'web' },
+    selector: hostSelector,
     sessionAffinity: 'None',
     loadBalancerClass: 'the-hosts',
   })

@@ -1,11 +1,17 @@
 /** Services: what the tenant asks for down; what the host gives, and the load balancer's status, up. */
 import { resources } from '../../client/resources.ts'
-import type { KubeObject } from '../../machinery/object.ts'
+import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { equalJson } from '../../machinery/equality.ts'
-import type { Descriptor, Upward } from '../contract.ts'
+import type { Descriptor, TenantView, Translation, Upward } from '../contract.ts'
+import { labels } from '../identity.ts'
 import { refusedIn, type Fields } from '../rules/fields.ts'
-import { hostLabels } from '../metadata.ts'
+import { hostLabels, SOURCE_RANGES_ANNOTATION } from '../metadata.ts'
 import { servicesLabel } from '../network/node-services.ts'
+import { describeDroppedRestrictions, findDroppedRestrictions } from '../publishing/access-control.ts'
+import { checkLoadBalancerIp } from '../publishing/addresses.ts'
+import { translateAnnotationReferences } from '../publishing/annotation-references.ts'
+import { isBackendKey } from '../publishing/annotations.ts'
+import { parseServiceName, translateDnsName } from '../publishing/dns-names.ts'
 
 export const SERVICE_FIELDS = {
   ServiceSpec: {
@@ -34,18 +40,43 @@ const DEFAULTED: ReadonlySet<string> = new Set([
   'type', 'sessionAffinity', 'externalTrafficPolicy', 'internalTrafficPolicy', 'loadBalancerClass', 'allocateLoadBalancerNodePorts',
 ]) // prettier-ignore
 
-/** Fields without which a Service is another one: what the host says against them is no reason to leave them out. */
-const ESSENTIAL: ReadonlySet<string> = new Set(['type', 'selector', 'ports', 'externalName'])
+/** Fields that are never left out when the host rejects them: the Service would be another one, or open to more clients. */
+const ESSENTIAL: ReadonlySet<string> = new Set([
+  'type', 'selector', 'ports', 'externalName', 'loadBalancerSourceRanges', 'loadBalancerClass',
+]) // prettier-ignore
+
+/** Why a Service may not have its load balancer on the host; undefined: it may. */
+function checkLoadBalancer(service: KubeObject, view: TenantView, host: KubeObject | undefined): string | undefined {
+  const dropped = findDroppedRestrictions(view, service, host).filter(
+    (key) => key !== SOURCE_RANGES_ANNOTATION && !isBackendKey(key),
+  )
+  if (dropped.length > 0) return describeDroppedRestrictions(dropped, 'Service')
+  const { loadBalancerIP = '' } = service['spec']
+  // A load balancer keeps the address that it has when the operator narrows the ranges.
+  const isKept = host?.['spec'].type === 'LoadBalancer' && host['spec'].loadBalancerIP === loadBalancerIP
+  const reason = loadBalancerIP === '' || isKept ? undefined : checkLoadBalancerIp(view, loadBalancerIP)
+  return reason && `spec.loadBalancerIP ${reason}`
+}
 
 export const services: Descriptor = {
   kind: 'Service',
   resource: resources.services,
   paired: true,
 
-  toHost(service, view, host) {
+  references({ metadata, spec }) {
+    const named =
+      spec?.type === 'ExternalName' ? parseServiceName(spec.externalName ?? '', metadata.namespace!) : undefined
+    return named === undefined ? [] : [`Service/${named.namespace}/${named.name}`]
+  },
+
+  uses: (service, view) => translateAnnotationReferences(view, service).uses,
+
+  toHost(service, view, host): Translation {
     const { tenant } = view
     const namespace = service.metadata.namespace!
     const from = service['spec']
+    const absent = from.type === 'LoadBalancer' ? checkLoadBalancer(service, view, host) : undefined
+    if (absent !== undefined) return { absent }
     const spec: Record<string, unknown> = {}
     for (const field of CARRIED) if (from[field] !== undefined) spec[field] = from[field]
     for (const field of GIVEN) if (from[field] !== undefined) spec[field] = from[field]
@@ -54,8 +85,20 @@ export const services: Descriptor = {
     if (!hasNodePorts(from.type)) delete spec['externalTrafficPolicy']
     // An empty selector selects nothing, and must go on doing so.
     if (Object.keys(from.selector ?? {}).length === 0) delete spec['selector']
-    else spec['selector'] = { ...hostLabels(view, from.selector), ...tenant.placement.labels(namespace) }
-    const told = refused(from, 'spec')
+    else {
+      // The Amazon VPC CNI allows a cluster IP only if the Service's selector has every label of the policy's peer.
+      const own = { ...tenant.placement.labels(namespace), [labels.cluster]: tenant.uid }
+      spec['selector'] = { ...hostLabels(view, from.selector), ...own }
+    }
+    if (from.externalName !== undefined) spec['externalName'] = translateDnsName(view, from.externalName, namespace)
+    const references = translateAnnotationReferences(view, service)
+    const annotations: StringMap = { ...references.annotations }
+    // The Service keeps its cluster IP. The name is blanked, and Ingresses and routes to the Service stay off the host.
+    for (const key of references.problems.keys()) annotations[key] = ''
+    const ranges = service.metadata.annotations?.[SOURCE_RANGES_ANNOTATION]?.trim() ?? ''
+    if (from.type === 'LoadBalancer' && ranges !== '' && (from.loadBalancerSourceRanges ?? []).length === 0)
+      spec['loadBalancerSourceRanges'] = ranges.split(',').map((range) => range.trim())
+    const told = [...refused(from, 'spec'), ...references.problems.values()]
     return {
       object: {
         apiVersion: 'v1',
@@ -67,6 +110,7 @@ export const services: Descriptor = {
         },
         spec,
       },
+      ...(Object.keys(annotations).length > 0 && { annotations }),
       ...(told.length > 0 && { told }),
     }
   },

@@ -7,7 +7,7 @@
 import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
-import { contains, firstAddress, isInRange, spanning } from '../../machinery/ip.ts'
+import { contains, firstAddress, formatAddress, isInRange, parseAddress, spanning } from '../../machinery/ip.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import { podAddresses } from './addresses.ts'
@@ -49,15 +49,52 @@ export function hostAddresses({ nodes, services, servers, pods: there }: Found):
     .flatMap(({ status }) => (status?.addresses ?? []) as { type: string; address: string }[])
     .filter(({ type, address }) => type.endsWith('IP') && address !== '')
     .map(({ address }) => whole(address))
-  // A machine has the first address of its range, or that of the network itself.
-  const gates = given.slice(0, MOST_NODES).flatMap((ranges) => ranges.map((range) => pair(firstAddress(range))))
+  const taken = new Set(there)
+  const gates = nodes.slice(0, MOST_NODES).flatMap((node, i) => [
+    ...listTunnelAddresses(node)
+      .filter((address) => !taken.has(address))
+      .map(whole),
+    // A node has the first address of its range, or that of the network itself, unless the plug-in ignores the range.
+    ...(known && !hasCalicoIpam(node) ? given[i]! : []).flatMap((range) => {
+      const block = pair(firstAddress(range))
+      const free = listAddresses(block).filter((address) => !taken.has(address))
+      return free.length === 2 ? [block] : free.map(whole)
+    }),
+  ])
   return {
     pods,
-    nodes: [...new Set([...machines.slice(0, MOST_NODES), ...gates])]
+    nodes: [...new Set([...machines.slice(0, MOST_NODES).filter((one) => !taken.has(one.split('/')[0]!)), ...gates])]
       .filter((one) => pods.some((range) => contains(range, one)))
       .sort(),
     own: [...new Set([...machines, ...services, ...servers.map(whole)])].sort(),
   }
+}
+
+/** Annotations in which Calico records the pod-pool addresses from which a node's own traffic reaches pods on other nodes. */
+const CALICO_TUNNEL_ANNOTATIONS = [
+  'IPv4IPIPTunnelAddr', 'IPv4VXLANTunnelAddr', 'IPv6VXLANTunnelAddr', 'IPv4WireguardInterfaceAddr', 'IPv6WireguardInterfaceAddr',
+].map((name) => `projectcalico.org/${name}`) // prettier-ignore
+
+function listTunnelAddresses({ metadata }: KubeObject): string[] {
+  return CALICO_TUNNEL_ANNOTATIONS.flatMap((key) => {
+    const address = parseAddress(metadata.annotations?.[key] ?? '')
+    return address === undefined ? [] : [formatAddress(address.bytes)]
+  })
+}
+
+/** Calico gives pods any address of its pool. With flannel beside it (Canal), addresses follow the node's range. */
+function hasCalicoIpam({ metadata }: KubeObject): boolean {
+  const keys = Object.keys(metadata.annotations ?? {})
+  return keys.some((key) => key.startsWith('projectcalico.org/')) && !keys.some((key) => key.startsWith('flannel.'))
+}
+
+const hasCilium = ({ status }: KubeObject): boolean =>
+  ((status?.conditions ?? []) as { reason?: string }[]).some(({ reason }) => reason === 'CiliumIsUp')
+
+/** The addresses of a block of one or two. */
+function listAddresses(block: string): string[] {
+  const [first] = block.split('/') as [string]
+  return /\/(?:31|127)$/.test(block) ? [first, firstAddress(block)] : [first]
 }
 
 /** An odd address and the one before it. */
@@ -85,6 +122,8 @@ export interface HostAddressBookOptions {
   ranges(): readonly string[]
   /** Called when something has moved. */
   onChange(): void
+  /** Logs a warning for the host's operator. */
+  warn(message: string): void
 }
 
 /** Those of one host, followed. */
@@ -92,31 +131,60 @@ export class HostAddressBook {
   readonly #options: HostAddressBookOptions
   #servers: readonly string[] = []
   #known: HostAddresses | undefined
-  #stop: (() => void) | undefined
+  /** The addresses in `nodes` of {@link now}. */
+  #opened: ReadonlySet<string> = new Set()
+  #hasWarned = false
+  readonly #stops: (() => void)[] = []
 
   constructor(options: HostAddressBookOptions) {
     this.#options = options
   }
 
   get now(): HostAddresses {
+    if (this.#known !== undefined) return this.#known
     const { nodes, pods, ranges } = this.#options
-    return (this.#known ??= hostAddresses({
+    this.#known = hostAddresses({
       nodes: nodes.list(),
       services: ranges(),
       servers: this.#servers,
       pods: pods.list().flatMap(podAddresses),
-    }))
+    })
+    this.#opened = new Set(this.#known.nodes.flatMap(listAddresses))
+    return this.#known
+  }
+
+  /** Warns once where the network plug-in needs a setting for network isolation, which the manager cannot read. */
+  warnOfPlugin(): void {
+    if (this.#hasWarned || !this.#options.nodes.list().some(hasCilium)) return
+    this.#hasWarned = true
+    this.#options.warn(
+      'the host runs Cilium, which by default matches no node by ipBlock: virtual clusters with network isolation drop ' +
+        "traffic from other nodes, such as that of a host-network ingress controller, unless Cilium's policyCIDRMatchMode is nodes",
+    )
   }
 
   start(): void {
-    const said = ({ spec, status }: KubeObject) => [spec?.podCIDRs, status?.addresses]
-    this.#stop = this.#options.nodes.onEvent((event) => {
-      if (event.type !== 'update' || !equalJson(said(event.old), said(event.object))) this.#refresh()
-    })
+    const { nodes, pods } = this.#options
+    const said = (node: KubeObject) => [
+      node['spec']?.podCIDRs,
+      node['status']?.addresses,
+      listTunnelAddresses(node),
+      hasCalicoIpam(node),
+    ]
+    this.#stops.push(
+      nodes.onEvent((event) => {
+        if (event.type !== 'update' || !equalJson(said(event.old), said(event.object))) this.#refresh()
+      }),
+      // An opened address that a pod gets is closed at once; the next scan opens it again after the pod has gone.
+      pods.onEvent((event) => {
+        if (this.#opened.size > 0 && podAddresses(event.object).some((address) => this.#opened.has(address)))
+          this.#refresh()
+      }),
+    )
   }
 
   stop(): void {
-    this.#stop?.()
+    for (const stop of this.#stops.splice(0)) stop()
   }
 
   /** Looks where the host's API servers are. */

@@ -5,6 +5,8 @@ import { Classes } from '../rules/classes.ts'
 import type { Tenant } from '../contract.ts'
 import type { Host } from '../host/host.ts'
 import { identityOf } from '../identity.ts'
+import type { SyncedKind } from '../kinds.ts'
+import { hasSharedParent } from '../kinds/gateway/routes.ts'
 import type { Queues } from '../pace/queues.ts'
 import { defaultRules, offersGateways, type HostRules } from '../rules/rules.ts'
 import type { Session } from '../session/session.ts'
@@ -79,13 +81,22 @@ export class Network {
       pods: host.informers.Pod,
       ranges,
       onChange: () => this.#rewall(),
+      warn: (message) => options.warn?.(message),
     })
     this.#servers = new Servers(client)
     this.#classes = new Classes(client, rules)
     const snapshots = (): boolean => this.#classes.offered('VolumeSnapshotClass', rules).length > 0
     this.#definitions = new Definitions(client, rules, steady, snapshots)
     this.#shown = rules.fromHost.length > 0 ? new Shown(client, rules.fromHost) : undefined
-    this.#hostnames = rules.exclusiveHosts ? new Hostnames(client, offersGateways(rules)) : undefined
+    this.#hostnames = rules.exclusiveHosts
+      ? new Hostnames({
+          host: client,
+          routes: offersGateways(rules),
+          isShared: (object) => object.kind === 'Ingress' || hasSharedParent(object, rules),
+          current: (tenant, { kind, metadata }) =>
+            options.sessions.get(tenant)?.get(kind as SyncedKind, metadata.namespace!, metadata.name!),
+        })
+      : undefined
   }
 
   async ready(): Promise<void> {
@@ -149,6 +160,7 @@ export class Network {
   /** What a session asks. */
   sideOf(tenant: Tenant): Side {
     const { host } = this.#options
+    if (tenant.walls?.networkPolicy !== undefined) this.#book.warnOfPlugin()
     return {
       servers: () => this.#servers.of(tenant),
       hostAddresses: () => this.#book.now,

@@ -1,11 +1,14 @@
 /** Gateways of classes that the host offers. */
 import type { Resource } from '../../../client/contract.ts'
 import { equalJson } from '../../../machinery/equality.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
+import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import type { Descriptor, TenantView, Translation } from '../../contract.ts'
 import { mergeDiff } from '../../diff.ts'
 import { labels } from '../../identity.ts'
 import type { LabelSelector } from '../../metadata.ts'
+import { restrictsAccess } from '../../publishing/access-control.ts'
+import { checkRequestedAddress } from '../../publishing/addresses.ts'
+import { publishAnnotations } from '../../publishing/annotations.ts'
 import { carried, data, fields, GROUP, left, refused, Walk, type Part } from './shape.ts'
 import { tenantConditions, type Condition } from './status.ts'
 
@@ -16,12 +19,49 @@ export interface Listener {
 
 const authorities = fields({ validation: fields({ caCertificateRefs: data, mode: carried }) })
 
-/** A name of an address says one that the operator has. */
+/**
+ * Controllers copy IP addresses into `externalIPs` of a Service (CVE-2020-8554), and take other types of address for the
+ * name of a Service or a reserved address of the host. An entry without a value only asks for some address of its type.
+ */
 const addresses: Part = (value, path, walk) => {
-  const named = (value as readonly { type?: string }[]).findIndex(({ type = 'IPAddress' }) => type !== 'IPAddress' && type !== 'Hostname') // prettier-ignore
-  return named < 0
-    ? value
-    : refused('names an address of the host: give an IP address')(value, `${path}[${named}]`, walk)
+  const requested = [value].flat() as readonly { type?: string; value?: string }[]
+  for (const [i, { type = 'IPAddress', value: address = '' }] of requested.entries()) {
+    if (address === '' && (type === 'IPAddress' || type === 'Hostname')) continue
+    const reason =
+      type === 'IPAddress'
+        ? checkRequestedAddress(walk.view, address)
+        : 'names an address of the host: give an IP address, or remove it'
+    if (reason !== undefined) walk.refused.push(`${path}[${i}] ${reason}`)
+  }
+  return value
+}
+
+/** Options are not synced; a listener that would lose one for client certificates would accept every client. */
+const tlsOptions: Part = (value, path, walk) =>
+  /mutual|mtls|client|verify|auth/i.test(JSON.stringify(value))
+    ? refused('is not synced, and the listener would accept clients without a certificate: use spec.tls.frontend')(
+        value,
+        path,
+        walk,
+      )
+    : left('is for the controller of the host, which takes none of tenants')(value, path, walk)
+
+/** The field is not synced. Its annotations, labels and parameters can make a load balancer internal or limit its clients. */
+const infrastructure: Part = (value, path, walk) => {
+  const {
+    annotations,
+    labels: own,
+    parametersRef,
+  } = value as { annotations?: StringMap; labels?: StringMap; parametersRef?: object }
+  const restricting = Object.entries({ ...annotations, ...own }).find(([key, text]) => restrictsAccess(key, text))
+  const lost = restricting?.[0] ?? (parametersRef === undefined ? undefined : 'parametersRef')
+  const part =
+    lost === undefined
+      ? left('would mark objects of the host, and is not carried there')
+      : refused(
+          `is not synced, and without ${lost} the Gateway could be open to more clients: remove it, or ask the host's operator for a GatewayClass with these settings`,
+        )
+  return part(value, path, walk)
 }
 
 /** Which routes may come is decided when they are translated: on the host all of the tenant may. */
@@ -41,7 +81,7 @@ const spec = fields({
     tls: fields({
       mode: carried,
       certificateRefs: data,
-      options: left('is for the controller of the host, which takes none of tenants'),
+      options: tlsOptions,
     }),
     allowedRoutes: fields({ kinds: carried, namespaces }),
   }),
@@ -49,7 +89,7 @@ const spec = fields({
     backend: fields({ clientCertificateRef: data }),
     frontend: fields({ default: authorities, perPort: fields({ port: carried, tls: authorities }) }),
   }),
-  infrastructure: left('would mark objects of the host, and is not carried there'),
+  infrastructure,
   allowedListeners: left('is about ListenerSets, which are not carried to the host'),
 })
 
@@ -73,7 +113,7 @@ export const gateways: Descriptor = {
 
   uses: (gateway, view) => (classOf(gateway, view) === 'host' ? [...walk(gateway, view).walk.uses] : []),
 
-  toHost(gateway, view): Translation {
+  toHost(gateway, view, host): Translation {
     const { placement } = view.tenant
     const namespace = gateway.metadata.namespace!
     const whose = classOf(gateway, view)
@@ -84,6 +124,8 @@ export const gateways: Descriptor = {
     }
     const made = walk(gateway, view)
     if (made.walk.refused.length > 0) return { absent: made.walk.refused.join('; ') }
+    const published = publishAnnotations(view, gateway, { host })
+    if ('absent' in published) return published
     return {
       object: {
         kind: 'Gateway',
@@ -93,6 +135,7 @@ export const gateways: Descriptor = {
         },
         spec: made.spec,
       },
+      annotations: published.annotations,
       told: made.walk.told,
     }
   },

@@ -4,7 +4,9 @@ import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Descriptor, TenantView, Translation } from '../../contract.ts'
 import { mergeDiff } from '../../diff.ts'
-import { matches } from '../../rules/rules.ts'
+import { publishAnnotations } from '../../publishing/annotations.ts'
+import { claimHosts } from '../../publishing/host-names.ts'
+import { matches, type HostRules } from '../../rules/rules.ts'
 import { openListeners } from './gateways.ts'
 import { backend, carried, fields, GROUP, refused, Walk } from './shape.ts'
 import { tenantConditions, type Condition } from './status.ts'
@@ -104,6 +106,12 @@ function parentsOf(route: KubeObject, view: TenantView): Translated {
   return { parents, shared, walk }
 }
 
+/** Whether a route on the host attaches to a Gateway that the operator offers. */
+export function hasSharedParent({ spec: own }: KubeObject, { gateways }: HostRules): boolean {
+  const parents: readonly ParentRef[] = own?.parentRefs ?? []
+  return parents.some(({ namespace, name }) => namespace !== undefined && matches(gateways, `${namespace}/${name}`))
+}
+
 /** Names that a route needs on the host, wherever they stand in it. */
 function* referencesIn(value: unknown, namespace: string): Generator<string> {
   if (typeof value !== 'object' || value === null) return
@@ -138,8 +146,11 @@ function routeKind(kind: string, versions: readonly string[]): Descriptor {
       const made = spec(own, 'spec', walk)
       if (walk.refused.length > 0) return { absent: walk.refused.join('; ') }
       if (parents.length === 0) return { absent: walk.told.length === 0 ? undefined : walk.told.join('; ') }
-      const taken = shared ? view.hostnameRefusal(route, host) : undefined
-      if (taken !== undefined) return { absent: taken }
+      const published = publishAnnotations(view, route, { host, backends: [...referencesIn(own, namespace)] })
+      if ('absent' in published) return published
+      const claimed = shared ? claimHosts(view, route, host) : { object: route, annotations: {}, warnings: [] }
+      if ('absent' in claimed) return claimed
+      const narrowed = claimed.object !== route && { hostnames: claimed.object['spec'].hostnames }
       return {
         object: {
           kind,
@@ -147,9 +158,10 @@ function routeKind(kind: string, versions: readonly string[]): Descriptor {
             name: placement.name(namespace, route.metadata.name!),
             namespace: placement.namespace(namespace),
           },
-          spec: { parentRefs: parents.map((parent) => parent.host), ...(made as object) },
+          spec: { parentRefs: parents.map((parent) => parent.host), ...(made as object), ...narrowed },
         },
-        told: walk.told,
+        annotations: { ...published.annotations, ...claimed.annotations },
+        told: [...walk.told, ...claimed.warnings],
       }
     },
 
