@@ -97,6 +97,10 @@ crd:
   # Install the definition of VirtualCluster. false: somebody else does.
   install: true
 
+escalationPolicy:
+  # Install a ValidatingAdmissionPolicy with the CRD: a VirtualCluster that is weaker or larger than the manager's defaults needs the verb escalate on virtualclusters. false: any user who may create a VirtualCluster can run privileged pods on the nodes.
+  enabled: true
+
 rights:
   # Install the manager's roles and their bindings. false: somebody else does.
   install: true

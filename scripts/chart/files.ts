@@ -2,21 +2,26 @@
 import { dump } from 'js-yaml'
 import { TEMPLATES } from '../../src/install/objects.ts'
 import { OPTIONS, optionNames, type OptionSpec } from '../../src/install/options.ts'
+import { POLICY_WARNINGS } from '../../src/manager/escalation/host.ts'
+import { POLICY_MINOR_VERSION } from '../../src/manager/escalation/policy.ts'
 import { printDocuments } from './go-template.ts'
+import { HELPERS } from './helpers.ts'
 
 const HEAD = '# Made by scripts/chart.ts from src/install. Do not edit.\n'
+const TEMPLATE_HEAD = '{{- /* Made by scripts/chart.ts from src/install. Do not edit. */ -}}\n'
 
 /** Text by path in the chart. */
 export function chartFiles(version: string): Readonly<Record<string, string>> {
   const templates = Object.entries(TEMPLATES).map(([name, documents]) => [
     `templates/${name}.yaml`,
-    `{{- /* Made by scripts/chart.ts from src/install. Do not edit. */ -}}\n${printDocuments(documents)}`,
+    TEMPLATE_HEAD + printDocuments(documents),
   ])
   return {
     'Chart.yaml': HEAD + chart(version),
     'values.yaml': HEAD + values(),
     'values.schema.json': `${JSON.stringify(schema(), null, 2)}\n`,
     'templates/NOTES.txt': NOTES,
+    'templates/_helpers.tpl': TEMPLATE_HEAD + HELPERS,
     ...Object.fromEntries(templates),
   }
 }
@@ -36,6 +41,9 @@ function chart(version: string): string {
 const NOTES = `Tenantry {{ .Chart.AppVersion }} is installed in namespace {{ .Release.Namespace }}.
 {{- if not .Values.persistence.enabled }}
 WARNING: without persistence every virtual cluster is lost when the pod of the manager goes.
+{{- end }}
+{{- if and .Values.escalationPolicy.enabled (semverCompare "<1.${POLICY_MINOR_VERSION}.0-0" .Capabilities.KubeVersion.Version) }}
+WARNING: ${POLICY_WARNINGS.unsupported}.
 {{- end }}
 
 A virtual cluster:

@@ -127,6 +127,8 @@ function test(condition: Condition, root: Root): string {
       return expression(condition.value, root)
     case 'serves':
       return `${root}.Capabilities.APIVersions.Has ${JSON.stringify(condition.api)}`
+    case 'since':
+      return `semverCompare ">=1.${condition.minor}.0-0" ${root}.Capabilities.KubeVersion.Version`
     case 'not':
       return `not ${nested(test(condition.condition, root))}`
     case 'all':
@@ -155,6 +157,8 @@ function expression(value: Value, root: Root): string {
         root +
         { namespace: '.Release.Namespace', service: '.Release.Service', version: '.Chart.AppVersion' }[value.what]
       )
+    case 'managerDefaults':
+      return 'include "tenantry.managerDefaults" $'
     case 'item':
       return '.'
   }

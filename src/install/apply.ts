@@ -1,12 +1,11 @@
 /** Puts an installation's objects on a cluster, and takes away what it no longer has. Nothing of others is touched. */
 import type { Client } from '../client/contract.ts'
 import { ifThere } from '../client/failure.ts'
-import { resources } from '../client/resources.ts'
 import { equalMembers } from '../machinery/equality.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { isReason } from '../machinery/status.ts'
 import { INSTALLATION } from '../manager/virtual-cluster.ts'
-import { KINDS, kindOf, titleOf, type InstalledKind } from './kinds.ts'
+import { isEscalationPolicy, KINDS, kindOf, titleOf, type InstalledKind } from './kinds.ts'
 import { OWN_LABELS } from './options.ts'
 
 /** Who writes the fields that an installation decides. */
@@ -56,18 +55,18 @@ export async function applyAll(
   for (const [index, object] of objects.entries()) {
     const { resource } = kindOf(object)
     const before = there[index]
-    // The definition is nobody else's; managers write it, too.
-    const patch = {
-      type: 'apply',
-      body: object,
-      force: force || resource === resources.customresourcedefinitions,
-    } as const
+    const patch = { type: 'apply', body: object, force: force || isWrittenByManagers(object) } as const
     const query = { ...placeOf(object), dryRun, fieldManager: FIELD_MANAGER }
     const now = await client.patch(resource, object.metadata.name!, patch, query)
     onDone?.(now, before === undefined ? 'created' : isSame(before, now) ? 'unchanged' : 'changed')
     out.push(now)
   }
   return out
+}
+
+/** A manager that was started by hand writes these objects too, without marking them. An installation adopts them. */
+function isWrittenByManagers(object: KubeObject): boolean {
+  return object.kind === 'CustomResourceDefinition' || isEscalationPolicy(object)
 }
 
 /** Controllers write what they have seen of an object at any moment: that is no change of the installation. */
@@ -155,13 +154,12 @@ function refuseForeign(object: KubeObject, namespace: string, shares: boolean): 
   if (home !== undefined && home !== namespace) {
     throw new Foreign(
       `${title} belongs to the installation in namespace ${home}`,
-      shares && object.kind === 'CustomResourceDefinition'
+      shares && isWrittenByManagers(object)
         ? 'Leave it to that one with --set crd.install=false.'
         : `Upgrade that one with "tenantry install --namespace ${home}".`,
     )
   }
-  // Managers that were started by hand have made it, without a word of whose it is.
-  if (object.kind === 'CustomResourceDefinition' || home !== undefined) return
+  if (isWrittenByManagers(object) || home !== undefined) return
   throw new Foreign(`${title} exists and is not Tenantry's`, 'Delete it, or give it another name.')
 }
 

@@ -3,6 +3,7 @@ import type { Resource } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { workloads } from '../controllers/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
+import { BINDINGS, POLICIES } from '../manager/escalation/policy.ts'
 
 export interface InstalledKind {
   readonly resource: Resource
@@ -27,6 +28,7 @@ export const KINDS: readonly InstalledKind[] = [
   { resource: workloads.daemonsets },
   { resource: resources.networkpolicies },
   { resource: resources.poddisruptionbudgets },
+  { resource: resources.resourcequotas },
   { resource: resources.services },
   { resource: resources.clusterrolebindings },
   { resource: resources.clusterroles },
@@ -35,6 +37,8 @@ export const KINDS: readonly InstalledKind[] = [
   { resource: resources.serviceaccounts },
   { resource: resources.persistentvolumeclaims, holds: 'the state of all virtual clusters' },
   { resource: resources.customresourcedefinitions, holds: 'all objects of its kind' },
+  { resource: BINDINGS },
+  { resource: POLICIES },
 ]
 
 /** @throws Error for a kind that is not in the table */
@@ -42,6 +46,11 @@ export function kindOf(object: KubeObject): InstalledKind {
   const found = KINDS.find(({ resource }) => resource.kind === object.kind)
   if (found === undefined) throw new Error(`${object.kind} is in no table of installed kinds`)
   return found
+}
+
+/** Reports whether an object is the escalation policy or its binding. They are installed and kept with the CRD. */
+export function isEscalationPolicy({ kind }: KubeObject): boolean {
+  return kind === POLICIES.kind || kind === BINDINGS.kind
 }
 
 /** `StatefulSet tenantry/tenantry` */

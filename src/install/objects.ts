@@ -2,10 +2,21 @@
 import type { KubeObject } from '../machinery/object.ts'
 import { CLUSTER_API, kinds } from '../manager/cluster-api/contract.ts'
 import { controlPlaneDefinitions, infrastructureDefinitions } from '../manager/cluster-api/definitions.ts'
+import { formatCelLiteral } from '../manager/escalation/defaults.ts'
+import {
+  BINDING_SPEC,
+  BINDINGS,
+  buildPolicySpec,
+  POLICIES,
+  POLICY_API_VERSION,
+  POLICY_MINOR_VERSION,
+  POLICY_NAME,
+} from '../manager/escalation/policy.ts'
 import { LEASE } from '../manager/tenure/tenure.ts'
 import { definition } from '../manager/schema.ts'
 import type { Options } from './values.ts'
-import { daemon, NODE_SERVICES } from './node-services.ts'
+import { readManagerDefaults } from './manager-defaults.ts'
+import { daemon, NODE_SERVICES, priorityQuota } from './node-services.ts'
 import { CLUSTER_API_RIGHTS, NODE_RIGHTS, OWN_RIGHTS, RIGHTS, type Right } from './rights.ts'
 import {
   all,
@@ -13,9 +24,11 @@ import {
   evaluate,
   given,
   item,
+  managerDefaults,
   namespace,
   not,
   serves,
+  since,
   when,
   type Members,
   type Scope,
@@ -46,6 +59,20 @@ const crd = when(given('crd.install'), {
   spec: withPlacement(when(confined, 'single', 'namespaces')),
 })
 
+const escalationPolicy = (
+  [
+    [POLICIES, buildPolicySpec(managerDefaults)],
+    [BINDINGS, BINDING_SPEC],
+  ] as const
+).map(([{ kind }, spec]) =>
+  when(all(given('crd.install'), given('escalationPolicy.enabled'), since(POLICY_MINOR_VERSION)), {
+    apiVersion: POLICY_API_VERSION,
+    kind,
+    metadata: metadata(POLICY_NAME),
+    spec: spec as Members,
+  }),
+)
+
 /** The Cluster API is there, or is going to be. */
 const managing = serves(`${CLUSTER_API.group}/${CLUSTER_API.version}`)
 const PROVIDER = `${NAME}-cluster-api`
@@ -60,6 +87,8 @@ const definitionOf = ({ metadata: { name, labels }, ...others }: KubeObject): Wh
 
 /** By the file that has them in the chart. */
 export const TEMPLATES: Readonly<Record<string, readonly Template[]>> = {
+  // Before the CRD, so that no VirtualCluster is admitted without it.
+  'escalation-policy': escalationPolicy,
   crd: [crd],
   rights: [
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: metadata(NAME, { namespace }) },
@@ -87,6 +116,8 @@ export const TEMPLATES: Readonly<Record<string, readonly Template[]>> = {
           ),
           verbs: ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'],
         },
+        // The Cluster API copies templates, which the escalation policy checked when they were written.
+        { apiGroups: [kinds.controlPlanes.group], resources: ['virtualclusters'], verbs: ['escalate'] },
       ],
     }),
     when(all(managing, rights, not(confined)), role('ClusterRole', {}, CLUSTER_API_RIGHTS, PROVIDER)),
@@ -102,6 +133,7 @@ export const TEMPLATES: Readonly<Record<string, readonly Template[]>> = {
     }),
     when(all(nodeServices, rights), role('ClusterRole', {}, NODE_RIGHTS, NODE_SERVICES)),
     when(all(nodeServices, rights), binding('ClusterRole', {}, NODE_SERVICES, NODE_SERVICES)),
+    priorityQuota,
     daemon,
   ],
   manager: [claim, governing, disruptionBudget, policy, manager, monitor],
@@ -145,6 +177,8 @@ export interface Place {
   readonly version: string
   /** Whether the cluster serves `group/version`. */
   serves(api: string): boolean
+  /** The cluster's minor version of Kubernetes. @default the latest */
+  readonly minor?: number
 }
 
 /** What these options mean in a cluster. */
@@ -159,6 +193,8 @@ export function objectsOf(
     service,
     version: place.version,
     serves: (api) => place.serves(api),
+    minor: place.minor ?? Infinity,
+    managerDefaults: formatCelLiteral(readManagerDefaults(options)),
   }
   return evaluate(Object.values(TEMPLATES).flat(), scope) as unknown as KubeObject[]
 }

@@ -208,6 +208,12 @@ export const OPTIONS = {
     default: true,
     about: 'Install the definition of VirtualCluster. false: somebody else does.',
   },
+  'escalationPolicy.enabled': {
+    type: 'boolean',
+    default: true,
+    about:
+      "Install a ValidatingAdmissionPolicy with the CRD: a VirtualCluster that is weaker or larger than the manager's defaults needs the verb escalate on virtualclusters. false: any user who may create a VirtualCluster can run privileged pods on the nodes.",
+  },
   'rights.install': {
     type: 'boolean',
     default: true,

@@ -5,6 +5,7 @@
  */
 
 import { CLUSTER_API } from '../manager/cluster-api/contract.ts'
+import { BINDINGS, POLICIES, POLICY_NAME } from '../manager/escalation/policy.ts'
 import { LEASE } from '../manager/tenure/tenure.ts'
 
 export interface Right {
@@ -81,6 +82,12 @@ export const CLUSTER_API_RIGHTS: readonly Right[] = [
     verbs: ['create', 'delete'],
     why: 'makes that of a control plane',
   },
+  {
+    group: TENANTRY,
+    resources: ['virtualclusters'],
+    verbs: ['escalate'],
+    why: 'copies the spec of a control plane, which the escalation policy checked when it was written',
+  },
 ]
 
 /** Of `tenantry node`, on each node. */
@@ -120,6 +127,14 @@ export const RIGHTS: readonly Right[] = [
     ],
     verbs: ['get'],
     why: 'looks whether the definition of VirtualCluster is the one that it knows, gives tenants those of the Gateway API and of volume snapshots',
+    wide: true,
+  },
+  {
+    group: POLICIES.group,
+    resources: [POLICIES.resource, BINDINGS.resource],
+    names: [POLICY_NAME],
+    verbs: ['get'],
+    why: "warns if the escalation policy is missing or does not match the manager's defaults",
     wide: true,
   },
   {

@@ -1,4 +1,4 @@
-/** Which APIs a cluster serves. */
+/** Which APIs a cluster serves, and its version. */
 import type { Client } from '../client/contract.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 
@@ -8,4 +8,10 @@ export async function servedApis(client: Client): Promise<ReadonlySet<string>> {
     groups: readonly { readonly versions: readonly { readonly groupVersion: string }[] }[]
   }
   return new Set(groups.flatMap(({ versions }) => versions.map(({ groupVersion }) => groupVersion)))
+}
+
+/** Returns 31 for `v1.31.4-eks-2d5f260`. */
+export async function readMinorVersion(client: Client): Promise<number> {
+  const { gitVersion } = parseJson(await client.raw('GET', '/version')) as { readonly gitVersion: string }
+  return Number(/^v?1\.(\d+)/.exec(gitVersion)?.[1] ?? Infinity)
 }

@@ -16,6 +16,8 @@ export type Value =
   | { readonly $: 'text'; readonly parts: readonly (string | Value)[] }
   /** Where it is installed, who installs (`tenantry` or `Helm`), and which version. */
   | { readonly $: 'release'; readonly what: 'namespace' | 'service' | 'version' }
+  /** The manager's defaults, as the CEL literal of the escalation policy. */
+  | { readonly $: 'managerDefaults' }
   /** The one that is worked on in an `each`. */
   | { readonly $: 'item' }
 
@@ -24,6 +26,8 @@ export type Condition =
   | { readonly $: 'given'; readonly value: Value }
   /** The cluster serves this group and version. */
   | { readonly $: 'serves'; readonly api: string }
+  /** The cluster runs Kubernetes 1.`minor` or later. */
+  | { readonly $: 'since'; readonly minor: number }
   | { readonly $: 'not'; readonly condition: Condition }
   | { readonly $: 'all'; readonly conditions: readonly Condition[] }
 
@@ -61,10 +65,12 @@ export const text = (...parts: readonly (string | Value)[]): Value => ({ $: 'tex
 export const namespace: Value = { $: 'release', what: 'namespace' }
 export const service: Value = { $: 'release', what: 'service' }
 export const version: Value = { $: 'release', what: 'version' }
+export const managerDefaults: Value = { $: 'managerDefaults' }
 export const item: Value = { $: 'item' }
 
 export const given = (name: OptionName): Condition => ({ $: 'given', value: option(name) })
 export const serves = (api: string): Condition => ({ $: 'serves', api })
+export const since = (minor: number): Condition => ({ $: 'since', minor })
 export const not = (condition: Condition): Condition => ({ $: 'not', condition })
 export const all = (...conditions: readonly Condition[]): Condition => ({ $: 'all', conditions })
 
@@ -87,6 +93,9 @@ export interface Scope {
   readonly version: string
   /** Whether the cluster serves `group/version`. */
   serves(api: string): boolean
+  /** The minor version of Kubernetes. */
+  readonly minor: number
+  readonly managerDefaults: string
   readonly item?: Json
 }
 
@@ -127,6 +136,8 @@ export function holds(condition: Condition, scope: Scope): boolean {
       return !isEmpty(valueOf(condition.value, scope))
     case 'serves':
       return scope.serves(condition.api)
+    case 'since':
+      return scope.minor >= condition.minor
     case 'not':
       return !holds(condition.condition, scope)
     case 'all':
@@ -154,6 +165,8 @@ function valueOf(value: Value, scope: Scope): Json {
       return value.parts.map((part) => (typeof part === 'string' ? part : scalarOf(part, scope))).join('')
     case 'release':
       return scope[value.what]
+    case 'managerDefaults':
+      return scope.managerDefaults
     case 'item':
       return scope.item!
   }

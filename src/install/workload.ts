@@ -95,6 +95,7 @@ const container: Members = {
     when(nodeServices, image),
     '--store-limit',
     option('storeLimit'),
+    when(not(given('escalationPolicy.enabled')), '--no-escalation-policy'),
     each('extraArgs'),
   ],
   env: [

@@ -17,13 +17,16 @@ const NAME = definition.metadata.name!
  * to himself: without the right to change it, another one that is there is used as it is. Who works in some namespaces only
  * may not even look at it.
  *
+ * @param beforeCreate runs if the host has no such CRD yet
  * @throws StatusError when there is none and it cannot be made
  */
-export async function installDefinition(host: Client, log: Log): Promise<void> {
+export async function installDefinition(host: Client, log: Log, beforeCreate?: () => Promise<void>): Promise<void> {
   if (host.namespaces !== undefined) return void (await host.list(resources.virtualclusters, { limit: 1 }))
   const there = await find(host)
-  if (there === undefined) await create(host)
-  else if (!includes(there['spec'], definition['spec'])) {
+  if (there === undefined) {
+    await beforeCreate?.()
+    await create(host)
+  } else if (!includes(there['spec'], definition['spec'])) {
     try {
       await host.patch(crds, NAME, { type: 'merge', body: { spec: definition['spec'] } })
     } catch (error) {
@@ -62,7 +65,7 @@ async function create(host: Client): Promise<void> {
 }
 
 /** Whether `whole` has everything of `part`: servers add what is left out. */
-function includes(whole: unknown, part: unknown): boolean {
+export function includes(whole: unknown, part: unknown): boolean {
   if (typeof part !== 'object' || part === null || typeof whole !== 'object' || whole === null)
     return equalJson(whole, part)
   if (Array.isArray(part)) {

@@ -62,7 +62,7 @@ export async function startHost(
 }
 
 export interface ManagerSetup
-  extends StoreChoice, Pick<ManagerOptions, 'namespace' | 'pod' | 'leaseSeconds' | 'onLost'> {
+  extends StoreChoice, Pick<ManagerOptions, 'namespace' | 'pod' | 'leaseSeconds' | 'onLost' | 'escalationPolicy'> {
   readonly host: Client
   /** The same API server, for connections into pods. */
   readonly connection: Connection
@@ -107,6 +107,8 @@ export function createManager({
   pod,
   leaseSeconds,
   onLost,
+  escalationPolicy = true,
+  storeLimitBytes,
 }: ManagerSetup): Manager {
   const place = placeOf({ store, dataDir })
   const auditDir = join(dataDir, 'audit')
@@ -131,6 +133,8 @@ export function createManager({
     hostConnections({ streams, syncer: () => manager.syncer }, uid, services(uid), usage.of(uid))
   const manager: Manager = new Manager({
     host,
+    escalationPolicy,
+    ...(storeLimitBytes !== undefined && { storeLimitBytes }),
     advertised,
     ...(address !== undefined && { address }),
     ...(rules !== undefined && { rules }),

@@ -16,6 +16,7 @@ import { Claims } from './tenure/claims.ts'
 import { Provider } from './cluster-api/provider.ts'
 import type { ControlPlane, Engine } from './contract.ts'
 import { installDefinition, installedIn } from './definition.ts'
+import { preparePolicy, reconcilePolicy, type EscalationOptions } from './escalation/host.ts'
 import { FencedClient } from './tenure/fenced.ts'
 import { Fronts } from './reach/front.ts'
 import type { IsolationDefaults } from './walls/isolation.ts'
@@ -48,7 +49,7 @@ const EVENT_PAUSE = 100
 /** Milliseconds between looks at what virtual clusters use. */
 const STANDING = 10_000
 
-export interface ManagerOptions {
+export interface ManagerOptions extends EscalationOptions {
   readonly host: Client
   readonly engines: Readonly<Record<VirtualClusterSpec['engine'], Engine>>
   /** Where it remembers whose state is whose. */
@@ -180,11 +181,12 @@ export class Manager {
   async start(): Promise<void> {
     const { engines, store, place } = this.#options
     const { host, log } = this.#options
-    await insist(() => installDefinition(host, log))
+    await insist(() => installDefinition(host, log, () => preparePolicy(this.#options)))
     const { seed: data } = (await store.open(STATES)).identity
     // Where others look for it: there is one manager for a host, unless somebody gives them namespaces.
     const namespace = this.#options.namespace ?? (await insist(() => installedIn(host))) ?? 'default'
     await this.#tenure.take({ namespace, data, ...(place !== undefined && { place }) }, this.#ending.signal)
+    await insist(() => reconcilePolicy(this.#options))
     await this.syncer.start()
     const informer = this.#host.informer<VirtualCluster>(resources.virtualclusters)
     this.#informer = informer

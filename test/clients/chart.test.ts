@@ -19,7 +19,12 @@ import { goProgram } from '../support/programs.ts'
 const chart = join(import.meta.dirname, '../../charts/tenantry')
 
 /** Options that are taken: words of --set, and a values file. */
-const TAKEN: readonly { readonly set?: readonly string[]; readonly file?: string; readonly api?: string }[] = [
+const TAKEN: readonly {
+  readonly set?: readonly string[]
+  readonly file?: string
+  readonly api?: string
+  readonly minor?: number
+}[] = [
   {},
   { set: ['image.repository=registry.example:5000/a/tenantry,image.tag=v1'] },
   { set: [`image.digest=sha256:${'0a'.repeat(32)}`, 'image.pullSecrets={one,two}'] },
@@ -30,6 +35,17 @@ const TAKEN: readonly { readonly set?: readonly string[]; readonly file?: string
   { set: ['namespaces={team-a}', 'rights.install=false'] },
   { set: ['serviceMonitor.enabled=true', 'networkPolicy.enabled=true'] },
   { set: ['serviceMonitor.enabled=true', 'metrics.tokenSecret=prometheus'] },
+  { set: ['escalationPolicy.enabled=false'] },
+  { set: ['nodeServices.enabled=true'] },
+  { set: ['nodeServices.enabled=true'], minor: 29 },
+  { set: ['storeLimit=1Gi', 'extraArgs={--isolation=sandboxed,--sandbox-class,gvisor}'] },
+  { set: ['extraArgs={--isolation,/data/defaults.yaml,--store-limit=1Gi,--store-limit=2Gi}'] },
+  {
+    file: `
+extraArgs:
+  - '--isolation={podSecurity: restricted, limits: null, quota: {requests.cpu: 2.5, pods: 50}, networkPolicy: {egress: [{ports: [{port: 443}]}], ingress: []}}'
+`,
+  },
   { set: ['fsGroup=0', 'terminationGracePeriodSeconds=3600'] },
   { api: 'security.openshift.io/v1' },
   { api: 'cluster.x-k8s.io/v1beta2' },
@@ -83,15 +99,20 @@ for (const name of ['helm3', 'helm4'] as const) {
       })
 
     test('renders the objects of install', () => {
-      for (const [index, { set = [], file, api }] of TAKEN.entries()) {
+      for (const [index, { set = [], file, api, minor = 37 }] of TAKEN.entries()) {
         const values = join(dir, `${index}.yaml`)
         if (file !== undefined) writeFileSync(values, file)
         const words = [...set.flatMap((one) => ['--set', one]), ...(file === undefined ? [] : ['--values', values])]
-        const ran = template(chart, ...words, ...(api === undefined ? [] : ['--api-versions', api]))
+        const ran = template(
+          chart,
+          ...words,
+          `--kube-version=1.${minor}.0`,
+          ...(api === undefined ? [] : ['--api-versions', api]),
+        )
         assert.equal(ran.status, 0, ran.stderr)
         const files = file === undefined ? [] : [decodeYaml(file).value as Values]
         const options = checked(gather({ files, set }))
-        const place = { namespace: 'here', version: ownVersion(), serves: (asked: string) => asked === api }
+        const place = { namespace: 'here', version: ownVersion(), minor, serves: (asked: string) => asked === api }
         const made = objectsOf(options, place, 'Helm')
         assert.deepEqual(byTitle(documents(ran.stdout)), byTitle(made), JSON.stringify(TAKEN[index]))
       }

@@ -1133,6 +1133,12 @@ rules:
       - patch
       - update
       - watch
+  - apiGroups:
+      - tenantry.dev
+    resources:
+      - virtualclusters
+    verbs:
+      - escalate
 {{- end }}
 {{- if and (.Capabilities.APIVersions.Has "cluster.x-k8s.io/v1beta2") .Values.rights.install (not .Values.namespaces) }}
 ---
@@ -1196,6 +1202,12 @@ rules:
     verbs:
       - create
       - delete
+  - apiGroups:
+      - tenantry.dev
+    resources:
+      - virtualclusters
+    verbs:
+      - escalate
 {{- end }}
 {{- if and (.Capabilities.APIVersions.Has "cluster.x-k8s.io/v1beta2") .Values.rights.install (not .Values.namespaces) }}
 ---
@@ -1289,6 +1301,12 @@ rules:
     verbs:
       - create
       - delete
+  - apiGroups:
+      - tenantry.dev
+    resources:
+      - virtualclusters
+    verbs:
+      - escalate
 {{- end }}
 {{- end }}
 {{- range .Values.namespaces }}

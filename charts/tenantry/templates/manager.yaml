@@ -222,6 +222,9 @@ spec:
             {{- end }}
             - --store-limit
             - {{ .Values.storeLimit | toJson }}
+            {{- if not .Values.escalationPolicy.enabled }}
+            - --no-escalation-policy
+            {{- end }}
             {{- with .Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

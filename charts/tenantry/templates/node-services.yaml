@@ -86,6 +86,36 @@ subjects:
 {{- end }}
 {{- if and .Values.nodeServices.enabled (not .Values.namespaces) }}
 ---
+apiVersion: v1
+kind: ResourceQuota
+metadata:
+  name: tenantry-node
+  namespace: {{ .Release.Namespace | toJson }}
+  labels:
+    app.kubernetes.io/name: tenantry
+    app.kubernetes.io/managed-by: {{ .Release.Service | toJson }}
+    app.kubernetes.io/version: {{ .Chart.AppVersion | toJson }}
+    tenantry.dev/component: manager
+    {{- with .Values.labels }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  annotations:
+    tenantry.dev/installation: {{ .Release.Namespace | toJson }}
+    {{- with .Values.annotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+spec:
+  hard:
+    pods: 1M
+  scopeSelector:
+    matchExpressions:
+      - scopeName: PriorityClass
+        operator: In
+        values:
+          - system-node-critical
+{{- end }}
+{{- if and .Values.nodeServices.enabled (not .Values.namespaces) }}
+---
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -119,6 +149,10 @@ spec:
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+      {{- if not (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
+      annotations:
+        container.apparmor.security.beta.kubernetes.io/node: unconfined
+      {{- end }}
     spec:
       serviceAccountName: tenantry-node
       enableServiceLinks: false
@@ -172,8 +206,10 @@ spec:
                 - SYS_PTRACE
                 - SYS_ADMIN
                 - NET_ADMIN
+            {{- if semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version }}
             appArmorProfile:
               type: Unconfined
+            {{- end }}
             seccompProfile:
               type: RuntimeDefault
           volumeMounts:

@@ -86,6 +86,15 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - admissionregistration.k8s.io
+    resources:
+      - validatingadmissionpolicies
+      - validatingadmissionpolicybindings
+    resourceNames:
+      - tenantry-escalation
+    verbs:
+      - get
+  - apiGroups:
       - ''
     resources:
       - pods

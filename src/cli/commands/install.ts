@@ -5,12 +5,15 @@ import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { applyAll, Foreign, leftovers, present, remove } from '../../install/apply.ts'
 import { clusterctlConfig, clusterctlFiles } from '../../install/clusterctl.ts'
-import { titleOf } from '../../install/kinds.ts'
+import { isEscalationPolicy, titleOf } from '../../install/kinds.ts'
+import { readManagerDefaults } from '../../install/manager-defaults.ts'
 import { objectsOf, type Place } from '../../install/objects.ts'
-import { servedApis } from '../../install/served.ts'
+import { readMinorVersion, servedApis } from '../../install/served.ts'
+import type { Options } from '../../install/values.ts'
 import { waitForManager } from '../../install/wait.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
+import { inspectPolicy, POLICY_WARNINGS, removeUnownedPolicy } from '../../manager/escalation/host.ts'
 import { seconds, text, type Command } from '../command.ts'
 import { CliError, exitCodes, explain } from '../errors.ts'
 import { openCluster } from '../host.ts'
@@ -65,6 +68,11 @@ export const command: Command = {
     const format = text(input, 'output')
     const options = optionsOf(input)
     const version = ownVersion()
+    const hasPolicy = options.get('escalationPolicy.enabled') === true
+    if (hasPolicy && readManagerDefaults(options).isolation === undefined)
+      say(
+        'warning: --isolation in extraArgs is neither a profile nor inline YAML, so the escalation policy does not know the defaults and requires the verb "escalate" for any spec.isolation',
+      )
     const directory = text(input, 'clusterctl')
     if (directory !== undefined) {
       writeProviders(resolve(directory), clusterctlFiles(options, { namespace, version }), version)
@@ -81,7 +89,8 @@ export const command: Command = {
     await using host = await openCluster(input)
     try {
       const apis = await servedApis(host.client)
-      const place: Place = { namespace, version, serves: (api) => apis.has(api) }
+      const minor = await readMinorVersion(host.client)
+      const place: Place = { namespace, version, minor, serves: (api) => apis.has(api) }
       const objects = objectsOf(options, place)
       for (const { apiVersion, kind } of objects)
         if (apiVersion!.includes('/') && !apis.has(apiVersion!))
@@ -100,10 +109,14 @@ export const command: Command = {
       for (const { object, holds } of await leftovers(host.client, namespace, objects)) {
         // Somebody else gives the manager its rights.
         if (options.get('rights.install') === false && object.apiVersion?.startsWith('rbac.') === true) continue
+        // The CRD stays when somebody else takes it over, and so does its policy.
+        if (hasPolicy && isEscalationPolicy(object)) continue
         if (holds !== undefined) say(`${titleOf(object)} is no longer used; it stays, because it holds ${holds}`)
         else if (!dryRun) await remove(host.client, object)
         if (holds === undefined) say(`${titleOf(object)} removed${dryRun ? ' (dry run)' : ''}`)
       }
+      if (!hasPolicy && !dryRun) await removeUnownedPolicy(host.client)
+      if (hasPolicy && !objects.some(isEscalationPolicy)) await warnAboutPolicy(host.client, options)
       if (format !== undefined) show(made, format)
     } catch (error) {
       throw explained(error, `cannot install into ${host.label}`)
@@ -118,6 +131,13 @@ export const command: Command = {
     say(`tenantry ${version} is ready; go on with: tenantry create NAME`)
     return exitCodes.ok
   },
+}
+
+/** The host is too old for the escalation policy, or somebody else installs it with the CRD. */
+async function warnAboutPolicy(client: Client, options: Options): Promise<void> {
+  const state =
+    options.get('crd.install') === true ? 'unsupported' : await inspectPolicy(client, readManagerDefaults(options))
+  if (state !== 'current') say(`warning: ${POLICY_WARNINGS[state]}`)
 }
 
 function writeProviders(directory: string, files: Readonly<Record<string, string>>, version: string): void {

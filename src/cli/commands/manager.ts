@@ -61,6 +61,10 @@ export const command: Command = {
     ...reachOptions,
     ...rulesOptions,
     ...memoryOptions,
+    'no-escalation-policy': {
+      type: 'boolean',
+      description: 'let every user who may create a VirtualCluster exceed the defaults, without the verb "escalate"',
+    },
     'metrics-port': {
       type: 'string',
       value: 'N',
@@ -126,6 +130,7 @@ export const command: Command = {
       dataDir,
       store,
       reach: reachOf(input),
+      escalationPolicy: input.options['no-escalation-policy'] !== true,
       ...rules,
       ...memory,
       ...addresses(text(input, 'address'), text(input, 'advertise-address')?.split(',') ?? pod?.ips),

@@ -3,7 +3,7 @@ import type { Client } from '../../client/contract.ts'
 import { ifThere } from '../../client/failure.ts'
 import { resources } from '../../client/resources.ts'
 import { leftovers, remove } from '../../install/apply.ts'
-import { titleOf } from '../../install/kinds.ts'
+import { isEscalationPolicy, titleOf } from '../../install/kinds.ts'
 import { worksIn } from '../../install/workload.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { VirtualCluster } from '../../manager/virtual-cluster.ts'
@@ -47,7 +47,7 @@ export const command: Command = {
       const definition = installed.findIndex(({ object }) => object.kind === 'CustomResourceDefinition')
       for (const { object } of [...installed.splice(definition, definition < 0 ? 0 : 1), ...installed]) {
         if (
-          object.kind === 'CustomResourceDefinition' &&
+          (object.kind === 'CustomResourceDefinition' || isEscalationPolicy(object)) &&
           places !== undefined &&
           (await virtualClusters(host.client)).length > 0
         ) {

@@ -14,7 +14,7 @@ test('defaults of isolation are a profile, or YAML with a quota', async () => {
   })
   for (const [given, message] of [
     ['open', /--isolation: "open" is no profile: it must be one of shared, sandboxed, dedicated, trusted/],
-    ['{quotas: {}}', /--isolation: "quotas" is none of profile, quota, limits, networkPolicy/],
+    ['{quotas: {}}', /--isolation: "quotas" is none of profile, podSecurity, quota, limits, networkPolicy/],
     ['{quota: {pods: x}}', /--isolation: quota\[pods\]: "x" is no amount/],
   ] as const)
     await assert.rejects(isolationOf(given), message)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { IsolationError, wallsOf } from './isolation.ts'
+import { checkDefaults, IsolationError, wallsOf } from './isolation.ts'
 
 const owner = { namespace: 'tenants', name: 'team-a' }
 
@@ -57,4 +57,14 @@ test('a wall around the network comes with some profiles, and may be had or left
     [{ egress: [{ ports: [{ port: 0 }] }] }, /networkPolicy\.egress\[0\]\.ports\[0\]\.port: .* must be between/],
   ] as const)
     assert.throws(() => wallOf({ networkPolicy }), message)
+})
+
+test('wallsOf applies the default podSecurity to every profile but trusted, unless the spec sets its own', () => {
+  const restricted = checkDefaults({ podSecurity: 'restricted' })
+  assert.equal(wallsOf({}, owner, restricted).podSecurity, 'restricted')
+  assert.equal(wallsOf({ profile: 'dedicated' }, owner, restricted).podSecurity, 'restricted')
+  assert.equal(wallsOf({ profile: 'trusted' }, owner, restricted).podSecurity, 'privileged')
+  assert.equal(wallsOf({ podSecurity: 'baseline' }, owner, restricted).podSecurity, 'baseline')
+  assert.equal(wallsOf({ profile: 'dedicated' }, owner, { podSecurity: 'privileged' }).podSecurity, 'baseline')
+  assert.throws(() => checkDefaults({ podSecurity: 'strict' }), /podSecurity is "strict"; it must be one of privileged/)
 })

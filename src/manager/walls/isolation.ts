@@ -6,6 +6,7 @@
  * (`syncer/rules/walls.ts`) and puts it where it belongs, whatever its tenant wrote.
  */
 import { networkPolicyRules } from '../../machinery/kinds/networking/policy.ts'
+import type { Level } from '../../machinery/podsecurity/policy.ts'
 import type { NetworkWall } from '../../syncer/network/openings.ts'
 import type { Walls } from '../../syncer/rules/walls.ts'
 import { checkAllowance } from './allowance.ts'
@@ -19,6 +20,8 @@ export type Profile = NonNullable<Isolation['profile']>
 export interface IsolationDefaults extends Pick<Walls, 'quota' | 'limits' | 'networkPolicy'> {
   /** @default 'shared' */
   readonly profile?: Profile
+  /** See `defaultPodSecurity`. @default that of the profile */
+  readonly podSecurity?: Level
   /** The runtime class of pods with the profile `sandboxed`. @default each VirtualCluster has to name one */
   readonly sandbox?: string
   /** Image of this program on hosts whose nodes run `tenantry node`. @default services are the host's matter */
@@ -39,7 +42,8 @@ export class IsolationError extends Error {}
 /** @throws IsolationError */
 export function wallsOf(isolation: Isolation = {}, owner: Owner, defaults: IsolationDefaults = {}): Walls {
   const { profile = defaults.profile ?? 'shared', quota = defaults.quota, limits = defaults.limits, ...own } = isolation
-  const given = { networkPolicy: defaults.networkPolicy, ...own }
+  const podSecurity = defaultPodSecurity(profile, defaults)
+  const given = { ...(podSecurity && { podSecurity }), networkPolicy: defaults.networkPolicy, ...own }
   const { networkPolicy, ...walls } = { ...PROFILES[profile](owner, own, defaults), ...definedOf(given) }
   try {
     const network = networkPolicy && checkNetwork(networkPolicy)
@@ -53,6 +57,15 @@ export function wallsOf(isolation: Isolation = {}, owner: Owner, defaults: Isola
   } catch (error) {
     throw new IsolationError(`spec.isolation.${(error as Error).message}`)
   }
+}
+
+/**
+ * The default level replaces that of the default profile. It can only tighten another profile, and leaves `trusted`
+ * privileged. escalation/expressions.ts resolves the level in the same way.
+ */
+function defaultPodSecurity(profile: Profile, defaults: IsolationDefaults): Level | undefined {
+  if (profile === (defaults.profile ?? 'shared')) return defaults.podSecurity
+  return profile !== 'trusted' && defaults.podSecurity === 'restricted' ? 'restricted' : undefined
 }
 
 /** A field without a value is as good as none. */
@@ -78,18 +91,24 @@ function checkNetwork(wall: NetworkWall): NetworkWall | undefined {
   return wall.enabled === false ? undefined : { enabled: true, ...wall }
 }
 
-/** @throws Error for what are no defaults: {profile, quota, limits, networkPolicy} */
+const LEVELS: readonly Level[] = ['privileged', 'baseline', 'restricted']
+
+/** Validates the value of `--isolation`. @throws Error for anything but a profile or {profile, podSecurity, quota, limits, networkPolicy} */
 export function checkDefaults(given: unknown): IsolationDefaults {
-  const { profile, quota, limits, networkPolicy, ...others } = (
+  const { profile, podSecurity, quota, limits, networkPolicy, ...others } = (
     typeof given === 'object' ? (given ?? {}) : { profile: given }
   ) as Isolation
   const [unknown] = Object.keys(others)
-  if (unknown !== undefined) throw new Error(`"${unknown}" is none of profile, quota, limits, networkPolicy`)
+  if (unknown !== undefined)
+    throw new Error(`"${unknown}" is none of profile, podSecurity, quota, limits, networkPolicy`)
+  if (podSecurity !== undefined && !LEVELS.includes(podSecurity))
+    throw new Error(`podSecurity is ${JSON.stringify(podSecurity)}; it must be one of ${LEVELS.join(', ')}`)
   if (profile !== undefined && !PROFILE_NAMES.includes(profile))
     throw new Error(`"${String(profile)}" is no profile: it must be one of ${PROFILE_NAMES.join(', ')}`)
   if (networkPolicy !== undefined) checkNetwork(networkPolicy)
   return {
     ...(profile && { profile }),
+    ...(podSecurity && { podSecurity }),
     ...(networkPolicy && { networkPolicy }),
     ...checkAllowance({ ...(quota && { quota }), ...(limits && { limits }) }),
   }

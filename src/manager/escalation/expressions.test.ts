@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { controlPlaneDefinitions } from '../cluster-api/definitions.ts'
+import { definition } from '../schema.ts'
+import { describesDefaults, formatCelLiteral } from './defaults.ts'
+import { MATCH_CONDITIONS, VALIDATIONS, VARIABLES } from './expressions.ts'
+
+/** Fields that can grant more than the defaults. test/install/escalation.test.ts has cases for each. */
+const CHECKED = `
+  weight storeLimit nodeView host.kubeconfigSecret
+  isolation.profile isolation.podSecurity isolation.runtimeClass isolation.runtimeClasses isolation.nodeSelector
+  isolation.tolerations isolation.quota isolation.limits
+  isolation.networkPolicy.enabled isolation.networkPolicy.ingress isolation.networkPolicy.egress
+  isolation.networkPolicy.publicEgress.enabled isolation.networkPolicy.publicEgress.cidr
+  isolation.networkPolicy.publicEgress.except
+  expose.loadBalancer expose.nodePort expose.ingress expose.gateway`
+  .trim()
+  .split(/\s+/)
+
+/** Fields that grant nothing on the host, each with the reason. */
+const HARMLESS = {
+  engine: 'a process of its own separates the tenant from others more, not less',
+  placement: 'the same pods are allowed in either placement',
+  nodes: "joined nodes are the tenant's machines",
+  paused: 'it only stops the virtual cluster',
+  authentication: "it admits users to the tenant's API server only",
+  authenticationFrom: "the same; the content of a Secret is never shown, and only the object's namespace is read",
+  audit: "it logs the tenant's requests only",
+  'isolation.services': 'the manager rejects "node" unless the administrator has enabled the node agent',
+  'expose.names': "the tenant's own CA signs the certificate",
+  version: 'it is compared with the version of the manager',
+  controlPlaneEndpoint: 'the manager overwrites it',
+}
+
+const specOf = (crd: any) => crd.spec.versions[0].schema.openAPIV3Schema.properties.spec
+const expressions = [...MATCH_CONDITIONS, ...VARIABLES, ...VALIDATIONS].map(({ expression }) => expression)
+
+/** Stops at classified fields, and otherwise at fields without properties. */
+function listFields(schema: any, prefix = ''): string[] {
+  return Object.entries<any>(schema.properties).flatMap(([name, inner]) => {
+    const path = prefix + name
+    if (path === 'virtualCluster') return listFields(inner)
+    const isClassified = CHECKED.includes(path) || path in HARMLESS
+    return isClassified || inner.properties === undefined ? [path] : listFields(inner, `${path}.`)
+  })
+}
+
+test('every field of VirtualCluster and TenantryControlPlane is classified for the escalation policy', () => {
+  const fields = new Set([definition, controlPlaneDefinitions[0]].flatMap((crd) => listFields(specOf(crd))))
+  assert.deepEqual(
+    [...fields].toSorted(),
+    [...CHECKED, ...Object.keys(HARMLESS)].toSorted(),
+    'check a new field in expressions.ts, or state in HARMLESS why it grants nothing',
+  )
+  for (const field of CHECKED) assert.match(expressions.join(), new RegExp(`[.?]${field.split('.').at(-1)!}\\b`))
+})
+
+test('no expression contains text that Helm or clusterctl would substitute', () => {
+  for (const expression of expressions) assert.doesNotMatch(expression, /\{\{|\$\{|\$\$|\\|\n/)
+})
+
+test('describesDefaults compares the meaning of a literal, not its spelling', () => {
+  const written = { isolation: { quota: { 'requests.cpu': 2.5 } }, sandboxClass: 'dyn(x)', storeLimit: '1Ki' }
+  const running = {
+    ...written,
+    isolation: { profile: 'shared', quota: { 'requests.cpu': '2500m' } },
+    storeLimit: '1024',
+  }
+  assert.equal(describesDefaults(formatCelLiteral(written), running), true)
+  assert.equal(describesDefaults(formatCelLiteral(written), { ...running, sandboxClass: 'x' }), false)
+  assert.equal(describesDefaults(formatCelLiteral(written), { ...running, isolation: {} }), false)
+  assert.equal(describesDefaults('1 +', running), false)
+})

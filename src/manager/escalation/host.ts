@@ -1,0 +1,132 @@
+/** Inspects the escalation policy on a host, and keeps it current for a manager that may write it. */
+import type { Client, Resource } from '../../client/contract.ts'
+import { ifThere } from '../../client/failure.ts'
+import type { Log } from '../../controllers/contract.ts'
+import { parseJson } from '../../machinery/codec/json.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import { isReason } from '../../machinery/status.ts'
+import { includes, installedIn } from '../definition.ts'
+import { DEFAULT_STORE_LIMIT } from '../memory/store-limit.ts'
+import { INSTALLATION } from '../virtual-cluster.ts'
+import type { IsolationDefaults } from '../walls/isolation.ts'
+import { describesDefaults, formatCelLiteral, type PolicyDefaults } from './defaults.ts'
+import {
+  BINDING_SPEC,
+  BINDINGS,
+  buildPolicySpec,
+  POLICIES,
+  POLICY_API_VERSION,
+  POLICY_MINOR_VERSION,
+  POLICY_NAME,
+} from './policy.ts'
+
+/** `unreadable`: the client may not get cluster-scoped objects. */
+export type PolicyState = 'current' | 'different' | 'missing' | 'unsupported' | 'unreadable'
+
+const RISK = 'any user who may create a VirtualCluster can run privileged pods on the nodes'
+const TITLE = `ValidatingAdmissionPolicy ${POLICY_NAME}`
+
+export const POLICY_WARNINGS: Readonly<Record<Exclude<PolicyState, 'current'>, string>> = {
+  unsupported: `the host does not serve ValidatingAdmissionPolicy (Kubernetes 1.${POLICY_MINOR_VERSION} or later), so ${RISK}. Upgrade the host and install Tenantry again, or let only administrators create VirtualClusters`,
+  missing: `${TITLE} or its binding is missing, so ${RISK}. Install it with the CRD ("tenantry install" or the Helm chart)`,
+  different: `${TITLE} was written for other defaults (--isolation, --sandbox-class, --store-limit) or another version than this manager's, so it may allow weaker specs. Install it again with the manager's flags in extraArgs, and give --isolation inline`,
+  unreadable: `cannot verify ${TITLE} without permission to get it. Unless it was installed with the CRD for the same defaults, ${RISK}`,
+}
+
+export async function inspectPolicy(host: Client, defaults: PolicyDefaults): Promise<PolicyState> {
+  const found = host.namespaces === undefined ? await readPolicy(host) : undefined
+  const [policy, binding] = found ?? []
+  if (policy === undefined || binding === undefined) {
+    if (!(await servesPolicies(host))) return 'unsupported'
+    return found === undefined ? 'unreadable' : 'missing'
+  }
+  const literal = (policy['spec'].variables?.[0]?.expression as string | undefined) ?? ''
+  const isCurrent =
+    describesDefaults(literal, defaults) &&
+    includes(policy['spec'], buildPolicySpec(literal)) &&
+    includes(binding['spec'], BINDING_SPEC)
+  return isCurrent ? 'current' : 'different'
+}
+
+export interface EscalationOptions {
+  readonly host: Client
+  readonly log: Log
+  /** Whether users need the verb `escalate` to exceed the defaults. @default true */
+  readonly escalationPolicy?: boolean
+  readonly isolation?: IsolationDefaults
+  /** For VirtualClusters without `spec.storeLimit`. @default 256 MiB */
+  readonly storeLimitBytes?: number
+}
+
+/**
+ * Makes the policy match this manager's defaults, or logs a warning if that is not possible. Only the holder of the Lease
+ * may call this, so that a second manager with other flags changes nothing.
+ */
+export async function reconcilePolicy(options: EscalationOptions): Promise<void> {
+  const { host, log } = options
+  if (options.escalationPolicy === false) return removeUnownedPolicy(host)
+  const defaults = collectDefaults(options)
+  const state = await inspectPolicy(host, defaults)
+  if (state === 'current') return
+  // An installation without the policy has turned it off, or is older. That is the installer's decision.
+  const isOwn = state === 'different' || (state === 'missing' && (await installedIn(host)) === undefined)
+  if (isOwn && (await writePolicy(host, defaults))) return
+  // A manager that is confined to namespaces can never read the policy, which is no fault.
+  if (state === 'unreadable' && host.namespaces !== undefined) log.info(POLICY_WARNINGS[state])
+  else log.warn(POLICY_WARNINGS[state])
+}
+
+/** Creates the policy before a manager creates the CRD, so that no VirtualCluster is ever admitted without it. */
+export async function preparePolicy(options: EscalationOptions): Promise<void> {
+  const defaults = collectDefaults(options)
+  if (options.escalationPolicy !== false && (await inspectPolicy(options.host, defaults)) === 'missing')
+    await writePolicy(options.host, defaults)
+}
+
+/** Deletes a policy that a manager created. One that belongs to an installation stays. */
+export async function removeUnownedPolicy(host: Client): Promise<void> {
+  const [policy, binding] = (host.namespaces === undefined ? await readPolicy(host) : undefined) ?? []
+  for (const [resource, object] of [
+    [BINDINGS, binding],
+    [POLICIES, policy],
+  ] as const)
+    if (object !== undefined && object.metadata.annotations?.[INSTALLATION] === undefined)
+      await unlessForbidden(ifThere(host.delete(resource, POLICY_NAME)))
+}
+
+function collectDefaults({ isolation = {}, storeLimitBytes }: EscalationOptions): PolicyDefaults {
+  const { sandbox = '', gate: _, ...flag } = isolation
+  return { isolation: flag, sandboxClass: sandbox, storeLimit: `${storeLimitBytes ?? DEFAULT_STORE_LIMIT}` }
+}
+
+/** Returns the policy and its binding, or undefined without permission. */
+function readPolicy(host: Client): Promise<(KubeObject | undefined)[] | undefined> {
+  return unlessForbidden(Promise.all([POLICIES, BINDINGS].map((resource) => ifThere(host.get(resource, POLICY_NAME)))))
+}
+
+async function servesPolicies(host: Client): Promise<boolean> {
+  const list = await ifThere(host.raw('GET', `/apis/${POLICY_API_VERSION}`))
+  if (list === undefined) return false
+  const { resources } = parseJson(list) as { readonly resources: readonly { readonly name: string }[] }
+  return resources.some(({ name }) => name === POLICIES.resource)
+}
+
+/** Returns false without permission. */
+async function writePolicy(host: Client, defaults: PolicyDefaults): Promise<boolean> {
+  const apply = (resource: Resource, spec: object): Promise<KubeObject | undefined> => {
+    const body = { apiVersion: POLICY_API_VERSION, kind: resource.kind, metadata: { name: POLICY_NAME }, spec }
+    const patch = { type: 'apply', body, force: true } as const
+    return unlessForbidden(host.patch(resource, POLICY_NAME, patch, { fieldManager: 'tenantry-manager' }))
+  }
+  const policy = await apply(POLICIES, buildPolicySpec(formatCelLiteral(defaults)))
+  return policy !== undefined && (await apply(BINDINGS, BINDING_SPEC)) !== undefined
+}
+
+async function unlessForbidden<T>(request: Promise<T>): Promise<T | undefined> {
+  try {
+    return await request
+  } catch (error) {
+    if (isReason(error, 'Forbidden')) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,47 @@
+/**
+ * The ValidatingAdmissionPolicy that keeps users from gaining permissions by creating a VirtualCluster: a spec that is weaker
+ * or larger than the manager's defaults needs the verb `escalate` on `virtualclusters`.
+ *
+ * The defaults are part of the policy, not a parameter object: a missing parameter would either disable the policy or block
+ * administrators too, and users who may edit ConfigMaps could change it.
+ */
+import { resources } from '../../client/resources.ts'
+import { CLUSTER_API, kinds } from '../cluster-api/contract.ts'
+import { MATCH_CONDITIONS, VALIDATIONS, VARIABLES } from './expressions.ts'
+
+/** The name of the policy and of its binding. */
+export const POLICY_NAME = 'tenantry-escalation'
+/** Kubernetes serves ValidatingAdmissionPolicy as v1 from this minor version on. */
+export const POLICY_MINOR_VERSION = 30
+export const POLICY_API_VERSION = 'admissionregistration.k8s.io/v1'
+
+export const { validatingadmissionpolicies: POLICIES, validatingadmissionpolicybindings: BINDINGS } = resources
+
+export const BINDING_SPEC = { policyName: POLICY_NAME, validationActions: ['Deny'] } as const
+
+const ruleFor = (group: string, plurals: readonly string[]): object => ({
+  apiGroups: [group],
+  apiVersions: ['*'],
+  operations: ['CREATE', 'UPDATE'],
+  resources: plurals,
+})
+
+/** @param defaults the result of `formatCelLiteral`, or a part of an installation's template that yields it */
+export function buildPolicySpec(defaults: string | object): object {
+  return {
+    failurePolicy: 'Fail',
+    matchConstraints: {
+      resourceRules: [
+        ruleFor('tenantry.dev', [
+          'virtualclusters',
+          kinds.controlPlanes.resource,
+          kinds.controlPlaneTemplates.resource,
+        ]),
+        ruleFor(CLUSTER_API.group, ['clusterclasses']),
+      ],
+    },
+    matchConditions: MATCH_CONDITIONS,
+    variables: [{ name: 'defaults', expression: defaults }, ...VARIABLES],
+    validations: VALIDATIONS,
+  }
+}

@@ -1,0 +1,292 @@
+/** The escalation policy admits and denies the same specs on the embedded host and on every real kube-apiserver. */
+import assert from 'node:assert/strict'
+import { after, before, suite, test } from 'node:test'
+import { HttpsClient } from '../../src/client/https.ts'
+import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
+import { resources } from '../../src/client/resources.ts'
+import { createCluster } from '../../src/index.ts'
+import { applyAll } from '../../src/install/apply.ts'
+import { isEscalationPolicy } from '../../src/install/kinds.ts'
+import { objectsOf } from '../../src/install/objects.ts'
+import { checked } from '../../src/install/values.ts'
+import { kinds } from '../../src/manager/cluster-api/contract.ts'
+import { inspectPolicy } from '../../src/manager/escalation/host.ts'
+import { asAccount } from '../support/account.ts'
+import { startControlPlane } from '../support/control-plane.ts'
+import { eventually } from '../support/eventually.ts'
+import { findControlPlane, otherControlPlanes, skipWithout } from '../support/kubernetes.ts'
+
+const at = { namespace: 'default' }
+const dry = { ...at, dryRun: true }
+const RBAC = 'rbac.authorization.k8s.io'
+const CLASSES = { ...kinds.clusters, resource: 'clusterclasses', kind: 'ClusterClass' }
+const TRUSTED = { isolation: { profile: 'trusted' } }
+const TOLERATION = { key: 'gpu', operator: 'Exists' }
+const HTTPS = { ports: [{ port: 443 }] }
+
+/** A spec, and the field that a denial names. Without a field, the spec is admitted. */
+type Case = readonly [spec: object, denied?: string]
+const isolation = (value: object, denied?: string): Case =>
+  denied === undefined ? [{ isolation: value }] : [{ isolation: value }, `isolation.${denied}`]
+
+const STRICT = {
+  profile: 'sandboxed',
+  podSecurity: 'restricted',
+  quota: { pods: 50, 'requests.cpu': 2.5, 'limits.memory': '1Gi' },
+  limits: [{ type: 'Container', max: { memory: '1Gi' }, min: { cpu: '10m' }, maxLimitRequestRatio: { cpu: 4 } }],
+  networkPolicy: { egress: [HTTPS], publicEgress: { cidr: '198.51.100.0/24', except: ['198.51.100.0/28'] } },
+}
+const quota = (change: object) => ({ quota: { ...STRICT.quota, ...change } })
+const limits = (change: object) => ({ limits: [{ ...STRICT.limits[0], ...change }] })
+const network = (change: object) => ({ networkPolicy: { ...STRICT.networkPolicy, ...change } })
+const egress = (change: object) => network({ publicEgress: { ...STRICT.networkPolicy.publicEgress, ...change } })
+
+/** By the manager's flags. */
+const CREATIONS: readonly (readonly [args: readonly string[], cases: readonly Case[]])[] = [
+  [
+    [],
+    [
+      [{}],
+      [{ engine: 'dedicated', placement: 'single', nodes: 'mixed', paused: true, weight: 1, storeLimit: '256Mi' }],
+      [{ expose: { names: ['a.example'] } }],
+      isolation({ profile: 'shared', podSecurity: 'baseline', runtimeClasses: [], tolerations: [] }),
+      isolation({ podSecurity: 'restricted', quota: { pods: 5 }, nodeSelector: { disk: 'ssd' }, networkPolicy: {} }),
+      isolation({ profile: 'dedicated' }),
+      isolation({ profile: 'trusted', podSecurity: 'baseline' }),
+      isolation({ profile: 'trusted' }, 'profile'),
+      isolation({ profile: 'dedicated', podSecurity: 'privileged' }, 'podSecurity'),
+      isolation({ tolerations: [TOLERATION] }, 'tolerations'),
+      isolation({ profile: 'sandboxed', runtimeClass: 'nvidia' }, 'runtimeClass'),
+      isolation({ runtimeClasses: ['*'] }, 'runtimeClasses'),
+      [{ weight: 2 }, 'weight'],
+      [{ storeLimit: '1Ti' }, 'storeLimit'],
+      [{ nodeView: 'all' }, 'nodeView'],
+      [{ expose: { loadBalancer: {} } }, 'expose.loadBalancer'],
+      [{ expose: { nodePort: {} } }, 'expose.nodePort'],
+      [{ expose: { ingress: { host: 'a.example' } } }, 'expose.ingress'],
+      [{ expose: { gateway: { host: 'a.example', name: 'edge' } } }, 'expose.gateway'],
+    ],
+  ],
+  [
+    ['--isolation', JSON.stringify(STRICT), '--sandbox-class=gvisor'],
+    [
+      [{}],
+      isolation({ ...STRICT, ...quota({ 'requests.cpu': '2500m' }), runtimeClass: 'gvisor' }),
+      isolation({ profile: 'dedicated', runtimeClass: 'gvisor', runtimeClasses: ['gvisor'] }),
+      isolation({ podSecurity: 'baseline' }, 'podSecurity'),
+      isolation({ profile: 'shared' }, 'runtimeClass'),
+      isolation({ runtimeClass: '' }, 'runtimeClass'),
+      isolation({ runtimeClass: 'runc' }, 'runtimeClass'),
+      isolation({ runtimeClasses: ['gvisor', 'runc'] }, 'runtimeClasses'),
+      isolation({ profile: 'shared', runtimeClass: 'gvisor' }, 'runtimeClasses'),
+      isolation(quota({ pods: 10, 'requests.cpu': '1', 'limits.memory': '1G', services: 3 })),
+      isolation({ quota: {} }, 'quota'),
+      isolation({ quota: { pods: 10 } }, 'quota'),
+      isolation(quota({ 'requests.cpu': '2501m' }), 'quota'),
+      isolation(quota({ 'requests.cpu': 1, pods: '1k' }), 'quota'),
+      isolation(quota({ 'requests.cpu': 1, pods: 'many' }), 'quota'),
+      isolation(limits({ max: { memory: '512Mi' }, min: { cpu: '20m' }, default: { memory: '1Mi' } })),
+      isolation({ limits: [] }, 'limits'),
+      isolation(limits({ type: 'Pod' }), 'limits'),
+      isolation(limits({ max: { memory: '2Gi' } }), 'limits'),
+      isolation(limits({ min: { cpu: '1m' } }), 'limits'),
+      isolation(limits({ maxLimitRequestRatio: {} }), 'limits'),
+      isolation({ networkPolicy: { publicEgress: { enabled: false } } }),
+      isolation(egress({ except: ['198.51.100.0/28', '198.51.100.64/28'] })),
+      isolation(network({ enabled: false }), 'networkPolicy'),
+      isolation({ networkPolicy: {} }, 'networkPolicy'),
+      isolation(network({ ingress: [{}] }), 'networkPolicy'),
+      isolation(network({ egress: [HTTPS, {}] }), 'networkPolicy'),
+      isolation(egress({ cidr: '198.51.0.0/16' }), 'networkPolicy'),
+      isolation(egress({ except: [] }), 'networkPolicy'),
+    ],
+  ],
+  [
+    ['--isolation=dedicated', '--sandbox-class=gvisor'],
+    [
+      isolation({ runtimeClass: 'gvisor' }),
+      isolation({ profile: 'sandboxed' }, 'nodeSelector'),
+      isolation({ nodeSelector: { 'tenantry.dev/virtual-cluster': 'other.team' } }, 'nodeSelector'),
+      isolation({ networkPolicy: { enabled: false } }, 'networkPolicy'),
+      isolation({ networkPolicy: { publicEgress: { except: [] } } }, 'networkPolicy'),
+    ],
+  ],
+  [['--sandbox-class=gvisor'], [isolation({ profile: 'sandboxed' })]],
+  [['--isolation=trusted'], [[TRUSTED], isolation({ podSecurity: 'privileged' })]],
+  [['--isolation=/data/defaults.yaml'], [[{}], [{ isolation: { profile: 'shared' } }, 'isolation']]],
+]
+
+const programs = findControlPlane()
+const real = (dir: string) => () => startControlPlane({ programs: dir, controllers: false })
+const HOSTS = [
+  ['embedded', () => createCluster({ nodes: 0 }), false],
+  ['kube-apiserver', real(programs!), skipWithout(programs, 'Kubernetes')],
+  ...otherControlPlanes().map(([version, dir]) => [`kube-apiserver ${version}`, real(dir), false] as const),
+] as const
+
+for (const [server, start, skip] of HOSTS)
+  suite(`the escalation policy on ${server}`, { skip }, () => {
+    const parts = new AsyncDisposableStack()
+    let admin: HttpsClient
+    let user: HttpsClient
+    let kubeconfig: string
+    let generation = 0
+
+    const connect = (text: string) => parts.adopt(new HttpsClient(parseKubeconfig(text)), (client) => client.close())
+    const create = (client: HttpsClient, spec: object, name = 'a', where = dry) =>
+      client.create(resources.virtualclusters, { metadata: { name }, spec }, where)
+    const edit = (name: string, body: object) =>
+      user.patch(resources.virtualclusters, name, { type: 'merge', body }, dry)
+    const denied = (request: Promise<unknown>, field: string) =>
+      assert.rejects(request, (error: any) => {
+        assert.equal(error.reason, 'Forbidden', error.message)
+        assert.match(error.message, new RegExp(`denied request: (.*, )?${field}[,: ].*the verb "escalate"`))
+        return true
+      }, `${field} is denied`) // prettier-ignore
+
+    async function addUser(name: string, more: readonly object[] = []): Promise<HttpsClient> {
+      const metadata = { name }
+      const verbs = ['get', 'create', 'patch', 'delete']
+      const rules = [{ apiGroups: ['tenantry.dev', CLASSES.group], resources: ['*'], verbs }, ...more]
+      await admin.create(resources.serviceaccounts, { metadata }, at)
+      await admin.create(resources.roles, { metadata, rules }, at)
+      const subjects = [{ kind: 'ServiceAccount', name, ...at }]
+      await admin.create(
+        resources.rolebindings,
+        { metadata, roleRef: { apiGroup: RBAC, kind: 'Role', name }, subjects },
+        at,
+      )
+      const client = connect(await asAccount(admin, kubeconfig, at.namespace, name))
+      await eventually('the role is in force', () => create(client, {}))
+      return client
+    }
+
+    /** Each installation has a larger store limit, by which the test sees that the server has loaded its policy. */
+    async function install(extraArgs: readonly string[]): Promise<void> {
+      const storeLimit = `${256 + generation++}Mi`
+      const objects = objectsOf(checked({ extraArgs, storeLimit }), { ...at, version: '1.0.0', serves: () => true })
+      const wanted = objects.filter((one) => isEscalationPolicy(one) || one.kind === 'CustomResourceDefinition')
+      await applyAll(admin, wanted, [], {})
+      user ??= await addUser('user')
+      await eventually('the policy is in force', async () => {
+        await create(user, { storeLimit })
+        await denied(create(user, { storeLimit: '1Ti' }), 'storeLimit')
+        return true
+      })
+    }
+
+    before(async () => {
+      kubeconfig = parts.use(await start()).kubeconfig
+      admin = connect(kubeconfig)
+      const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
+      await admin.create(resources.customresourcedefinitions, {
+        metadata: { name: `${CLASSES.resource}.${CLASSES.group}` },
+        spec: {
+          group: CLASSES.group,
+          scope: 'Namespaced',
+          names: { kind: CLASSES.kind, plural: CLASSES.resource },
+          versions: [{ name: CLASSES.version, served: true, storage: true, schema }],
+        },
+      })
+      await install([])
+    })
+    after(() => parts.disposeAsync())
+
+    test('inspectPolicy recognizes the policy as the server stores it', async () => {
+      const defaults = { isolation: {}, sandboxClass: '', storeLimit: '256Mi' }
+      assert.equal(await inspectPolicy(admin, defaults), 'current')
+      assert.equal(await inspectPolicy(admin, { ...defaults, isolation: { profile: 'sandboxed' } }), 'different')
+      assert.equal(await inspectPolicy(user, defaults), 'unreadable')
+    })
+
+    for (const [args, cases] of CREATIONS)
+      test(`a user creates only what is within the defaults of "${args.join(' ').slice(0, 50)}"`, async () => {
+        await install(args)
+        for (const [spec, field] of cases) {
+          // The CRD takes decimals as strings only.
+          const body = JSON.parse(JSON.stringify(spec).replace(':2.5', ':"2.5"'))
+          await create(admin, body)
+          if (field === undefined) await create(user, body)
+          else await denied(create(user, body), field)
+        }
+      })
+
+    test('the verb escalate allows any spec, also when it is granted for one name', async () => {
+      await install([])
+      const rule = { apiGroups: ['tenantry.dev'], resources: ['virtualclusters'], verbs: ['escalate'] }
+      await create(await addUser('trusted', [rule]), { ...TRUSTED, weight: 100 })
+      const named = await addUser('named', [{ ...rule, resourceNames: ['a'] }])
+      await create(named, TRUSTED, 'a')
+      await denied(create(named, TRUSTED, 'b'), 'isolation.profile')
+    })
+
+    test('a user who may create Services may expose a virtual cluster by one', async () => {
+      const client = await addUser('services', [{ apiGroups: [''], resources: ['services'], verbs: ['create'] }])
+      await create(client, { expose: { loadBalancer: {} } })
+      await denied(create(client, { expose: { ingress: { host: 'a.example' } } }), 'expose.ingress')
+    })
+
+    test('an object beyond the defaults can be edited, tightened and deleted, but not weakened', async () => {
+      await install(['--isolation={quota: {pods: 50, services: 10}}'])
+      const spec = {
+        weight: 5,
+        storeLimit: '1Gi',
+        nodeView: 'all',
+        expose: { ingress: { host: 'a.example' } },
+        isolation: { profile: 'trusted', nodeSelector: { pool: 'a' }, tolerations: [TOLERATION], quota: { pods: 100, services: 5 } },
+      } // prettier-ignore
+      await create(admin, spec, 'old', { ...at, dryRun: false })
+      await edit('old', { metadata: { labels: { team: 'a' } } })
+      await edit('old', { spec: { paused: true } })
+      await edit('old', { spec: { weight: 4, storeLimit: '512Mi', isolation: { quota: { pods: 80, services: 10 } } } })
+      await edit('old', { spec: { isolation: { podSecurity: 'baseline' } } })
+      await edit('old', { spec: { isolation: null, expose: null } })
+      await denied(edit('old', { spec: { weight: 6 } }), 'weight')
+      await denied(edit('old', { spec: { storeLimit: '2Gi' } }), 'storeLimit')
+      await denied(edit('old', { spec: { isolation: { quota: { pods: 101 } } } }), 'isolation.quota')
+      await denied(
+        edit('old', { spec: { isolation: { tolerations: [{ operator: 'Exists' }] } } }),
+        'isolation.tolerations',
+      )
+      await denied(edit('old', { spec: { expose: { ingress: { host: 'b.example' } } } }), 'expose.ingress')
+      // The defaults have no node selector, but they have no privileged pods either.
+      await denied(edit('old', { spec: { isolation: { nodeSelector: null } } }), 'isolation.nodeSelector')
+      await user.delete(resources.virtualclusters, 'old', at)
+
+      await create(user, {}, 'plain', { ...at, dryRun: false })
+      await denied(edit('plain', { spec: TRUSTED }), 'isolation.profile')
+    })
+
+    test('control planes and their templates are checked as VirtualClusters are', async () => {
+      const metadata = { name: 'a' }
+      const controlPlane = (client: HttpsClient, spec: object) =>
+        client.create(kinds.controlPlanes, { metadata, spec: { version: 'v1.37.1', ...spec } }, dry)
+      const template = (client: HttpsClient, spec: object) =>
+        client.create(kinds.controlPlaneTemplates, { metadata, spec: { template: { spec } } }, dry)
+      const reader = await addUser('reader', [{ apiGroups: [''], resources: ['secrets'], verbs: ['get'] }])
+      for (const write of [controlPlane, template]) {
+        await write(user, {})
+        await write(user, { virtualCluster: { isolation: { podSecurity: 'restricted' } } })
+        await write(admin, { virtualCluster: TRUSTED })
+        await denied(write(user, { virtualCluster: TRUSTED }), 'isolation.profile')
+        await denied(write(user, { virtualCluster: { weight: 2 } }), 'weight')
+        await denied(write(user, { host: { kubeconfigSecret: 'other' } }), 'host.kubeconfigSecret')
+        await write(reader, { host: { kubeconfigSecret: 'other' } })
+      }
+    })
+
+    test('a ClusterClass may not patch the template of a control plane', async () => {
+      const { kind } = kinds.controlPlaneTemplates
+      const write = (spec: object) => user.create(CLASSES, { metadata: { name: 'a' }, spec }, dry)
+      const controlPlane = { templateRef: { kind } }
+      const external = [{ name: 'a', external: { generatePatchesExtension: 'a' } }]
+      await write({ controlPlane })
+      await write({ controlPlane: { templateRef: { kind: 'OtherTemplate' } }, patches: external })
+      await write({ controlPlane, patches: [{ name: 'a', definitions: [{ selector: { kind: 'OtherTemplate' } }] }] })
+      await denied(
+        write({ controlPlane, patches: [{ name: 'a', definitions: [{ selector: { kind } }] }] }),
+        'spec.patches',
+      )
+      await denied(write({ controlPlane, patches: external }), 'spec.patches')
+    })
+  })
