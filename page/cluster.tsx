@@ -3,6 +3,7 @@ import type { PodRow } from '../src/ui/contract.ts'
 import { Events } from './events.tsx'
 import { Pods, Trouble } from './overview.tsx'
 import { Age, Command, Fact, State } from './parts.tsx'
+import { Quota } from './quota.tsx'
 import { chosen, clusters, host, pods } from './state.ts'
 import { order, Table, type Column } from './table.tsx'
 import { bytes, cores, seconds } from './units.ts'
@@ -38,17 +39,23 @@ export function Cluster() {
               {cores(amounts.cpu)} CPU, {bytes(amounts.memory)}
             </Fact>
           )}
-          {row.wait !== undefined && <Fact name="Changes wait">{seconds(row.wait)}</Fact>}
+          {row.wait !== undefined && <Fact name="Sync latency">{seconds(row.wait)}</Fact>}
+          {row.store !== undefined && (
+            <Fact name="Stored data">
+              {row.store.used} of {row.store.limit}
+            </Fact>
+          )}
           <Fact name="Engine">{row.engine}</Fact>
           <Fact name="Placement">{row.placement}</Fact>
           <Fact name="Age">
             <Age since={row.created} />
           </Fact>
-          <Fact name="Be its admin">
+          <Fact name="Connect">
             <Command words={`connect ${row.name}${row.namespace === 'tenantry' ? '' : ` -n ${row.namespace}`}`} />
           </Fact>
         </dl>
       </section>
+      <Quota rows={row.quota ?? []} />
       <PodTable />
       <Events of={id} />
     </>
@@ -66,11 +73,11 @@ const Gone = ({ id }: { id: string }) => (
 
 const by = order()
 
-const amount = (what: 'cpu' | 'memory', tell: (value: number) => string): Column<PodRow> => {
-  const of = (pod: PodRow) => (host.value?.metrics === true ? pod.used : pod.requested)?.[what]
+const amount = (what: 'cpu' | 'memory', which: 'used' | 'requested'): Column<PodRow> => {
+  const of = (pod: PodRow) => pod[which]?.[what]
+  const tell = what === 'cpu' ? cores : bytes
   return {
-    name: what === 'cpu' ? 'CPU' : 'Memory',
-    title: 'In use where the host has a metrics API, else requested',
+    name: `${what === 'cpu' ? 'CPU' : 'Memory'} ${which}`,
     number: true,
     by: (pod) => of(pod) ?? -1,
     cell: (pod) => (of(pod) === undefined ? <span class="quiet">–</span> : tell(of(pod)!)),
@@ -84,7 +91,7 @@ const Names = ({ name, namespace }: { name: string; namespace: string }) => (
   </span>
 )
 
-const columns: readonly Column<PodRow>[] = [
+const buildColumns = (which: 'used' | 'requested'): readonly Column<PodRow>[] => [
   {
     name: 'Pod',
     plain: true,
@@ -99,18 +106,18 @@ const columns: readonly Column<PodRow>[] = [
   {
     name: 'State',
     plain: true,
-    by: (pod) => pod.phase,
-    cell: (pod) => <State phase={pod.phase} problem={pod.problem !== undefined} />,
+    by: (pod) => pod.reason ?? pod.phase,
+    cell: (pod) => <State phase={pod.reason ?? pod.phase} problem={pod.problem !== undefined} />,
   },
   { name: 'Ready', number: true, by: (pod) => pod.ready, cell: (pod) => `${pod.ready}/${pod.containers}` },
   { name: 'Restarts', number: true, by: (pod) => pod.restarts, cell: (pod) => pod.restarts },
-  amount('cpu', cores),
-  amount('memory', bytes),
+  amount('cpu', which),
+  amount('memory', which),
   { name: 'Age', number: true, by: (pod) => -pod.created, cell: (pod) => <Age since={pod.created} /> },
   {
     name: 'On the host',
     by: (pod) => pod.host?.name ?? '',
-    cell: (pod) => (pod.host === undefined ? <span class="quiet">not there</span> : <Names {...pod.host} />),
+    cell: (pod) => (pod.host === undefined ? <span class="quiet">not synced</span> : <Names {...pod.host} />),
   },
   {
     name: 'Node',
@@ -123,16 +130,19 @@ const columns: readonly Column<PodRow>[] = [
   },
 ]
 
+const COLUMNS = { used: buildColumns('used'), requested: buildColumns('requested') }
+
 function PodTable() {
   const all = pods.value
+  const columns = COLUMNS[host.value?.metrics === true ? 'used' : 'requested']
   return (
     <section class="card">
       <div class="title">
         <h2>Pods</h2>
-        <span class="quiet">as the tenant calls them, and on the host</span>
+        <span class="quiet">names in the virtual cluster and on the host</span>
       </div>
       {all === undefined || all.length === 0 ? (
-        <p class="quiet empty">{all === undefined ? 'Reading …' : 'None.'}</p>
+        <p class="quiet empty">{all === undefined ? 'Loading …' : 'None.'}</p>
       ) : (
         <Table columns={columns} rows={all} order={by} keyOf={({ namespace, name }) => `${namespace}/${name}`} />
       )}

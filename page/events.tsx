@@ -9,7 +9,7 @@ export function Events({ of }: { of?: string }) {
     <section class="card">
       <div class="title">
         <h2>Warnings</h2>
-        <span class="quiet">the newest first</span>
+        <span class="quiet">newest first</span>
       </div>
       <table class="stacks">
         <tbody>

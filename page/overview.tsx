@@ -20,13 +20,13 @@ export const Overview = () =>
 const First = () => (
   <section class="card first">
     <h1>No virtual clusters yet</h1>
-    <p class="quiet">A virtual cluster is a Kubernetes of its own for a tenant, on the nodes of this host.</p>
+    <p class="quiet">A virtual cluster gives a tenant its own Kubernetes API on the nodes of this host.</p>
     <dl>
-      <dt>Make one; it appears here by itself</dt>
+      <dt>Create one; it appears here automatically</dt>
       <dd>
         <Command words="create team-a" />
       </dd>
-      <dt>Be its admin</dt>
+      <dt>Connect</dt>
       <dd>
         <Command words="connect team-a" after=" -- kubectl get namespaces" />
       </dd>
@@ -80,9 +80,9 @@ function Tiles() {
         pieces={[['used', Math.min(amount('memory'), capacity.memory)]]}
       />
       <Tile
-        name="Need a look"
+        name="Need attention"
         value={wrong}
-        note={wrong === 0 ? 'all is well' : by.value === undefined ? 'the first in the table' : 'see the table'}
+        note={wrong === 0 ? 'all healthy' : by.value === undefined ? 'listed first below' : 'see the table'}
         alarm={wrong > 0}
         of={all.length}
         pieces={[['failed', wrong]]}
@@ -115,7 +115,7 @@ function Tile({
   )
 }
 
-/** Of the clusters' table; by itself it begins with those that need a look. */
+/** The sort order of the cluster table. By default, clusters that need attention come first. */
 const by = order()
 
 const first: readonly Column<ClusterRow>[] = [
@@ -125,8 +125,8 @@ const first: readonly Column<ClusterRow>[] = [
 ]
 const last: readonly Column<ClusterRow>[] = [
   {
-    name: 'Changes wait',
-    title: 'How long its last changes waited until the host was told, about',
+    name: 'Sync latency',
+    title: 'Approximate time until recent changes were synced to the host',
     number: true,
     by: (row) => row.wait ?? -1,
     cell: ({ wait }) =>
@@ -142,12 +142,12 @@ const last: readonly Column<ClusterRow>[] = [
 const amounts = (which: 'used' | 'requested'): readonly Column<ClusterRow>[] => {
   const title =
     which === 'used'
-      ? 'That its pods use'
-      : 'That its pods ask for; what they use is known where the host has a metrics API'
+      ? 'Used by its pods'
+      : 'Requested by its scheduled pods. Usage needs a metrics API on the host.'
   return [
-    { name: 'CPU', title, number: true, by: (row) => row[which]?.cpu ?? 0, cell: (row) => cores(row[which]?.cpu ?? 0) },
+    { name: `CPU ${which}`, title, number: true, by: (row) => row[which]?.cpu ?? 0, cell: (row) => cores(row[which]?.cpu ?? 0) },
     {
-      name: 'Memory',
+      name: `Memory ${which}`,
       title,
       number: true,
       by: (row) => row[which]?.memory ?? 0,
@@ -208,7 +208,7 @@ export const Trouble = ({ row }: { row: ClusterRow }) => {
   return text === undefined ? null : <div class={trouble === undefined ? 'quiet small' : 'problem'}>{text}</div>
 }
 
-/** A bar with a piece for each way that pods are in. */
+/** A bar with one segment for each pod phase. */
 export function Pods({ running, waiting, failed }: ClusterRow) {
   const all = running + waiting + failed
   if (all === 0) return <span class="quiet">none</span>
@@ -223,7 +223,7 @@ export function Pods({ running, waiting, failed }: ClusterRow) {
         ]}
       />
       {running}
-      {running < all && <span class="quiet">of {all}</span>}
+      <span class="quiet">{running < all ? `of ${all} running` : 'running'}</span>
     </span>
   )
 }

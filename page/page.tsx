@@ -24,7 +24,7 @@ const Reading = () => (
   </div>
 )
 
-const SAYS = { connecting: 'reading the host', live: 'live', lost: 'connection lost, trying again' }
+const SAYS = { connecting: 'reading the host', live: 'live', lost: 'connection lost, retrying' }
 
 function Header() {
   const { label, nodes = 0, nodesReady = 0, away = false } = host.value ?? {}
@@ -44,7 +44,7 @@ function Header() {
         </span>
       )}
       <span class={`live ${old ? 'lost' : link.value}`} role="status">
-        {old ? 'the host does not answer' : SAYS[link.value]}
+        {old ? 'host unreachable' : SAYS[link.value]}
       </span>
     </header>
   )

@@ -17,7 +17,7 @@ const fresh = signal(false)
 export const now = signal(Date.now())
 
 export const host = computed<HostRow | undefined>(() => tables.value.host.get('host'))
-/** Those that need a look come first. */
+/** Clusters that need attention come first. */
 export const clusters = computed(() => listed(tables.value.clusters, (row) => troubleOf(row) !== undefined))
 /** Undefined: they are being read. */
 export const pods = computed(() =>
@@ -37,10 +37,13 @@ function listed<Row extends ClusterRow | PodRow>(
   )
 }
 
-/** What its operator should look at; that it is paused is what somebody wanted. */
-export function troubleOf({ phase, problem, ailing }: ClusterRow): string | undefined {
+/** Returns why a virtual cluster needs attention. Being paused is intentional and does not count. */
+export function troubleOf({ phase, problem, ailing, quota = [] }: ClusterRow): string | undefined {
   if (problem !== undefined) return phase === 'Paused' || phase === 'Pausing' ? undefined : problem
-  if (ailing === undefined) return undefined
+  if (ailing === undefined) {
+    const full = quota.filter((row) => row.full).map(({ resource, used, limit }) => `${resource} ${used!} of ${limit}`)
+    return full.length === 0 ? undefined : `Quota is full: ${full.join(', ')}`
+  }
   const { count, first } = ailing
   return count === 1 ? first : `${first} (and ${count - 1} more)`
 }

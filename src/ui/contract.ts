@@ -50,7 +50,7 @@ export interface ClusterRow {
   readonly running: number
   readonly waiting: number
   readonly failed: number
-  /** By pods that have not ended. */
+  /** By pods that are scheduled and have not terminated. */
   readonly requested: Used
   readonly used?: Used
   /** Of Kubernetes, `v1.37.1`. */
@@ -61,6 +61,20 @@ export interface ClusterRow {
   readonly problem?: string
   /** Pods on the host that have a problem, and what one of them has. */
   readonly ailing?: { readonly count: number; readonly first: string }
+  /** Stored data and its limit, as quantities. */
+  readonly store?: { readonly used: string; readonly limit: string }
+  /** Absent when the virtual cluster has no quota. */
+  readonly quota?: readonly QuotaRow[]
+}
+
+/** One resource of a quota. Amounts are Kubernetes quantities. */
+export interface QuotaRow {
+  readonly resource: string
+  /** Absent until the manager has reported it. */
+  readonly used?: string
+  readonly limit: string
+  /** Whether the use has reached the limit, so that further requests are rejected. */
+  readonly full: boolean
 }
 
 export interface PodRow {
@@ -70,6 +84,8 @@ export interface PodRow {
   readonly host?: { readonly namespace: string; readonly name: string }
   readonly node?: string
   readonly phase: string
+  /** Shown instead of the phase, as kubectl does: `CrashLoopBackOff`. */
+  readonly reason?: string
   readonly ready: number
   readonly containers: number
   readonly restarts: number

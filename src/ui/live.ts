@@ -12,6 +12,7 @@ import { annotations, identityOf, MANAGED_SELECTOR } from '../syncer/identity.ts
 import type { ClusterRow, EventRow, HostRow, PodRow, Tables, Used } from './contract.ts'
 import { amountsOf, podUsage, requestsOf, sumOf, type Measured } from './measures.ts'
 import { problemOf, stateOf } from './pod.ts'
+import { listQuotaUsage } from './quota.ts'
 
 export interface LiveOptions {
   readonly host: Client
@@ -175,6 +176,7 @@ export class Live {
     const wait = status?.waitMilliseconds
     const used = this.#usedBy(pods)
     const ailing = ailingOf(pods)
+    const quota = listQuotaUsage(object)
     return {
       ...namesOf(object),
       phase: status?.phase ?? 'Pending',
@@ -184,13 +186,15 @@ export class Live {
       running: count('Running'),
       waiting: count('Pending'),
       failed: count('Failed', 'Unknown'),
-      requested: sumOf(pods.filter((pod) => !ENDED.has(pod['status']?.phase)).map(requestsOf)),
+      requested: sumOf(pods.filter((pod) => pod['spec'].nodeName !== undefined && !ENDED.has(pod['status']?.phase)).map(requestsOf)),
       ...(status?.endpoint !== undefined && { endpoint: status.endpoint }),
       ...(status?.version !== undefined && { version: status.version }),
       ...(used !== undefined && { used }),
       ...(wait !== undefined && { wait: wait / 1000 }),
       ...(wrong !== undefined && { problem: wrong.message }),
       ...(ailing !== undefined && { ailing }),
+      ...(status?.store !== undefined && { store: status.store }),
+      ...(quota.length > 0 && { quota }),
     }
   }
 

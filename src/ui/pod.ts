@@ -16,12 +16,13 @@ interface ContainerStatus {
 /** Waiting for these is no trouble. */
 const USUAL = new Set(['ContainerCreating', 'PodInitializing'])
 
-type State = Pick<PodRow, 'phase' | 'ready' | 'containers' | 'restarts' | 'created' | 'node' | 'requested' | 'problem'>
+type State = Pick<PodRow, 'phase' | 'reason' | 'ready' | 'containers' | 'restarts' | 'created' | 'node' | 'requested' | 'problem'>
 
 export function stateOf(pod: KubeObject): State {
   const { metadata, spec, status } = pod
   const statuses = (status?.containerStatuses ?? []) as ContainerStatus[]
   const problem = problemOf(status)
+  const reason = metadata.deletionTimestamp === undefined ? findContainerReason(status) : undefined
   return {
     phase:
       metadata.deletionTimestamp === undefined ? ((status?.phase as string | undefined) ?? 'Pending') : 'Terminating',
@@ -31,8 +32,22 @@ export function stateOf(pod: KubeObject): State {
     created: Date.parse(metadata.creationTimestamp ?? ''),
     requested: requestsOf(pod),
     ...(spec.nodeName !== undefined && { node: spec.nodeName as string }),
+    ...(reason !== undefined && { reason }),
     ...(problem !== undefined && { problem }),
   }
+}
+
+/** Returns the reason of the first failing container, with the prefix `Init:` for an init container. */
+function findContainerReason(status: KubeObject['status']): string | undefined {
+  const find = (statuses: readonly ContainerStatus[] = []): string | undefined => {
+    for (const { state: { waiting, terminated } = {} } of statuses) {
+      if (waiting?.reason !== undefined && !USUAL.has(waiting.reason)) return waiting.reason
+      if (terminated !== undefined && terminated.exitCode !== 0) return terminated.reason ?? 'Error'
+    }
+    return undefined
+  }
+  const init = find(status?.initContainerStatuses)
+  return init === undefined ? find(status?.containerStatuses) : `Init:${init}`
 }
 
 /** What a pod waits for that does not come by itself, or why it ended. */
