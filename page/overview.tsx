@@ -141,11 +141,15 @@ const last: readonly Column<ClusterRow>[] = [
 ]
 const amounts = (which: 'used' | 'requested'): readonly Column<ClusterRow>[] => {
   const title =
-    which === 'used'
-      ? 'Used by its pods'
-      : 'Requested by its scheduled pods. Usage needs a metrics API on the host.'
+    which === 'used' ? 'Used by its pods' : 'Requested by its scheduled pods. Usage needs a metrics API on the host.'
   return [
-    { name: `CPU ${which}`, title, number: true, by: (row) => row[which]?.cpu ?? 0, cell: (row) => cores(row[which]?.cpu ?? 0) },
+    {
+      name: `CPU ${which}`,
+      title,
+      number: true,
+      by: (row) => row[which]?.cpu ?? 0,
+      cell: (row) => cores(row[which]?.cpu ?? 0),
+    },
     {
       name: `Memory ${which}`,
       title,

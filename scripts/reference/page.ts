@@ -1,6 +1,6 @@
 /** docs/reference.md: tables of what can be typed, written and read, made of the tables that the program itself uses. */
-import { hostOptions, outputOption, type Command, type Option } from '../../src/cli/command.ts'
-import { everyCommand } from '../../src/cli/commands.ts'
+import { hostOptions, listVisibleOptions, outputOption, type Command, type Option } from '../../src/cli/command.ts'
+import { everyCommand, listAliases } from '../../src/cli/commands.ts'
 import { exitCodes, meanings } from '../../src/cli/errors.ts'
 import { OPTIONS, type OptionSpec } from '../../src/install/options.ts'
 import { REASONS } from '../../src/manager/reasons.ts'
@@ -124,16 +124,20 @@ function controlPlaneFields(): string[][] {
 function section({ name, summary, usage, options: all, more }: Command, shared: Command['options']): string {
   const own = Object.fromEntries(Object.entries(all).filter(([key, option]) => shared[key] !== option))
   const rows = options(own)
-  const text = `### ${name}\n\n\`tenantry ${usage}\`: ${summary}.\n`
+  const aliases = listAliases(name).map((alias) => ` Alias: ${code(alias)}.`)
+  const text = `### ${name}\n\n\`tenantry ${usage}\`: ${summary}.${aliases.join('')}\n`
   const extra = more === undefined || name === 'install' ? '' : `\n${more[0]}:\n\n${table(['', ''], more[1])}`
   return `${text}${rows.length === 0 ? '' : `\n${table(['option', 'meaning', 'default'], rows)}`}${extra}`
 }
 
 function options(all: Readonly<Record<string, Option>>): string[][] {
-  return Object.entries(all).map(([name, { short, value, description, default: standard = '' }]) => {
-    const long = `--${name}${value === undefined ? '' : ` ${value}`}`
-    return [code(short === undefined ? long : `-${short}, ${long}`), description, standard]
-  })
+  return listVisibleOptions({ options: all }).map(
+    ([name, { short, value, description, default: standard = '', also = [] }]) => {
+      const long = `--${name}${value === undefined ? '' : ` ${value}`}`
+      const names = [short === undefined ? long : `-${short}, ${long}`, ...also.map((alias) => `--${alias}`)]
+      return [names.map(code).join(', '), description, standard]
+    },
+  )
 }
 
 /** A row for each field that has no fields of its own, or says something of itself. */

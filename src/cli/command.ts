@@ -1,4 +1,4 @@
-/** What a command is, and how its words are read. */
+/** The definition of a command, and the parsing of its arguments. */
 import { parseArgs } from 'node:util'
 import { goDuration } from '../machinery/duration.ts'
 import { CliError, exitCodes } from './errors.ts'
@@ -14,11 +14,13 @@ export interface Option {
   readonly default?: string
   /** Allowed values. */
   readonly choices?: readonly string[]
-  /** Names that other programs have for it. */
+  /** Aliases, without the leading dashes. */
   readonly also?: readonly string[]
+  /** Leaves the option out of help, completion and the reference. Only a manager passes such options. */
+  readonly hidden?: boolean
   /** May be given more than once: see {@link texts}. */
   readonly multiple?: boolean
-  /** The value when none is given behind the option. */
+  /** The value that applies when the option is given without one. */
   readonly bare?: string
 }
 
@@ -28,16 +30,16 @@ export interface Command {
   /** `create NAME` */
   readonly usage: string
   readonly options: Readonly<Record<string, Option>>
-  /** Number of words it takes: least and most. */
+  /** The minimum and maximum number of positional arguments. */
   readonly words: readonly [number, number]
   readonly examples: readonly string[]
-  /** Its words are names of virtual clusters that exist. */
+  /** Whether the positional arguments name existing virtual clusters, for shell completion. */
   readonly names?: boolean
-  /** Takes what stands behind `--`. */
+  /** Whether the command accepts arguments after `--`. */
   readonly passes?: boolean
-  /** What its help says at the end: a table with a title. */
+  /** A titled table that ends the command's help. */
   readonly more?: readonly [title: string, rows: readonly (readonly [string, string])[]]
-  /** Runs until somebody ends it, in a heap that fits its container. */
+  /** Whether the command runs until it is stopped. Its heap is then sized to its container. */
   readonly stays?: boolean
   run(input: Input): Promise<number>
 }
@@ -45,7 +47,7 @@ export interface Command {
 export interface Input {
   readonly words: readonly string[]
   readonly options: Readonly<Record<string, string | boolean | readonly string[] | undefined>>
-  /** What stands behind `--`. */
+  /** The arguments after `--`. */
   readonly rest: readonly string[]
 }
 
@@ -54,7 +56,7 @@ export const hostOptions: Readonly<Record<string, Option>> = {
   kubeconfig: {
     type: 'string',
     value: 'FILE',
-    description: 'the host cluster',
+    description: 'kubeconfig of the host cluster',
     default: 'a running "tenantry up", else the current kubeconfig',
   },
   'host-context': {
@@ -62,7 +64,7 @@ export const hostOptions: Readonly<Record<string, Option>> = {
     value: 'NAME',
     also: ['context', 'kube-context'],
     description: 'context of the host in the kubeconfig',
-    default: 'the current one; of a virtual cluster, the host that it is on',
+    default: 'the current context, or its host if it belongs to a virtual cluster',
   },
   'data-dir': { type: 'string', value: 'DIR', description: 'the data directory of a running "tenantry up"' },
   namespace: {
@@ -70,7 +72,7 @@ export const hostOptions: Readonly<Record<string, Option>> = {
     short: 'n',
     value: 'NAME',
     description: 'namespace of the VirtualCluster on the host',
-    default: 'tenantry',
+    default: "tenantry, or the context's namespace if you have no permissions in tenantry",
   },
 }
 
@@ -85,8 +87,12 @@ export const outputOption: Readonly<Record<string, Option>> = {
   },
 }
 
+export function listVisibleOptions({ options }: Pick<Command, 'options'>): [name: string, option: Option][] {
+  return Object.entries(options).filter(([, { hidden }]) => hidden !== true)
+}
+
 /**
- * Reads a command's words.
+ * Parses a command's arguments.
  *
  * @throws CliError with the usage exit code
  */
@@ -96,7 +102,7 @@ export function read(command: Command, args: readonly string[]): Input {
   const rest = split < 0 ? [] : args.slice(split + 1)
   const hint = `See "tenantry help ${command.name}".`
   if (rest.length > 0 && command.passes !== true)
-    throw new CliError(`"${command.name}" takes nothing behind "--"`, exitCodes.usage, hint)
+    throw new CliError(`"${command.name}" accepts no arguments after "--"`, exitCodes.usage, hint)
   const options = Object.fromEntries(
     Object.entries({ ...command.options, help: { type: 'boolean' as const, short: 'h', description: '' } }).map(
       ([name, { type, short, multiple = false }]: [string, Option]) => [
@@ -119,7 +125,8 @@ export function read(command: Command, args: readonly string[]): Input {
   } catch (error) {
     const message = (error as Error).message.split('. To specify')[0]!.replace(/\.$/, '')
     const [, unknown = ''] = /^Unknown option '--([^']+)'/.exec(message) ?? []
-    const meant = unknown === '' ? undefined : similar(unknown, Object.keys(command.options))
+    const known = listVisibleOptions(command).flatMap(([name, { also = [] }]) => [name, ...also])
+    const meant = unknown === '' ? undefined : similar(unknown, known)
     throw new CliError(message, exitCodes.usage, meant === undefined ? hint : `Did you mean --${meant}? ${hint}`)
   }
   const [least, most] = command.words
@@ -139,7 +146,7 @@ export function read(command: Command, args: readonly string[]): Input {
   return { words: parsed.positionals, options: parsed.values as Input['options'], rest }
 }
 
-/** An option as this command calls it. */
+/** Replaces an alias with the option's own name. */
 function ownName({ options }: Command, word: string): string {
   const [, typed = '', value = ''] = /^--([^=]+)(=[^]*)?$/.exec(word) ?? []
   if (typed === '' || Object.hasOwn(options, typed)) return word
@@ -147,7 +154,7 @@ function ownName({ options }: Command, word: string): string {
   return name === undefined ? word : `--${name}${value}`
 }
 
-/** Options that may stand without a value get theirs. */
+/** Adds the implicit value to options that were given without one. */
 function withValues(command: Command, words: readonly string[]): string[] {
   return words.map((word, index) => {
     const { bare, choices } = (word.startsWith('--') && command.options[word.slice(2)]) || {}
@@ -155,7 +162,7 @@ function withValues(command: Command, words: readonly string[]): string[] {
   })
 }
 
-/** What somebody would type for the same: the options that this command knows. */
+/** Formats an input as arguments again, leaving out the options that the command does not have. */
 export function wordsOf(command: Command, { words, options }: Input): string[] {
   const given = Object.keys(command.options).flatMap((name) => {
     const value = options[name]

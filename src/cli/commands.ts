@@ -1,36 +1,76 @@
-/** All commands, in the order in which help tells them. */
+/** The table of commands. A command's module is loaded only when the command is used. */
 import type { Command } from './command.ts'
 
-/** Each command is loaded when it is used. */
-export const commands: Readonly<Record<string, () => Promise<{ command: Command }>>> = {
-  up: () => import('./commands/up.ts'),
-  down: () => import('./commands/down.ts'),
-  demo: () => import('./commands/demo.ts'),
-  create: () => import('./commands/create.ts'),
-  list: () => import('./commands/list.ts'),
-  status: () => import('./commands/status.ts'),
-  explain: () => import('./commands/explain.ts'),
-  top: () => import('./commands/top.ts'),
-  connect: () => import('./commands/connect.ts'),
-  disconnect: () => import('./commands/disconnect.ts'),
-  pause: () => import('./commands/pause.ts'),
-  resume: () => import('./commands/resume.ts'),
-  backup: () => import('./commands/backup.ts'),
-  restore: () => import('./commands/restore.ts'),
-  delete: () => import('./commands/delete.ts'),
-  cluster: () => import('./commands/cluster.ts'),
-  install: () => import('./commands/install.ts'),
-  uninstall: () => import('./commands/uninstall.ts'),
-  manager: () => import('./commands/manager.ts'),
-  node: () => import('./commands/node.ts'),
-  'node-tunnel': () => import('./commands/node-tunnel.ts'),
-  'node-token': () => import('./commands/node-token.ts'),
-  nodes: () => import('./commands/nodes.ts'),
-  ui: () => import('./commands/ui.ts'),
-  completion: () => import('./commands/completion.ts'),
-  version: () => import('./commands/version.ts'),
+type Loaders = Readonly<Record<string, () => Promise<{ command: Command }>>>
+
+/** Commands under their headings, in the order of "tenantry help". */
+export const commandGroups: Readonly<Record<string, Loaders>> = {
+  'Try it locally': {
+    up: () => import('./commands/up.ts'),
+    down: () => import('./commands/down.ts'),
+    demo: () => import('./commands/demo.ts'),
+  },
+  'Manage virtual clusters': {
+    create: () => import('./commands/create.ts'),
+    connect: () => import('./commands/connect.ts'),
+    disconnect: () => import('./commands/disconnect.ts'),
+    pause: () => import('./commands/pause.ts'),
+    resume: () => import('./commands/resume.ts'),
+    backup: () => import('./commands/backup.ts'),
+    restore: () => import('./commands/restore.ts'),
+    delete: () => import('./commands/delete.ts'),
+  },
+  'Inspect and troubleshoot': {
+    list: () => import('./commands/list.ts'),
+    status: () => import('./commands/status.ts'),
+    explain: () => import('./commands/explain.ts'),
+    top: () => import('./commands/top.ts'),
+    ui: () => import('./commands/ui.ts'),
+  },
+  'Run on a host cluster': {
+    install: () => import('./commands/install.ts'),
+    uninstall: () => import('./commands/uninstall.ts'),
+    manager: () => import('./commands/manager.ts'),
+    node: () => import('./commands/node.ts'),
+  },
+  "Join a tenant's own nodes": {
+    'node-token': () => import('./commands/node-token.ts'),
+    'node-tunnel': () => import('./commands/node-tunnel.ts'),
+  },
+  'Clusters for tests': {
+    cluster: () => import('./commands/cluster.ts'),
+    nodes: () => import('./commands/nodes.ts'),
+  },
+  'Other commands': {
+    completion: () => import('./commands/completion.ts'),
+    version: () => import('./commands/version.ts'),
+  },
+}
+
+const loaders = new Map(Object.values(commandGroups).flatMap((group) => Object.entries(group)))
+
+/** Maps each alias to the name of its command. */
+const aliases: ReadonlyMap<string, string> = new Map([
+  ['ls', 'list'],
+  ['rm', 'delete'],
+  ['describe', 'status'],
+  ['snapshot', 'backup'],
+  ['node-agent', 'node'],
+  ['simulate-nodes', 'nodes'],
+])
+
+/** Every word that names a command, aliases included. */
+export const commandNames: readonly string[] = [...loaders.keys(), ...aliases.keys()]
+
+export function listAliases(name: string): string[] {
+  return [...aliases].filter(([, target]) => target === name).map(([alias]) => alias)
+}
+
+/** Loads a command by its name or an alias. Returns undefined for an unknown name. */
+export async function loadCommand(name: string): Promise<Command | undefined> {
+  return (await loaders.get(aliases.get(name) ?? name)?.())?.command
 }
 
 export function everyCommand(): Promise<Command[]> {
-  return Promise.all(Object.values(commands).map(async (load) => (await load()).command))
+  return Promise.all([...loaders.values()].map(async (load) => (await load()).command))
 }

@@ -1,5 +1,6 @@
-/** What shells complete, from the table of commands. Names of virtual clusters are asked for when they are wanted. */
-import type { Command, Option } from './command.ts'
+/** Generates shell completion scripts from the table of commands. The scripts list virtual clusters on demand. */
+import { listVisibleOptions, type Command, type Option } from './command.ts'
+import { listAliases } from './commands.ts'
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const
 export type Shell = (typeof SHELLS)[number]
@@ -8,8 +9,21 @@ const NAMES = 'tenantry list --output name 2>/dev/null'
 /** What options call a value that is a path. */
 const isPath = ({ value }: Option): boolean => value === 'FILE' || value === 'DIR'
 
-/** A script for the shell to read. */
-export function completionOf(shell: Shell, commands: readonly Command[]): string {
+/** Returns a copy of the command for each of its names, with aliases of options added and hidden options removed. */
+function expandAliases(command: Command): Command[] {
+  const options = listVisibleOptions(command).flatMap(([name, option]): [string, Option][] => {
+    const { short: _, also = [], ...long } = option
+    return [[name, option], ...also.map((alias): [string, Option] => [alias, long])]
+  })
+  return [command.name, ...listAliases(command.name)].map((name) => ({
+    ...command,
+    name,
+    options: Object.fromEntries(options),
+  }))
+}
+
+export function completionOf(shell: Shell, definitions: readonly Command[]): string {
+  const commands = definitions.flatMap(expandAliases)
   return shell === 'fish' ? fish(commands) : shell === 'bash' ? bash(commands) : `${ZSH}${bash(commands)}`
 }
 

@@ -1,7 +1,7 @@
-/** What a command ends with when it fails: a sentence for a person and an exit code for a script. */
+/** How a command fails: with a message for a person and an exit code for a script. */
 import { OUTDATED_EXIT } from '../cluster/seen.ts'
 import { ConnectionError, ForeignAnswer } from '../client/failure.ts'
-import { StatusError } from '../machinery/status.ts'
+import { StatusError, type Status } from '../machinery/status.ts'
 import { escapeForTerminal, escapeMessage } from './terminal-text.ts'
 
 /** Exit codes. {@link meanings} documents them. */
@@ -21,8 +21,8 @@ export const meanings: Readonly<Record<keyof typeof exitCodes, string>> = {
   usage: 'wrong usage',
   notFound: 'no such object',
   timeout: 'timed out',
-  unreachable: 'host cluster does not answer',
-  outdated: 'the state is older than what was seen of it',
+  unreachable: 'host cluster unreachable',
+  outdated: 'the stored data is older than the last observed revision',
 }
 
 export class CliError extends Error {
@@ -38,7 +38,18 @@ export class CliError extends Error {
   }
 }
 
-/** Ends the process with the exit code that the work gives, or with a sentence that says why it failed. */
+/** The 404 for the VirtualCluster resource, from a server that is itself a virtual cluster. */
+export class NotAHostError extends StatusError {
+  /** `namespace/name` on its host. */
+  readonly cluster: string
+
+  constructor(status: Status, cluster: string) {
+    super(status)
+    this.cluster = cluster
+  }
+}
+
+/** Sets the exit code that the work returns. If the work fails, prints the reason and sets the error's exit code. */
 export async function conclude(work: () => Promise<number>): Promise<void> {
   try {
     process.exitCode = await work()
@@ -55,7 +66,7 @@ export function isUnserved(error: unknown): boolean {
   return error instanceof StatusError && error.code === 404 && error.status.details?.name === undefined
 }
 
-/** Any error as a CliError. `doing` says what was tried, on which object: `cannot create virtual cluster "a"`. */
+/** Converts any error to a CliError. `doing` names the failed action and its object: `cannot create virtual cluster "a"`. */
 export function explain(error: unknown, doing?: string): CliError {
   if (error instanceof CliError) return error
   const why = (message: string): string => (doing === undefined ? message : `${doing}: ${message}`)
@@ -65,21 +76,34 @@ export function explain(error: unknown, doing?: string): CliError {
       exitCodes.unreachable,
       'Start a host with "tenantry up", or name another with --kubeconfig FILE.',
     )
+  if (error instanceof NotAHostError)
+    return new CliError(
+      why(`the kubeconfig is for virtual cluster ${error.cluster}, not for its host`),
+      exitCodes.failed,
+      'This is a virtual cluster. Select the host cluster with --kubeconfig FILE or --host-context NAME.',
+    )
   if (isUnserved(error))
     return new CliError(
-      why('there are no virtual clusters on this host: no manager has worked there'),
+      why('Tenantry is not installed on this host: it has no VirtualCluster CRD'),
       exitCodes.failed,
-      'Start one with "tenantry install" or "tenantry manager --kubeconfig FILE", or choose another host.',
+      'Start a manager with "tenantry install" or "tenantry manager --kubeconfig FILE", or choose another host.',
     )
   if (error instanceof StatusError)
     return new CliError(
       why(ruled(error) ?? error.message),
       error.reason === 'NotFound' ? exitCodes.notFound : exitCodes.failed,
+      suggestNamespace(error),
     )
   return new CliError(why((error as Partial<Error> | undefined)?.message ?? String(error)))
 }
 
-/** The sentences of rules about a whole object: they need no field, and no name of the object beside them. */
+/** Returns a hint when RBAC has denied access to virtual clusters. Admission errors have other wording and get none. */
+function suggestNamespace({ reason, message }: StatusError): string | undefined {
+  if (reason !== 'Forbidden' || !/ cannot \w+ resource "virtualclusters"/.test(message)) return undefined
+  return 'If you have permissions in another namespace, select it with -n NAMESPACE.'
+}
+
+/** Returns the messages of validation rules for the whole object, which are clear without a field path. */
 function ruled({ status }: StatusError): string | undefined {
   const causes = status.details?.causes ?? []
   if (causes.length === 0 || causes.some(({ field }) => field !== '<nil>')) return undefined

@@ -1,45 +1,63 @@
-/** Help texts. */
-import type { Command } from './command.ts'
+/** Formats "tenantry help" and "tenantry help COMMAND". */
+import { listVisibleOptions, type Command, type Option } from './command.ts'
+import { commandGroups, listAliases } from './commands.ts'
 import { exitCodes, meanings } from './errors.ts'
 
-/** Who starts a command by hand never sees it. */
-const { outdated: _, ...told } = exitCodes
+/** Only a manager sees the exit code `outdated`, from the processes that it starts. */
+const { outdated: _, ...publicExitCodes } = exitCodes
 
 export function overview(commands: readonly Command[]): string {
-  const width = Math.max(...commands.map((c) => c.name.length))
+  const width = Math.max(...commands.map(({ name }) => name.length))
+  const formatRow = (name: string): string => {
+    const { summary } = commands.find((command) => command.name === name)!
+    return `  ${name.padEnd(width)}  ${summary}${formatAliases(listAliases(name))}\n`
+  }
+  const groups = Object.entries(commandGroups).map(
+    ([heading, group]) => `${heading}:\n${Object.keys(group).map(formatRow).join('')}`,
+  )
   return `tenantry: a Kubernetes cluster for every tenant, on one cluster's nodes
 
 Usage: tenantry COMMAND [OPTIONS]
 
-Commands:
-${commands.map((c) => `  ${c.name.padEnd(width)}  ${c.summary}`).join('\n')}
-
-Try it:
-  tenantry up                          an embedded host cluster, here and now
-  tenantry create team-a               a virtual cluster on it
+${groups.join('\n')}
+Examples:
+  tenantry up --detach     # start an embedded host cluster
+  tenantry create team-a   # create a virtual cluster on it
   tenantry connect team-a -- kubectl get namespaces
 
-"tenantry help COMMAND" tells more.
+Run "tenantry help COMMAND" for the options and examples of a command.
 
-Exit codes: ${Object.entries(told)
-    .map(([name, code]) => `${code} ${meanings[name as keyof typeof told]}`)
+Exit codes: ${Object.entries(publicExitCodes)
+    .map(([name, code]) => `${code} ${meanings[name as keyof typeof publicExitCodes]}`)
     .join(' · ')}
 `
 }
 
 export function help(command: Command): string {
-  const rows = Object.entries(command.options).map(([name, option]) => {
-    const flag = `${option.short === undefined ? '    ' : `-${option.short}, `}--${name}${option.value === undefined ? '' : ` ${option.value}`}`
-    return [
-      flag,
-      `${option.description}${option.default === undefined ? '' : ` (default: ${option.default})`}`,
-    ] as const
-  })
-  const options = rows.length === 0 ? '' : `\nOptions:\n${twoColumns(rows)}`
-  const examples =
-    command.examples.length === 0 ? '' : `\nExamples:\n${command.examples.map((e) => `  ${e}`).join('\n')}\n`
-  const more = command.more === undefined ? '' : `\n${command.more[0]}:\n${twoColumns(command.more[1])}`
-  return `${command.summary[0]!.toUpperCase()}${command.summary.slice(1)}.\n\nUsage: tenantry ${command.usage}\n${options}${examples}${more}`
+  const rows = listVisibleOptions(command).map(([name, option]) => formatOption(name, option))
+  const aliases = listAliases(command.name)
+  return [
+    `${command.summary[0]!.toUpperCase()}${command.summary.slice(1)}.\n`,
+    `Usage: tenantry ${command.usage}\n`,
+    ...(aliases.length === 0 ? [] : [`Aliases: ${aliases.join(', ')}\n`]),
+    ...(rows.length === 0 ? [] : [`Options:\n${twoColumns(rows)}`]),
+    ...(command.examples.length === 0 ? [] : [`Examples:\n${command.examples.map((line) => `  ${line}\n`).join('')}`]),
+    ...(command.more === undefined ? [] : [`${command.more[0]}:\n${twoColumns(command.more[1])}`]),
+  ].join('\n')
+}
+
+function formatOption(
+  name: string,
+  { short, value, description, default: fallback, also = [] }: Option,
+): [string, string] {
+  return [
+    `${short === undefined ? '    ' : `-${short}, `}--${name}${value === undefined ? '' : ` ${value}`}`,
+    `${description}${fallback === undefined ? '' : ` (default: ${fallback})`}${formatAliases(also.map((alias) => `--${alias}`))}`,
+  ]
+}
+
+function formatAliases(aliases: readonly string[]): string {
+  return aliases.length === 0 ? '' : ` (also: ${aliases.join(', ')})`
 }
 
 function twoColumns(rows: readonly (readonly [string, string])[]): string {

@@ -1,4 +1,4 @@
-/** Which host cluster a command acts on. */
+/** Selects and opens the host cluster that a command acts on. */
 import { delimiter, resolve } from 'node:path'
 import { trustSystem } from '../client/credentials/authorities.ts'
 import type { Connection, ContextSource } from '../client/connection.ts'
@@ -12,6 +12,7 @@ import { markIn } from './connect/contexts.ts'
 import { CliError, exitCodes } from './errors.ts'
 import { say } from './output.ts'
 import { readState } from './state.ts'
+import { TenantCheckWire } from './tenant-check.ts'
 import { ToldWire } from './told.ts'
 
 export interface OpenHost extends AsyncDisposable {
@@ -19,17 +20,17 @@ export interface OpenHost extends AsyncDisposable {
   readonly connection: Connection
   /** `https://127.0.0.1:7443 (tenantry up, /home/me/.local/share/tenantry)` */
   readonly label: string
-  /** How another command finds it. */
+  /** The kubeconfig and context by which another command finds this host. */
   readonly way: ContextSource
-  /** The virtual cluster, `namespace/name`, whose context led here. */
+  /** The virtual cluster, `namespace/name`, whose context pointed to this host. */
   readonly cluster?: string
-  /** A command line for people that acts on the same host, `without` some option: `tenantry status a --kubeconfig host`. */
+  /** Formats a command line for the same host, optionally `without` one option: `tenantry status a --kubeconfig host`. */
   again(words: string, without?: 'namespace'): string
 }
 
 /**
- * What the options name, else a running `up`, else the current kubeconfig. A context of a virtual cluster leads to the host
- * that it is on. Says on standard error which host it is.
+ * Opens the host that the options name, else a running `up`, else the current kubeconfig. The context of a virtual cluster
+ * resolves to its host. Prints the chosen host on standard error.
  */
 export async function openHost(input: Input): Promise<OpenHost> {
   return open(choose(input), input)
@@ -56,9 +57,9 @@ function given(kubeconfig: string | undefined, context: string | undefined): Cho
   return { source, ...(kubeconfig !== undefined && { kubeconfig }), ...(context !== undefined && { context }) }
 }
 
-/** Different ones that are told. */
+/** The maximum number of distinct watch errors that are printed. */
 const MAX_COMPLAINTS = 100
-/** Milliseconds until a call must have answered, admission webhooks of the host included. */
+/** The request timeout in milliseconds. It leaves time for the host's admission webhooks. */
 const TIMEOUT = 35_000
 
 async function open(choice: Choice, input: Input): Promise<OpenHost> {
@@ -67,7 +68,7 @@ async function open(choice: Choice, input: Input): Promise<OpenHost> {
   const label = `${connection.server} (${source})`
   say(`host: ${label}`)
   if (connection.ca === undefined) trustSystem()
-  const wire = new ToldWire(new Transport(connection, { timeout: TIMEOUT }), say)
+  const wire = new ToldWire(new TenantCheckWire(new Transport(connection, { timeout: TIMEOUT }), connection), say)
   const client = new HttpsClient(wire, { reflector: { onError: complaints(connection.server) } })
   return {
     client,
@@ -80,12 +81,12 @@ async function open(choice: Choice, input: Input): Promise<OpenHost> {
   }
 }
 
-/** Says what goes wrong for good while a command follows the host: each thing once. */
+/** Prints each permanent watch error once. */
 function complaints(server: string): (error: unknown) => void {
   const told = new Set<string>()
   return (error) => {
     const why = error instanceof Error ? error.message : String(error)
-    // Who is away is waited for.
+    // The informer retries while the host is unavailable.
     if (isAway(error) || told.has(why) || told.size >= MAX_COMPLAINTS) return
     told.add(why)
     say(`${server}: ${why}`)
@@ -103,7 +104,7 @@ async function find({ source: named, kubeconfig, context }: Choice): Promise<Fou
   const options = { ...(kubeconfig !== undefined && { path: kubeconfig }), ...(context !== undefined && { context }) }
   const { connection, name, fields } = await load(options)
   const mark = markIn(fields)
-  // Who names a context means it.
+  // An explicit context is used as it is, even if it belongs to a virtual cluster.
   if (mark?.cluster === undefined || context !== undefined) {
     const files = kubeconfig === undefined ? kubeconfigPaths() : [kubeconfig]
     const way = {
@@ -118,7 +119,7 @@ async function find({ source: named, kubeconfig, context }: Choice): Promise<Fou
     ...(way.context !== undefined && { context: way.context }),
   })
   const where = way.context === undefined ? way.kubeconfig : `${way.kubeconfig}, context ${way.context}`
-  const source = `${where}; the current one is of virtual cluster ${mark.cluster}`
+  const source = `${where}; the current context belongs to virtual cluster ${mark.cluster}`
   return { connection: host.connection, way, source, cluster: mark.cluster }
 }
 
@@ -140,7 +141,7 @@ function choose(input: Input): Choice {
   const dataDir = text(input, 'data-dir')
   if ((kubeconfig ?? context) !== undefined && dataDir !== undefined)
     throw new CliError(
-      `--${kubeconfig === undefined ? 'host-context' : 'kubeconfig'} and --data-dir exclude each other`,
+      `--${kubeconfig === undefined ? 'host-context' : 'kubeconfig'} and --data-dir cannot be used together`,
       exitCodes.usage,
     )
   if (kubeconfig !== undefined || context !== undefined) return given(kubeconfig, context)
@@ -148,7 +149,7 @@ function choose(input: Input): Choice {
   if (state !== undefined) return { kubeconfig: state.kubeconfig, source: `tenantry up, ${state.dataDir}` }
   if (dataDir !== undefined) {
     throw new CliError(
-      `no "tenantry up" runs in ${dataDir}`,
+      `"tenantry up" is not running in ${dataDir}`,
       exitCodes.unreachable,
       `Start it with "tenantry up --data-dir ${dataDir}".`,
     )
@@ -156,7 +157,7 @@ function choose(input: Input): Choice {
   return given(undefined, undefined)
 }
 
-/** Options that say where a command acts. */
+/** The options that select the host and the namespace. */
 const PLACE = ['kubeconfig', 'host-context', 'data-dir', 'namespace'] as const
 
 function commandLine(words: string, input: Input, without?: string): string {

@@ -1,25 +1,17 @@
-/** The `tenantry` command: finds the command, reads its words, turns failures into a sentence and an exit code. */
+/** The `tenantry` command: finds the subcommand, parses its arguments, and turns a failure into a message and an exit code. */
 import { read, type Command } from './command.ts'
-import { commands, everyCommand } from './commands.ts'
+import { commandNames, everyCommand, loadCommand } from './commands.ts'
 import { CliError, conclude, exitCodes } from './errors.ts'
 import { fitHeap } from './serving/heap.ts'
 import { help, overview } from './help.ts'
 import { endWhenAsked } from './signals.ts'
 import { similar } from './similar.ts'
 
-/** As other programs call them. */
-const aliases: Readonly<Record<string, string>> = {
-  ls: 'list',
-  rm: 'delete',
-  snapshot: 'backup',
-  '--version': 'version',
-}
-
-/** @throws CliError with the word that may have been meant */
+/** @throws CliError that suggests a similar command */
 async function find(name: string): Promise<Command> {
-  const load = Object.hasOwn(commands, name) ? commands[name] : commands[aliases[name] ?? '']
-  if (load !== undefined) return (await load()).command
-  const meant = similar(name, Object.keys(commands))
+  const command = await loadCommand(name === '--version' ? 'version' : name)
+  if (command !== undefined) return command
+  const meant = similar(name, commandNames)
   throw new CliError(
     `there is no command "${name}"`,
     exitCodes.usage,

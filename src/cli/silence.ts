@@ -1,4 +1,4 @@
-/** Whether a manager works on a host, by the Leases that managers renew there. */
+/** Checks whether a manager is running on a host, from the Leases that managers renew. */
 import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { humanDuration } from '../machinery/duration.ts'
@@ -8,8 +8,8 @@ import { LEASE, type Lease } from '../manager/tenure/tenure.ts'
 const SKEW = 60_000
 
 /**
- * A line for people when none works any more; undefined when one does, or nothing is known: who may not see Leases, and
- * managers of earlier versions, which have none.
+ * Returns a warning if no manager is running. Returns undefined if one is, or if that is unknown: the user may not list
+ * Leases, or the manager is of a version without one.
  * @param now milliseconds since the epoch
  */
 export async function silenceOn(host: Client, now = Date.now()): Promise<string | undefined> {
@@ -22,5 +22,5 @@ export async function silenceOn(host: Client, now = Date.now()): Promise<string 
   })
   if (heard.length === 0 || heard.some(({ works }) => works)) return undefined
   const last = Math.max(...heard.map(({ renewed }) => renewed))
-  return `no manager answers since ${new Date(last).toISOString()} (${humanDuration(now - last)}): what is shown is of before, and nothing is made or deleted until one runs`
+  return `no manager has been running since ${new Date(last).toISOString()} (${humanDuration(now - last)}): the status is stale, and nothing is created or deleted until a manager runs`
 }

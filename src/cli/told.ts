@@ -1,7 +1,7 @@
-/** A way to a cluster that says when it is waited for. */
+/** A wire that prints a notice when the server is slow to respond. */
 import type { Call, Wire } from '../client/transport.ts'
 
-/** Milliseconds after which a wait is told. */
+/** Milliseconds after which the notice is printed. */
 const LONG = 3000
 
 export class ToldWire implements Wire {
@@ -34,8 +34,8 @@ export class ToldWire implements Wire {
 
   async #tell<T>(answer: Promise<T>): Promise<T> {
     const timer = setTimeout(() => {
-      // Once, for however many wait.
-      if (!this.#told) this.#say(`waiting for ${this.server} to answer …`)
+      // One notice covers all requests.
+      if (!this.#told) this.#say(`waiting for ${this.server} to respond …`)
       this.#told = true
     }, this.#long)
     try {

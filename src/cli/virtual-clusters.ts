@@ -1,4 +1,4 @@
-/** What the commands share about VirtualCluster objects. */
+/** Functions for reading and awaiting VirtualCluster objects, shared by the commands. */
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
 import { humanDuration } from '../machinery/duration.ts'
@@ -14,21 +14,34 @@ export function namespaceOf(input: Input): string {
   return text(input, 'namespace') ?? DEFAULT_NAMESPACE
 }
 
-/** What commands ask, and how they tell people to go on there. */
-export type Host = Pick<OpenHost, 'client' | 'again'>
+/** The client of a host, and the formatter of command lines for hints. */
+export type Host = Pick<OpenHost, 'client' | 'again'> & Partial<Pick<OpenHost, 'connection'>>
 
-/** @throws CliError naming the object and how to list what there is */
+/** @throws CliError with the exit code `notFound`; its hint names other namespaces that have a cluster of this name */
 export async function getVirtualCluster(host: Host, namespace: string, name: string): Promise<VirtualCluster> {
   try {
     return await host.client.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
   } catch (error) {
     if (!isReason(error, 'NotFound') || isUnserved(error)) throw error
+    const others = await findNamespaces(host, name)
     throw new CliError(
       `there is no virtual cluster "${name}" in namespace "${namespace}"`,
       exitCodes.notFound,
-      `See "${host.again('list', 'namespace')}".`,
+      others.length === 0
+        ? `See "${host.again('list', 'namespace')}".`
+        : `It exists in ${others.length === 1 ? 'namespace' : 'the namespaces'} ${others.map((other) => `"${other}"`).join(', ')}. Select it with -n ${others.length === 1 ? others[0]! : 'NAMESPACE'}.`,
     )
   }
+}
+
+/** Returns the namespaces in which the user can see a virtual cluster of this name. */
+async function findNamespaces({ client, connection }: Host, name: string): Promise<string[]> {
+  for (const namespace of new Set(['', connection?.namespace ?? ''])) {
+    const query = { namespace, fieldSelector: `metadata.name=${name}` }
+    const list = await client.list(resources.virtualclusters, query).catch(() => undefined)
+    if (list !== undefined) return list.items.map(({ metadata }) => metadata.namespace!)
+  }
+  return []
 }
 
 /** The admin kubeconfig of a running virtual cluster. */
@@ -39,8 +52,8 @@ export async function kubeconfigOf(host: Host, object: VirtualCluster): Promise<
       `virtual cluster "${name!}" is ${object.status?.phase ?? 'Pending'}, not Running`,
       exitCodes.failed,
       object.status?.phase === 'Paused'
-        ? `"${host.again(`resume ${name!}`)}" lets it go on.`
-        : `"${host.again(`status ${name!}`)}" says why.`,
+        ? `Resume it with "${host.again(`resume ${name!}`)}".`
+        : `See "${host.again(`status ${name!}`)}" for the reason.`,
     )
   }
   const secret = await host.client.get(
@@ -57,13 +70,14 @@ export function age(object: VirtualCluster, now = Date.now()): string {
   return humanDuration(now - Date.parse(object.metadata.creationTimestamp!))
 }
 
-/** What `--output json` and `yaml` show of a virtual cluster. */
+/** Returns the fields of a virtual cluster that `--output json` and `yaml` print. */
 export function summary(object: VirtualCluster): Record<string, unknown> {
   return {
     name: object.metadata.name,
     namespace: object.metadata.namespace,
     uid: object.metadata.uid,
     created: object.metadata.creationTimestamp,
+    ...(object.metadata.labels !== undefined && { labels: object.metadata.labels }),
     spec: object.spec,
     status: object.status ?? { phase: 'Pending' },
   }
@@ -73,16 +87,16 @@ export interface Wanted<T> {
   readonly namespace: string
   readonly name: string
   readonly seconds: number
-  /** What is waited for: `deletion of virtual cluster "a"`. */
+  /** The subject of the wait, for messages: `deletion of virtual cluster "a"`. */
   readonly doing: string
-  /** Answers once a state of the object is the wanted one; `undefined` asks: it is gone. */
+  /** Returns a value once the object is in the wanted state. The argument is undefined when the object does not exist. */
   done(object: VirtualCluster | undefined): T | undefined
 }
 
-/** Milliseconds after which a wait is told, and each change of its reason. */
+/** Milliseconds after which the reason for waiting is printed, and then each change of it. */
 const LONG = 3000
 
-/** Watches; does not poll. Says what it waits for once that takes long. @throws CliError when it takes too long */
+/** Watches a virtual cluster until `done` returns a value. @throws CliError on timeout */
 export async function waitFor<T>(host: Host, { namespace, name, seconds, doing, done }: Wanted<T>): Promise<T> {
   const fieldSelector = `metadata.name=${name}`
   const informer = host.client.informer<VirtualCluster>(resources.virtualclusters, { namespace, fieldSelector })
@@ -97,8 +111,8 @@ export async function waitFor<T>(host: Host, { namespace, name, seconds, doing, 
     return await new Promise<T>((resolve, reject) => {
       timers.push(setTimeout(tell, LONG))
       const late = (): void => {
-        const hint = `"${host.again(`status ${name}`)}" says more.`
-        reject(new CliError(`${doing}: not after ${seconds} s: ${why()}`, exitCodes.timeout, hint))
+        const hint = `See "${host.again(`status ${name}`)}" for details.`
+        reject(new CliError(`timed out after ${seconds} s waiting for ${doing}: ${why()}`, exitCodes.timeout, hint))
       }
       timers.push(setTimeout(late, seconds * 1000))
       const look = (object: VirtualCluster | undefined): void => {
@@ -121,10 +135,10 @@ export async function waitFor<T>(host: Host, { namespace, name, seconds, doing, 
   }
 }
 
-/** Why a virtual cluster is as it is, for people. */
+/** Describes the state of a virtual cluster for a message. */
 function reasonOf(object: VirtualCluster | undefined): string {
-  if (object === undefined) return 'it is not there yet'
-  if (object.status === undefined) return 'no manager has taken it up yet'
+  if (object === undefined) return 'it does not exist yet'
+  if (object.status === undefined) return 'no manager has reconciled it yet'
   const { phase, conditions = [] } = object.status
   const ready = conditions.find(({ type }) => type === 'Ready')
   return ready === undefined || ready.status === 'True' ? `it is ${phase}` : `it is ${phase}: ${ready.message}`

@@ -186,7 +186,9 @@ export class Live {
       running: count('Running'),
       waiting: count('Pending'),
       failed: count('Failed', 'Unknown'),
-      requested: sumOf(pods.filter((pod) => pod['spec'].nodeName !== undefined && !ENDED.has(pod['status']?.phase)).map(requestsOf)),
+      requested: sumOf(
+        pods.filter((pod) => pod['spec'].nodeName !== undefined && !ENDED.has(pod['status']?.phase)).map(requestsOf),
+      ),
       ...(status?.endpoint !== undefined && { endpoint: status.endpoint }),
       ...(status?.version !== undefined && { version: status.version }),
       ...(used !== undefined && { used }),

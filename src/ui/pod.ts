@@ -16,7 +16,10 @@ interface ContainerStatus {
 /** Waiting for these is no trouble. */
 const USUAL = new Set(['ContainerCreating', 'PodInitializing'])
 
-type State = Pick<PodRow, 'phase' | 'reason' | 'ready' | 'containers' | 'restarts' | 'created' | 'node' | 'requested' | 'problem'>
+type State = Pick<
+  PodRow,
+  'phase' | 'reason' | 'ready' | 'containers' | 'restarts' | 'created' | 'node' | 'requested' | 'problem'
+>
 
 export function stateOf(pod: KubeObject): State {
   const { metadata, spec, status } = pod

@@ -61,7 +61,7 @@ suite('a host that is not always there', () => {
     once({ [CLUSTERS]: { code: 502 } })
     const { code, stderr } = await cli.run(`create lost --weight 7 --kubeconfig ${file}`)
     assert.equal(code, 1)
-    assert.match(stderr, /virtual cluster "lost" exists already/)
+    assert.match(stderr, /virtual cluster "lost" already exists/)
   })
 
   test('who waits does not mind that watches are cut', async () => {
@@ -84,7 +84,7 @@ suite('a host that is not always there', () => {
     const { code, stderr } = await cli.run(`create mine --kubeconfig ${file}`)
     assert.equal(code, 0, stderr)
     const { stdout } = await cli.run(`status mine --kubeconfig ${file}`)
-    assert.match(stdout, /^On host: +only who may list pods of all namespaces knows$/m)
+    assert.match(stdout, /^On host: +unknown: no permission to list objects in all namespaces$/m)
     assert.equal((await cli.run(`connect mine --kubeconfig ${file} -- true`)).code, 0)
     assert.equal((await cli.run(`delete mine --kubeconfig ${file}`)).code, 0)
   })
@@ -100,7 +100,7 @@ suite('a host that is not always there', () => {
     assert.equal(await end(child, 'SIGINT'), 130)
     assert.match(
       said,
-      /virtual cluster "broken" is there and goes on starting; "tenantry delete broken --kubeconfig \S+" removes it\n$/,
+      /virtual cluster "broken" was created and is still starting; to remove it, run "tenantry delete broken --kubeconfig \S+"\n$/,
     )
   })
 })

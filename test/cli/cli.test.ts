@@ -35,7 +35,7 @@ suite('without a host', () => {
     const { stdout } = await cli.run('help create')
     assert.match(
       stdout,
-      /^Create a virtual cluster and wait until it answers\.\n\nUsage: tenantry create NAME \[OPTIONS\]\n\nOptions:\n/,
+      /^Create a virtual cluster and wait until it is ready\.\n\nUsage: tenantry create NAME \[OPTIONS\]\n\nOptions:\n/,
     )
     assert.match(stdout, /--engine ENGINE +packed \(in the manager\) or dedicated \(own process\) \(default: packed\)/)
     assert.match(stdout, /Examples:\n {2}tenantry create team-a\n/)
@@ -109,7 +109,7 @@ suite('with a running up', () => {
   test('a second up in the same directory is refused', async () => {
     const { stderr, code } = await cli.run(`up --data-dir ${dataDir}`)
     assert.equal(code, 1)
-    assert.match(stderr, /^tenantry: "tenantry up" runs already in /)
+    assert.match(stderr, /^tenantry: "tenantry up" is already running in /)
   })
 
   test('an empty list says how to make one', async () => {
@@ -117,7 +117,7 @@ suite('with a running up', () => {
     assert.equal(stdout, '')
     assert.match(
       withoutWaits(stderr),
-      /^host: https:\/\/127\.0\.0\.1:\d+ \(tenantry up, \S+\)\nno virtual clusters; "tenantry create NAME" makes one\n$/,
+      /^host: https:\/\/127\.0\.0\.1:\d+ \(tenantry up, \S+\)\nno virtual clusters; create one with "tenantry create NAME"\n$/,
     )
   })
 
@@ -126,7 +126,7 @@ suite('with a running up', () => {
     assert.deepEqual([stdout, code], ['team-a\n', 0])
     assert.match(
       withoutWaits(stderr),
-      /virtual cluster "team-a" created \(\d+ ms\)\nvirtual cluster "team-a" answers at https:\/\/127\.0\.0\.1:\d+ \(\d+ ms\)\n/,
+      /virtual cluster "team-a" created \(\d+ ms\)\nvirtual cluster "team-a" is ready at https:\/\/127\.0\.0\.1:\d+ \(\d+ ms\)\n/,
     )
   })
 
@@ -135,7 +135,7 @@ suite('with a running up', () => {
     assert.equal(code, 1)
     assert.match(
       stderr,
-      /virtual cluster "team-a" exists already in namespace "tenantry"\nUse it with "tenantry connect team-a"/,
+      /virtual cluster "team-a" already exists in namespace "tenantry"\nUse it with "tenantry connect team-a"/,
     )
   })
 
@@ -177,10 +177,10 @@ suite('with a running up', () => {
     const file = join(cli.home, '.kube', 'config')
     const { stderr, code } = await cli.run('connect team-a')
     assert.equal(code, 0)
-    assert.match(stderr, /context "tenantry-team-a" is in \S+ and is the current one/)
+    assert.match(stderr, /context "tenantry-team-a" added to \S+ and set as current/)
     assert.match(readFileSync(file, 'utf8'), /current-context: tenantry-team-a/)
     assert.equal(statSync(file).mode & 0o777, 0o600)
-    assert.match((await cli.run('disconnect team-a')).stderr, /^context "tenantry-team-a" is gone from \S+\n$/)
+    assert.match((await cli.run('disconnect team-a')).stderr, /^context "tenantry-team-a" removed from \S+\n$/)
     assert.match(readFileSync(file, 'utf8'), /contexts: \[\]\ncurrent-context: ''/)
     assert.equal((await cli.run('disconnect team-a')).code, 3)
   })
@@ -193,7 +193,7 @@ suite('with a running up', () => {
     assert.equal(code, 1)
     assert.match(
       stderr,
-      /"prod" of somebody else\nIt stays as it is\. Give another name with --context; --host-context chooses/,
+      /"prod" that Tenantry did not create\nThe file is unchanged\. Choose another name with --context\. To select the host/,
     )
     assert.equal(readFileSync(file, 'utf8'), text)
   })
@@ -208,13 +208,16 @@ suite('with a running up', () => {
     assert.match(listed.stdout, /^team-a /m)
     assert.match(
       withoutWaits(listed.stderr),
-      /^host: https:\S+ \(\S+own, context tenantry-host; the current one is of virtual cluster tenantry\/team-a\)\n$/,
+      /^host: https:\S+ \(\S+own, context tenantry-host; the current context belongs to virtual cluster tenantry\/team-a\)\n$/,
     )
     const inside = await cli.run(`connect team-a -- ${process.execPath} ${cli.bin} list -o name`, elsewhere)
     assert.equal(inside.stdout, 'team-a\n', inside.stderr)
     const wrong = await cli.run('list --host-context tenantry-team-a', elsewhere)
     assert.equal(wrong.code, 1)
-    assert.match(wrong.stderr, /cannot list virtual clusters: there are no virtual clusters on this host: no manager/)
+    assert.match(
+      wrong.stderr,
+      /cannot list virtual clusters: the kubeconfig is for virtual cluster tenantry\/team-a, not for its host/,
+    )
   })
 
   test('hints say where, too', async () => {
@@ -272,7 +275,7 @@ suite('with a running up', () => {
     assert.equal((await cli.run('create team-b --timeout 2m --connect --kube-config /dev/null')).code, 2)
     assert.equal((await cli.run('create team-b --timeout 2m')).code, 0)
     const { code, stderr } = await cli.run(`connect team-b --kube-config ${file} --kube-config-context-name b`)
-    assert.deepEqual([code, /context "b" is in \S+other and/.test(stderr)], [0, true], stderr)
+    assert.deepEqual([code, /context "b" added to \S+other and/.test(stderr)], [0, true], stderr)
     assert.equal((await cli.run('ls -o name')).stdout, 'team-b\n')
     assert.equal((await cli.run('rm --all', { KUBECONFIG: file })).code, 0)
     assert.match(readFileSync(file, 'utf8'), /contexts: \[\]/)

@@ -51,7 +51,7 @@ suite('over the host’s API server alone', { skip }, () => {
     manager = (await cli.start(`${words} --advertise-address 10.1.2.3`)).child
     const { code, stderr } = await cli.run(`create team-a --kubeconfig ${file}`)
     assert.equal(code, 0, stderr)
-    assert.match(stderr, /answers at https:\/\/team-a\.tenantry\.svc:443/)
+    assert.match(stderr, /is ready at https:\/\/team-a\.tenantry\.svc:443/)
   })
   after(async () => {
     if (manager !== undefined) await end(manager, 'SIGTERM')
@@ -87,7 +87,7 @@ suite('over the host’s API server alone', { skip }, () => {
   test('behind the command a port stays, over every cut, until disconnect', async () => {
     const { code, stderr } = await cli.run(`connect team-a --kubeconfig ${file} --background`)
     assert.equal(code, 0, stderr)
-    assert.match(stderr, /"tenantry disconnect team-a" ends it/)
+    assert.match(stderr, /stop the port-forward with "tenantry disconnect team-a"/)
     const { server } = parseKubeconfig(readFileSync(own, 'utf8'))
     assert.ok(await reached())
     balancer.cut()
@@ -115,7 +115,7 @@ suite('over the host’s API server alone', { skip }, () => {
     await eventually('it is connected', () => said.includes('as long as this command runs'))
     assert.ok(await reached())
     assert.equal(await end(child, 'SIGINT'), 0)
-    assert.match(said, /context "tenantry-team-a" is gone from/)
+    assert.match(said, /context "tenantry-team-a" removed from/)
     assert.match(readFileSync(own, 'utf8'), /contexts: \[\]/)
   })
 

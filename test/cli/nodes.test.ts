@@ -56,7 +56,7 @@ test("nodes that have joined are one process's; the next one goes on with them",
 
     const second = await cli.run(`nodes --kubeconfig ${kubeconfig} --nodes 1`)
     assert.equal(second.code, 1)
-    assert.match(second.stderr, /another "tenantry nodes" simulates nodes of .* already/)
+    assert.match(second.stderr, /another "tenantry nodes" is already simulating nodes for /)
     assert.deepEqual(uids(), before)
 
     await end(child, 'SIGKILL')

@@ -40,11 +40,11 @@ suite('a host without a manager', () => {
     const { code, stderr } = await cli.run(`create b --timeout 10 --kubeconfig ${file}`)
     assert.equal(code, 4)
     assert.match(stderr, since)
-    assert.match(stderr, /\nwaiting for virtual cluster "b": no manager has taken it up yet\n/)
+    assert.match(stderr, /\nwaiting for virtual cluster "b": no manager has reconciled it yet\n/)
     assert.match(
       stderr,
-      /not after 10 s: no manager has taken it up yet\n"tenantry status b --kubeconfig \S+" says more\.\n$/,
+      /timed out after 10 s waiting for virtual cluster "b": no manager has reconciled it yet\nSee "tenantry status b --kubeconfig \S+" for details\.\n$/,
     )
-    assert.match((await cli.run(`status b --kubeconfig ${file}`)).stdout, /\nNo manager has taken it up yet\.\n$/)
+    assert.match((await cli.run(`status b --kubeconfig ${file}`)).stdout, /\nNo manager has reconciled it yet\.\n$/)
   })
 })

@@ -47,7 +47,7 @@ suite('a host that is none', { concurrency: 2 }, () => {
     assert.equal(code, 5)
     assert.match(
       stderr,
-      /\nwaiting for http:\/\/127\.0\.0\.1:\d+ to answer …\ntenantry: cannot list virtual clusters: \S+ does not answer: /,
+      /\nwaiting for http:\/\/127\.0\.0\.1:\d+ to respond …\ntenantry: cannot list virtual clusters: \S+ does not answer: /,
     )
   })
 })

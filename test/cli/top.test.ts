@@ -86,15 +86,15 @@ suite('top', () => {
     await tenant.create(resources.pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec }, at)
   }
 
-  test('without a metrics API there is what pods ask for', async () => {
+  test('top shows requests and limits when the host has no metrics API', async () => {
     const { lines, stderr } = await top()
     assert.deepEqual(lines, [
-      ['NAME', 'NAMESPACE', 'PODS', 'CPU', 'MEMORY', 'CPU REQUESTED', 'MEMORY REQUESTED'],
-      ['big', 'tenantry', '2', '<unknown>', '<unknown>', '500m', '128Mi'],
-      ['small', 'tenantry', '1', '<unknown>', '<unknown>', '250m', '64Mi'],
-      ['idle', 'tenantry', '0', '<unknown>', '<unknown>', '0m', '0Mi'],
+      ['NAME', 'NAMESPACE', 'PODS', 'CPU REQUESTED', 'MEMORY REQUESTED', 'CPU LIMIT', 'MEMORY LIMIT'],
+      ['big', 'tenantry', '2', '500m', '128Mi', '0m', '256Mi'],
+      ['small', 'tenantry', '1', '250m', '64Mi', '0m', '128Mi'],
+      ['idle', 'tenantry', '0', '0m', '0Mi', '0m', '0Mi'],
     ])
-    assert.match(stderr, /what is used is not known/)
+    assert.match(stderr, /usage unavailable/)
   })
 
   test('with one there is what they use, of all and of one', async () => {
@@ -103,7 +103,7 @@ suite('top', () => {
     for (const { metadata } of items) {
       const { name, namespace, labels, annotations } = metadata
       const [cpu, memory] =
-        annotations!['tenantry.dev/cluster'] === 'tenantry/small' ? ['1500m', '10Mi'] : ['100000000n', '2048Ki']
+        annotations!['tenantry.dev/cluster'] === 'tenantry/small' ? ['900500m', '20479Mi'] : ['100000000n', '2048Ki']
       const containers = [
         { name: 'c', usage: { cpu, memory } },
         { name: 'sidecar', usage: { cpu: '0', memory: '1Mi' } },
@@ -113,10 +113,10 @@ suite('top', () => {
     }
     const { lines, stderr } = await top()
     assert.deepEqual(lines.slice(1, 3), [
-      ['small', 'tenantry', '1', '1500m', '11Mi', '250m', '64Mi'],
+      ['small', 'tenantry', '1', '900.5', '20Gi', '250m', '64Mi'],
       ['big', 'tenantry', '2', '200m', '6Mi', '500m', '128Mi'],
     ])
-    assert.doesNotMatch(stderr, /not known/)
+    assert.doesNotMatch(stderr, /usage unavailable/)
     assert.deepEqual(
       (await top(' big --sort-by name')).lines.map((line) => line.slice(0, 6)),
       [

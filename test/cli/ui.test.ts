@@ -1,6 +1,6 @@
 /** `tenantry ui` in a browser: what is there, what happens while somebody looks, and who is let in. */
 import assert from 'node:assert/strict'
-import { existsSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { test } from 'node:test'
 import { chromium, type Browser } from 'playwright-core'
@@ -60,7 +60,7 @@ test('the page', { skip }, async () => {
     const row = (name: string) => page.getByRole('row').filter({ has: page.getByRole('cell', { name }) })
     await row('web default').getByText('Running').waitFor()
     // One that the host does not have is in the tenant all the same.
-    await row('lost default').getByText('not there').waitFor()
+    await row('lost default').getByText('not synced').waitFor()
     await row('lost default')
       .getByText(/nodeName is mine, which is no node of the host/)
       .waitFor()
@@ -75,6 +75,11 @@ test('the page', { skip }, async () => {
       .getByText(/^Unschedulable: /)
       .waitFor()
     await tenant.close()
+    const hostClient = new HttpsClient(parseKubeconfig(readFileSync(join(cli.home, 'data/host.kubeconfig'), 'utf8')))
+    const body = { spec: { isolation: { quota: { services: '1', pods: '50' } } } }
+    await hostClient.patch(resources.virtualclusters, 'team-a', { type: 'merge', body }, { namespace: 'tenantry' })
+    await hostClient.close()
+    await page.getByRole('region', { name: 'Quota' }).getByText('1 of 1 (full)').waitFor()
 
     // On a telephone nothing is outside of the window.
     const outside = () =>
@@ -99,7 +104,7 @@ test('the page', { skip }, async () => {
 
     // A host that hangs says nothing; what is old must not look live.
     up.child.kill('SIGSTOP')
-    await page.getByText('the host does not answer').waitFor()
+    await page.getByText('host unreachable').waitFor()
     up.child.kill('SIGCONT')
     await page.getByText('live', { exact: true }).waitFor()
   } finally {

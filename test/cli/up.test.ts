@@ -18,7 +18,7 @@ suite('up and down', () => {
 
   test('up goes on behind its command, and down ends it', async () => {
     const { code, stdout, stderr } = await up('one')
-    assert.deepEqual([code, stderr], [0, '"tenantry down" ends it\n'])
+    assert.deepEqual([code, stderr], [0, 'stop it with "tenantry down"\n'])
     assert.match(stdout, /^tenantry is ready: host https:/)
     // What the README applies goes there.
     const host = new HttpsClient(await loadKubeconfig({ path: join(cli.home, 'one', 'host.kubeconfig') }))
@@ -35,7 +35,7 @@ suite('up and down', () => {
     assert.match((await cli.run('list')).stderr, /^host: \S+ \(tenantry up, \S+one\)/)
     assert.equal((await cli.run('down')).code, 0)
     assert.equal((await cli.run('list')).code, 5)
-    assert.deepEqual(await cli.run('down'), { code: 0, stdout: '', stderr: 'no "tenantry up" runs\n' })
+    assert.deepEqual(await cli.run('down'), { code: 0, stdout: '', stderr: '"tenantry up" is not running\n' })
   })
 
   test('what goes wrong behind a command is its error', async () => {
@@ -73,6 +73,6 @@ suite('a cluster writes its kubeconfig', () => {
     writeFileSync(file, 'contexts: [{name: a, context: {cluster: c, user: u}}]\n')
     const { code, stderr } = await cli.run(`cluster --store memory --nodes 0 --name a --write-kubeconfig ${file}`)
     assert.equal(code, 1)
-    assert.match(stderr, /has a context, cluster or user "a" of somebody else\nIt stays as it is/)
+    assert.match(stderr, /has a context, cluster or user "a" that Tenantry did not create\nThe file is unchanged/)
   })
 })

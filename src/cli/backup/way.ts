@@ -86,7 +86,7 @@ export async function openWay(host: OpenHost, object: VirtualCluster, own: Ticke
   }
   const known = await kubeconfigHash(host, object)
   if (door.seal !== sealOf(door, known))
-    throw new CliError('what its manager says of the way is not what it should be', exitCodes.failed, 'Try again; if it stays so, somebody else writes to the virtual cluster.') // prettier-ignore
+    throw new CliError(`cannot verify the backup endpoint of virtual cluster "${name}": the annotation ${DOOR} failed its integrity check`, exitCodes.failed, 'Try again. If the error persists, something else is editing the VirtualCluster object.') // prettier-ignore
   const headers = { authorization: `Bearer ${own.token}`, 'x-kubeconfig-hash': known }
   const [port, close] = await portTo(host, door)
   // One that is kept would keep this process, too.
@@ -150,7 +150,7 @@ async function portTo(
 ): Promise<[number, () => PromiseLike<void>]> {
   if (pod === undefined) {
     if (machine === hostname()) return [port, async () => undefined]
-    throw new CliError(`its manager runs on ${machine}, outside of the host cluster`, exitCodes.unreachable, 'Run the command there.') // prettier-ignore
+    throw new CliError(`the manager runs on ${machine}, outside the host cluster`, exitCodes.unreachable, 'Run the command there.') // prettier-ignore
   }
   const { listenForward } = await import('../../client/port-forward/listen.ts')
   const [namespace = '', name = ''] = pod.split('/')

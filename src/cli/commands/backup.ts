@@ -1,25 +1,34 @@
-import { open, rename, rm, stat } from 'node:fs/promises'
 import { PassThrough, type Writable } from 'node:stream'
-import { finished, pipeline } from 'node:stream/promises'
 import { resources } from '../../client/resources.ts'
 import type { VirtualCluster } from '../../manager/virtual-cluster.ts'
+import { openOutput, writeChunk } from '../backup/output-file.ts'
 import { summaries, type Summary } from '../backup/summary.ts'
 import { openWay, takeBack, ticket } from '../backup/way.ts'
 import { hostOptions, seconds, text, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes, explain } from '../errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
+import { resolveNamespace } from '../namespace.ts'
 import { say } from '../output.ts'
+import { formatCount } from '../plural.ts'
 import { silenceOn } from '../silence.ts'
-import { getVirtualCluster, namespaceOf } from '../virtual-clusters.ts'
+import { getVirtualCluster } from '../virtual-clusters.ts'
 
 export const command: Command = {
   name: 'backup',
-  summary: 'save the whole state of a virtual cluster in a file, while it runs',
+  summary: 'save all data of a virtual cluster to a file, without stopping it',
   usage: 'backup NAME …|--all [-o FILE]',
   options: {
     ...hostOptions,
-    output: { type: 'string', short: 'o', value: 'FILE', description: 'where it goes', default: 'standard output' },
-    all: { type: 'boolean', description: 'every one of the host, or of --namespace, in one file' },
+    output: {
+      type: 'string',
+      short: 'o',
+      value: 'FILE',
+      also: ['file'],
+      description: 'file to write; an existing file is replaced',
+      default: 'standard output',
+    },
+    'no-clobber': { type: 'boolean', description: 'fail instead of replacing an existing file' },
+    all: { type: 'boolean', description: 'save all virtual clusters of the host, or of --namespace, to one file' },
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait for the manager', default: '60' },
   },
   words: [0, Infinity],
@@ -34,52 +43,58 @@ export const command: Command = {
     const all = input.options['all'] === true
     if (all === input.words.length > 0)
       throw new CliError(
-        all ? '--all and names exclude each other' : `usage: tenantry ${command.usage}`,
+        all ? '--all cannot be used with names' : `usage: tenantry ${command.usage}`,
         exitCodes.usage,
         'See "tenantry help backup".',
       )
     const url = input.words.find((word) => word.includes('://'))
     if (url !== undefined)
-      throw new CliError(`"${url}" is no virtual cluster`, exitCodes.usage, 'A backup goes to a file, or to the program behind a pipe that takes it there.') // prettier-ignore
-    const file = text(input, 'output')
-    if (file === undefined && process.stdout.isTTY)
-      throw new CliError('a backup is nothing for a terminal', exitCodes.usage, 'Name a file with -o FILE, or pipe it on.') // prettier-ignore
+      throw new CliError(`"${url}" is not the name of a virtual cluster`, exitCodes.usage, 'Write the backup to a file with -o FILE, or pipe it to a program that uploads it.') // prettier-ignore
+    const file = getOutputFile(input)
+    const timeout = seconds(input, 'timeout') ?? 60
     await using host = await openHost(input)
     const objects = await chosen(host, input)
     const silence = await silenceOn(host.client)
     if (silence !== undefined) say(silence)
-    const partial = file === undefined ? undefined : `${file}.part`
-    const out = partial === undefined ? process.stdout : await made(partial, file!)
-    try {
-      const failed = await saveAll(host, objects, out, seconds(input, 'timeout') ?? 60)
-      if (partial !== undefined && failed.length < objects.length) {
-        await finished(out.end())
-        await rename(partial, file!)
-      }
-      if (failed.length > 0) throw failed.pop()!
-    } finally {
-      if (partial !== undefined) await rm(partial, { force: true })
-    }
-    say(
-      `${file ?? 'the backup'} has the keys of ${objects.length === 1 ? 'its tenant' : 'all these tenants'}: keep it like them`,
-    )
+    await using output = await openOutput(file, { overwrite: input.options['no-clobber'] !== true })
+    const failed = await saveAll(host, objects, output.stream, timeout)
+    if (failed.length < objects.length) await output.commit()
+    if (failed.length > 0) throw failed.pop()!
+    say(`${file ?? 'the backup'} contains private keys and Secrets; treat it as a secret`)
     return exitCodes.ok
   },
 }
 
-/** A new file that takes the place of another one later. @throws CliError */
-async function made(partial: string, file: string): Promise<Writable> {
-  try {
-    if ((await stat(file).catch(() => undefined))?.isDirectory() === true) throw new Error('it is a directory')
-    return (await open(partial, 'w', 0o600)).createWriteStream()
-  } catch (error) {
-    throw new CliError(`cannot write ${file}: ${(error as Error).message}`, exitCodes.usage)
-  }
+/** Values of -o that select an output format in other commands. */
+const FORMATS: ReadonlySet<string> = new Set(['json', 'yaml', 'table', 'wide', 'name', 'text'])
+
+/** Returns undefined for standard output. @throws CliError */
+function getOutputFile(input: Input): string | undefined {
+  const file = text(input, 'output')
+  if (file !== undefined && FORMATS.has(file))
+    throw new CliError(
+      `-o names the backup file, not an output format such as "${file}"`,
+      exitCodes.usage,
+      `A backup has one binary format. For a file named "${file}", write -o ./${file}.`,
+    )
+  if (file !== undefined && file !== '-') return file
+  if (!process.stdout.isTTY) return undefined
+  throw new CliError(
+    'refusing to write binary data to a terminal',
+    exitCodes.usage,
+    'Name a file with -o FILE, or pipe the backup to another program.',
+  )
 }
 
 async function chosen(host: OpenHost, input: Input): Promise<readonly VirtualCluster[]> {
-  if (input.options['all'] !== true)
-    return Promise.all([...new Set(input.words)].map((name) => getVirtualCluster(host, namespaceOf(input), name)))
+  if (input.options['all'] !== true) {
+    const namespace = await resolveNamespace(host, input)
+    return Promise.all([...new Set(input.words)].map((name) => getVirtualCluster(host, namespace, name))).catch(
+      (error: unknown) => {
+        throw explain(error, 'cannot read the virtual cluster')
+      },
+    )
+  }
   const namespace = text(input, 'namespace')
   const where = namespace === undefined ? {} : { namespace }
   const { items } = await host.client.list<VirtualCluster>(resources.virtualclusters, where).catch((error: unknown) => {
@@ -89,7 +104,7 @@ async function chosen(host: OpenHost, input: Input): Promise<readonly VirtualClu
   return items
 }
 
-/** One that cannot be saved keeps none of the others from it. Answers why, the last one untold. */
+/** Continues after a virtual cluster fails. Returns the failures, all but the last of which it has printed. */
 async function saveAll(host: OpenHost, objects: readonly VirtualCluster[], out: Writable, patience: number) {
   const failed: CliError[] = []
   for (const object of objects) {
@@ -98,7 +113,7 @@ async function saveAll(host: OpenHost, objects: readonly VirtualCluster[], out: 
       await save(host, object, out, patience, progress)
     } catch (error) {
       const failure = explain(error, `cannot save virtual cluster "${object.metadata.name!}"`)
-      // Half of one makes the whole file useless.
+      // A partial backup makes the whole file unreadable.
       if (progress.begun) throw failure
       for (const before of failed.slice(-1)) say(`tenantry: ${before.message}`)
       failed.push(failure)
@@ -124,38 +139,32 @@ async function save(
   try {
     await using way = await openWay(host, object, own, patience)
     const { objects, bytes } = await copy(await way.get(), out, progress)
-    say(`virtual cluster "${name!}" of namespace "${namespace!}" is saved: ${objects} objects, ${Math.ceil(bytes / 1000)} kB`) // prettier-ignore
+    say(`virtual cluster "${name!}" in namespace "${namespace!}" saved: ${formatCount(objects, 'object')}, ${Math.ceil(bytes / 1000)} kB`) // prettier-ignore
   } finally {
     await takeBack(host, object, own).catch(() => undefined)
   }
 }
 
-/** Writes a backup on, and reads it as whoever restores it will. */
+/** Copies a backup to the output and verifies it with the reader that restore uses. */
 async function copy(
   file: AsyncIterable<Buffer>,
   out: Writable,
   progress: Progress,
 ): Promise<Summary & { readonly bytes: number }> {
-  const read = new PassThrough()
-  const summary = summaries(read)
-  summary.catch(() => read.destroy())
+  const verifier = new PassThrough()
+  const summary = summaries(verifier)
+  summary.catch(() => verifier.destroy())
   let bytes = 0
-  await pipeline(
-    file,
-    async function* (pieces: AsyncIterable<Buffer>) {
-      for await (const piece of pieces) {
-        bytes += piece.length
-        progress.begun = true
-        if (!read.write(piece)) await new Promise((resolve) => read.once('drain', resolve).once('close', resolve))
-        yield piece
-      }
-      read.end()
-    },
-    out,
-    { end: false },
-  ).catch((error: unknown) => {
-    read.destroy()
+  try {
+    for await (const piece of file) {
+      bytes += piece.length
+      progress.begun = true
+      await Promise.all([writeChunk(verifier, piece).catch(() => summary), writeChunk(out, piece)])
+    }
+    verifier.end()
+  } catch (error) {
+    verifier.destroy()
     throw error
-  })
+  }
   return { ...(await summary)[0]!, bytes }
 }

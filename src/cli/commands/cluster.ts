@@ -28,28 +28,33 @@ const LOOP_COMMITS = 50
 
 export const command: Command = {
   name: 'cluster',
-  summary: 'run one embedded cluster by itself, without a manager',
+  summary: 'run one standalone embedded cluster, without a manager',
   usage: 'cluster [OPTIONS]',
   options: {
     ...runOptions,
-    'data-dir': { type: 'string', value: 'DIR', description: 'where state is kept', default: 'a temporary directory' },
+    'data-dir': {
+      type: 'string',
+      value: 'DIR',
+      description: 'directory for stored data',
+      default: 'a temporary directory',
+    },
     address: { type: 'string', value: 'IP', description: 'address to listen on', default: '127.0.0.1' },
     'advertise-address': {
       type: 'string',
       value: 'IP',
-      description: 'where pods reach it: the endpoint of the service "kubernetes"',
-      default: 'that of --address',
+      description: 'address at which pods reach the API server: the endpoint of the Service "kubernetes"',
+      default: 'the value of --address',
     },
     'advertise-port': {
       type: 'string',
       value: 'PORT',
-      description: 'the port there',
-      default: 'the one that it listens on',
+      description: 'port at which pods reach the API server',
+      default: 'the listening port',
     },
     'tls-san': {
       type: 'string',
       value: 'NAME,…',
-      description: 'more names and addresses for the server certificate',
+      description: 'additional names and addresses for the server certificate',
     },
     'kubernetes-service-ip': {
       type: 'string',
@@ -60,28 +65,30 @@ export const command: Command = {
     'pod-rules': {
       type: 'string',
       value: 'FILE',
-      description: 'what a virtual cluster refuses of pods, written by its manager',
+      description: 'pod admission rules, written by the manager',
+      hidden: true,
     },
     name: { type: 'string', value: 'NAME', description: 'name in certificates and kubeconfig', default: 'tenantry' },
     role: {
       type: 'string',
       value: 'ROLE',
       description:
-        'host (scheduler and simulated nodes), virtual (pods run elsewhere), own-nodes (its tenant joins them) or mixed (both)',
+        'host (scheduler and simulated nodes), virtual (pods run elsewhere), own-nodes (the tenant joins nodes) or mixed (both)',
       default: 'host',
       choices: ['host', 'virtual', 'own-nodes', 'mixed'],
     },
     controllers: {
       type: 'string',
       value: 'WHICH',
-      description: 'of a host: all, nodes (simulated nodes alone, for a kube-controller-manager of yours), or none',
+      description:
+        'controllers of a host: all, nodes (only simulated nodes, for use with your own kube-controller-manager) or none',
       default: 'all',
       choices: ['all', 'nodes', 'none'],
     },
     'service-cluster-ip-range': {
       type: 'string',
       value: 'CIDR',
-      description: 'addresses of Services',
+      description: 'range of Service cluster IPs',
       default: '10.96.0.0/16',
     },
     'bootstrap-signer': {
@@ -91,19 +98,34 @@ export const command: Command = {
     'seen-revision': {
       type: 'string',
       value: 'N',
-      description: 'what others have seen of the state: an older copy of it is refused',
-      default: 'any state is taken',
+      description: 'last observed revision; older data is rejected',
+      hidden: true,
     },
     'from-backup': {
       type: 'string',
       value: 'FILE',
-      description: 'make the state what a backup of one virtual cluster says, first',
+      description: 'restore the backup of one virtual cluster before starting',
     },
-    copy: { type: 'boolean', description: 'with keys of its own, instead of those of the backup' },
-    'new-volumes': { type: 'boolean', description: 'claims whose volumes are not there get new ones' },
-    'pods-run': { type: 'boolean', description: 'pods that the state has already run on the host of its manager' },
-    'accept-older': { type: 'boolean', description: 'go on with an older copy, at the revision that was seen' },
-    'paused-at': { type: 'string', value: 'MS', description: 'resume from a pause that began at this Unix time' },
+    copy: {
+      type: 'boolean',
+      description: 'with --from-backup: generate new keys instead of using those in the backup',
+    },
+    'new-volumes': {
+      type: 'boolean',
+      description: 'with --from-backup: provision new volumes for claims whose volumes are missing',
+    },
+    'pods-run': {
+      type: 'boolean',
+      description: 'the pods in the backup are already running on the host',
+      hidden: true,
+    },
+    'accept-older': { type: 'boolean', description: 'accept data older than --seen-revision', hidden: true },
+    'paused-at': {
+      type: 'string',
+      value: 'MS',
+      description: 'resume from a pause that began at this Unix time',
+      hidden: true,
+    },
     ...reachOptions,
     ...authenticationOptions,
     ...auditOptions,
@@ -111,7 +133,7 @@ export const command: Command = {
       type: 'string',
       value: 'FILE',
       also: ['kubeconfig'],
-      description: 'make it the current context of that file',
+      description: 'add the cluster to this kubeconfig file as the current context',
     },
   },
   words: [0, 0],
@@ -229,7 +251,7 @@ export const command: Command = {
       if (!(error instanceof OutdatedError)) throw error
       await runtime.close()
       child?.letGo()
-      throw new CliError(error.message, exitCodes.outdated, 'Bring the newer copy back, or go on with --accept-older.')
+      throw new CliError(error.message, exitCodes.outdated, 'Restore the newer data, or continue with --accept-older.')
     })
     manager?.onSave((about) => cluster.backup(about))
     manager?.onChange(({ pods, names: more, authentication }) => {
@@ -239,7 +261,7 @@ export const command: Command = {
       if (virtual) void podGuardOf(pods).then((guard) => cluster.setPodGuard(guard))
       cluster
         .setNames(more)
-        .catch((error: unknown) => runtime.log.warn('its certificate is as it was', { error: String(error) }))
+        .catch((error: unknown) => runtime.log.warn('cannot update the serving certificate', { error: String(error) }))
     })
     const file = text(input, 'write-kubeconfig')
     try {
@@ -249,7 +271,7 @@ export const command: Command = {
       await write()
       cluster.onRenewal(() => {
         write().then(manager?.renewed, (error: unknown) =>
-          runtime.log.error('the kubeconfig is as it was', { file, error: String(error) }),
+          runtime.log.error('cannot update the kubeconfig', { file, error: String(error) }),
         )
       })
       process.stdout.write(`cluster is ready: ${cluster.url}${file === undefined ? '' : `, kubeconfig ${file}`}\n`)
@@ -307,7 +329,7 @@ function serviceRange(range: string | undefined, hosted: boolean): string | unde
   if (prefix?.address.bytes.length === 4 && prefix.bits >= 8 && prefix.bits <= 30 && isCidr(range).length === 0)
     return range
   throw new CliError(
-    `--service-cluster-ip-range: "${range}" is no IPv4 range between /8 and /30, such as 10.96.0.0/16`,
+    `--service-cluster-ip-range: "${range}" is not an IPv4 range between /8 and /30, such as 10.96.0.0/16`,
     exitCodes.usage,
   )
 }

@@ -5,12 +5,12 @@ import { CliError, exitCodes } from '../errors.ts'
 
 export const command: Command = {
   name: 'completion',
-  summary: 'print what lets your shell complete commands, options and names',
+  summary: 'print a shell completion script',
   usage: `completion ${SHELLS.join('|')}`,
   options: {},
   words: [1, 1],
   examples: [
-    'source <(tenantry completion bash)     # in ~/.bashrc; zsh in ~/.zshrc',
+    'source <(tenantry completion bash)     # in ~/.bashrc; for zsh, in ~/.zshrc',
     'tenantry completion fish > ~/.config/fish/completions/tenantry.fish',
   ],
 

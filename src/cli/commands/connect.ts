@@ -12,15 +12,16 @@ import { keep, openPort } from '../connect/over-host.ts'
 import { look, reach, type Service } from '../connect/way.ts'
 import { CliError, exitCodes, explain } from '../errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
+import { resolveNamespace } from '../namespace.ts'
 import { say } from '../output.ts'
 import { logFile } from '../paths.ts'
 import { runProgram } from '../program.ts'
-import { getVirtualCluster, kubeconfigOf, namespaceOf, waitFor } from '../virtual-clusters.ts'
+import { getVirtualCluster, kubeconfigOf, waitFor } from '../virtual-clusters.ts'
 import { hostOf } from '../../client/url-host.ts'
 
 export const command: Command = {
   name: 'connect',
-  summary: 'put a virtual cluster into your kubeconfig, or run a command inside',
+  summary: 'add a virtual cluster to your kubeconfig, or run a command against it',
   usage: 'connect NAME [OPTIONS] [-- COMMAND …]',
   options: {
     ...hostOptions,
@@ -36,22 +37,27 @@ export const command: Command = {
       type: 'string',
       value: 'FILE',
       also: ['kube-config'],
-      description: 'where the context goes',
+      description: 'kubeconfig file to add the context to',
       default: 'the first file of KUBECONFIG, else ~/.kube/config',
     },
     server: {
       type: 'string',
       value: 'URL',
-      description: 'where the virtual cluster is reached from here',
-      default: "its own address, else a local port that leads there over the host's API server",
+      description: 'URL at which this machine reaches the virtual cluster',
+      default: "its endpoint if reachable, else a port-forward through the host's API server",
     },
-    'no-forward': { type: 'boolean', description: 'use its own address, whether it is reached or not' },
+    'no-forward': { type: 'boolean', description: "use the virtual cluster's endpoint even if it is unreachable" },
     background: {
       type: 'boolean',
       also: ['background-proxy'],
-      description: 'keep the local port open behind this command',
+      description: 'run the port-forward in the background',
     },
-    'local-port': { type: 'string', value: 'PORT', description: 'the local port', default: 'a free one' },
+    'local-port': {
+      type: 'string',
+      value: 'PORT',
+      description: 'local port of the port-forward',
+      default: 'a free port',
+    },
   },
   words: [1, 1],
   names: true,
@@ -69,21 +75,23 @@ export const command: Command = {
   },
 }
 
-/** What the command does on a host that is open already. */
+/** Runs the command on a host that is already open. */
 export async function connect(host: OpenHost, input: Input): Promise<number> {
   const name = input.words[0]!
   const port = integer(input, 'local-port', 1, 65_535)
   const server = serverIn(input)
-  const { cluster, own } = await read(host, namespaceOf(input), name)
+  const { cluster, own } = await read(host, await resolveNamespace(host, input), name)
   const { way, connection } =
     server !== undefined || input.options['no-forward'] === true
       ? ({ way: 'straight', connection: server === undefined ? own : await reachedAt(own, server) } as const)
       : await reach(host.client, cluster, own)
   if (way === 'nowhere')
-    say(`virtual cluster "${name}" does not answer at ${own.server} from here, and no pod of the host serves it`)
+    say(`virtual cluster "${name}" is unreachable at ${own.server}, and no pod on the host serves it`)
   if (input.options['print'] === true && input.rest.length === 0) {
     if (typeof way === 'object')
-      say(`${own.server} answers inside the host alone; "${host.again(`connect ${name}`)}" opens a way from here`)
+      say(
+        `${own.server} is reachable only inside the host cluster; run "${host.again(`connect ${name}`)}" for a port-forward`,
+      )
     process.stdout.write(formatKubeconfig(name, connection))
     return exitCodes.ok
   }
@@ -99,17 +107,17 @@ export async function connect(host: OpenHost, input: Input): Promise<number> {
     if (input.rest.length > 0) return await runIn(connection, target, input.rest)
     const { context, file, leads } = target
     const before = (await addContext(file, context, formatKubeconfig(name, connection), leads))?.mark?.cluster
-    const other = before === undefined || before === leads.cluster ? '' : `; it was of ${before}`
-    say(`context "${context}" is in ${file} and is the current one${other}`)
+    const other = before === undefined || before === leads.cluster ? '' : `; it previously belonged to ${before}`
+    say(`context "${context}" added to ${file} and set as current${other}`)
     return exitCodes.ok
   } catch (error) {
     if (!(error instanceof ContextTaken)) throw error
-    const hint = 'It stays as it is. Give another name with --context; --host-context chooses the context of the host.'
+    const hint = 'The file is unchanged. Choose another name with --context. To select the host, use --host-context.'
     throw new CliError(error.message, exitCodes.failed, hint)
   }
 }
 
-/** Where a context goes, and where it leads. */
+/** The context to write, and the virtual cluster that it points to. */
 interface Target {
   /** Of the virtual cluster. */
   readonly name: string
@@ -124,7 +132,7 @@ interface Read {
   readonly own: Connection
 }
 
-/** Waits for one that is being started. @throws CliError */
+/** Reads a virtual cluster and its kubeconfig, waiting while it is Pending. @throws CliError */
 async function read(host: OpenHost, namespace: string, name: string): Promise<Read> {
   try {
     let cluster = await getVirtualCluster(host, namespace, name)
@@ -165,13 +173,15 @@ interface Forwarding extends Read {
   readonly target: Target
 }
 
-/** Through a local port, as long as the command runs or until it is ended. */
+/** Connects through a port-forward, which lasts until the user's command exits or this process is stopped. */
 async function overHost(input: Input, { host, cluster, own, port, service, target }: Forwarding): Promise<number> {
   const { name, context, file, leads } = target
   if (input.options['background'] === true && input.rest.length === 0) {
     const words = wordsOf(command, { ...input, options: { ...input.options, background: undefined } })
     await goOnBehind(words, logFile(`connect-${context}`))
-    say(`context "${context}" is in ${file} and is the current one; "tenantry disconnect ${name}" ends it`)
+    say(
+      `context "${context}" added to ${file} and set as current; stop the port-forward with "tenantry disconnect ${name}"`,
+    )
     return exitCodes.ok
   }
   await using local = await openPort(host, service, own, port)
@@ -181,12 +191,12 @@ async function overHost(input: Input, { host, cluster, own, port, service, targe
   return exitCodes.ok
 }
 
-/** Runs a command whose KUBECONFIG is the virtual cluster's. Answers its exit code. */
+/** Runs a command whose KUBECONFIG is the virtual cluster's. Returns its exit code. */
 async function runIn(connection: Connection, { name, leads }: Target, words: readonly string[]): Promise<number> {
   const dir = mkdtempSync(join(tmpdir(), 'tenantry-connect-'))
   try {
     const file = join(dir, 'kubeconfig')
-    // With its mark: commands of ours that run inside find the host.
+    // The mark in the context lets nested tenantry commands find the host.
     await addContext(file, name, formatKubeconfig(name, connection), leads)
     return await runProgram(words, { ...process.env, KUBECONFIG: file })
   } finally {

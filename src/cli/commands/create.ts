@@ -3,18 +3,21 @@ import { gather } from '../../install/values.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { VirtualCluster } from '../../manager/virtual-cluster.ts'
 import { hostOptions, integer, outputOption, seconds, text, texts, type Command, type Input } from '../command.ts'
+import { runClientDryRun, runServerDryRun } from '../dry-run.ts'
 import { CliError, exitCodes, explain } from '../errors.ts'
 import { openHost } from '../host.ts'
 import { valuesIn } from '../installation.ts'
+import { resolveNamespace } from '../namespace.ts'
 import { putOnHost } from '../new-cluster.ts'
 import { print, say } from '../output.ts'
 import { lastWords } from '../signals.ts'
 import { silenceOn } from '../silence.ts'
+import { createUnknownFieldsError, parseUnknownFields } from '../unknown-fields.ts'
 import { namespaceOf, summary, waitFor, type Host } from '../virtual-clusters.ts'
 
 export const command: Command = {
   name: 'create',
-  summary: 'create a virtual cluster and wait until it answers',
+  summary: 'create a virtual cluster and wait until it is ready',
   usage: 'create NAME [OPTIONS]',
   options: {
     ...hostOptions,
@@ -28,34 +31,46 @@ export const command: Command = {
     placement: {
       type: 'string',
       value: 'MODE',
-      description: 'namespaces (one on the host for each of the tenant) or single',
-      default: 'namespaces, where the manager may make them',
+      description: 'namespaces (one host namespace per tenant namespace) or single',
+      default: 'namespaces, if the manager may create them',
       choices: ['namespaces', 'single'],
     },
     'node-view': {
       type: 'string',
       value: 'VIEW',
-      description: 'nodes the tenant sees: needed or all',
+      description: 'host nodes that the tenant sees: needed or all',
       default: 'needed',
       choices: ['needed', 'all'],
     },
     weight: {
       type: 'string',
       value: 'N',
-      description: 'share of the syncer beside other tenants, 1 to 100',
+      description: "share of the syncer's capacity relative to other tenants, 1 to 100",
       default: '1',
     },
     values: {
       type: 'string',
       short: 'f',
       value: 'FILE',
-      description: 'fields of the spec, or a whole VirtualCluster, as YAML; options win',
+      description: 'fields of the spec, or a whole VirtualCluster, as YAML; other options take precedence',
       multiple: true,
     },
-    set: { type: 'string', value: 'KEY=VALUE,…', description: 'a field of the spec', multiple: true },
+    set: {
+      type: 'string',
+      value: 'KEY=VALUE,…',
+      description: 'set a field of the spec, such as isolation.quota.pods=10',
+      multiple: true,
+    },
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait', default: '60' },
     'no-wait': { type: 'boolean', description: 'return once the object exists' },
-    connect: { type: 'boolean', description: 'make it the current context, as "tenantry connect NAME --background"' },
+    'dry-run': {
+      type: 'string',
+      value: '[MODE]',
+      description: 'print the VirtualCluster without creating it: client, or server to have the host validate it',
+      choices: ['none', 'client', 'server'],
+      bare: 'client',
+    },
+    connect: { type: 'boolean', description: 'make it the current context, like "tenantry connect NAME --background"' },
     ...outputOption,
   },
   words: [1, 1],
@@ -64,41 +79,65 @@ export const command: Command = {
     'tenantry create team-b --engine dedicated --weight 5',
     'tenantry create ci --placement single --namespace ci',
     'tenantry create team-c --values team-c.yaml --connect',
+    'tenantry create team-d --set isolation.quota.pods=10 --dry-run',
   ],
 
   async run(input) {
-    const name = input.words[0]!
-    const namespace = namespaceOf(input)
     const timeout = seconds(input, 'timeout') ?? 60
-    const object = objectOf(input, name, namespace)
+    const dryRun = text(input, 'dry-run') ?? 'none'
+    const wait = input.options['no-wait'] !== true
+    if (input.options['connect'] === true && (dryRun !== 'none' || !wait))
+      say(`warning: --connect has no effect with ${wait ? '--dry-run' : '--no-wait'}`)
+    const manifest = objectOf(input, input.words[0]!, namespaceOf(input))
+    const name = manifest.metadata.name!
+    if (dryRun === 'client') {
+      runClientDryRun(manifest, text(input, 'output'))
+      return exitCodes.ok
+    }
     const started = performance.now()
     await using host = await openHost(input)
+    const namespace = await resolveNamespace(host, input)
+    const object = { ...manifest, metadata: { ...manifest.metadata, namespace } }
     try {
+      if (dryRun === 'server') {
+        await runServerDryRun(host, object, text(input, 'output'))
+        return exitCodes.ok
+      }
       await putOnHost(host, object, timeout)
     } catch (error) {
-      if (!isReason(error, 'AlreadyExists')) throw explain(error, `cannot create virtual cluster "${name}"`)
-      throw new CliError(
-        `virtual cluster "${name}" exists already in namespace "${namespace}"`,
-        exitCodes.failed,
-        `Use it with "${host.again(`connect ${name}`)}", or take another name.`,
-      )
+      throw explainRejection(error, host, object)
     }
-    say(`virtual cluster "${name}" created (${Math.round(performance.now() - started)} ms)`)
-    if (input.options['no-wait'] === true) return exitCodes.ok
+    const elapsed = (): string => `(${Math.round(performance.now() - started)} ms)`
+    say(`virtual cluster "${name}" created ${elapsed()}`)
+    if (!wait) return exitCodes.ok
     const silence = await silenceOn(host.client)
     if (silence !== undefined) say(silence)
     const running = await answering(host, { namespace, name, seconds: timeout })
-    say(
-      `virtual cluster "${name}" answers at ${running.status!.endpoint!} (${Math.round(performance.now() - started)} ms)`,
-    )
+    say(`virtual cluster "${name}" is ready at ${running.status!.endpoint!} ${elapsed()}`)
     print(text(input, 'output'), summary(running), () => `${name}\n`)
     if (input.options['connect'] === true) {
       const { connect } = await import('./connect.ts')
-      return await connect(host, { ...input, options: { ...input.options, background: true } })
+      return await connect(host, {
+        ...input,
+        words: [name],
+        options: { ...input.options, namespace, background: true },
+      })
     }
-    say(`go on with: ${host.again(`connect ${name}`)} -- kubectl get namespaces`)
+    say(`next: ${host.again(`connect ${name}`)} -- kubectl get namespaces`)
     return exitCodes.ok
   },
+}
+
+function explainRejection(error: unknown, host: Host, { metadata }: VirtualCluster): CliError {
+  const { name = '', namespace = '' } = metadata
+  const unknown = parseUnknownFields(error)
+  if (unknown.length > 0) return createUnknownFieldsError(name, unknown)
+  if (!isReason(error, 'AlreadyExists')) return explain(error, `cannot create virtual cluster "${name}"`)
+  return new CliError(
+    `virtual cluster "${name}" already exists in namespace "${namespace}"`,
+    exitCodes.failed,
+    `Use it with "${host.again(`connect ${name}`)}", or choose another name.`,
+  )
 }
 
 function objectOf(input: Input, name: string, namespace: string): VirtualCluster {
@@ -136,19 +175,20 @@ interface Which {
 async function answering(host: Host, which: Which): Promise<VirtualCluster> {
   const { name } = which
   const takeBack = lastWords(
-    () => `virtual cluster "${name}" is there and goes on starting; "${host.again(`delete ${name}`)}" removes it`,
+    () =>
+      `virtual cluster "${name}" was created and is still starting; to remove it, run "${host.again(`delete ${name}`)}"`,
   )
   const running = waitFor(host, {
     ...which,
     doing: `virtual cluster "${name}"`,
     done(now) {
       const ready = now?.status?.conditions?.find((condition) => condition.type === 'Ready')
-      // Any other failure is tried again by the manager.
+      // The manager retries every other failure.
       if (now?.status?.phase === 'Failed' && ready?.reason === 'Invalid')
         throw new CliError(
           `virtual cluster "${name}" failed: ${ready.message}`,
           exitCodes.failed,
-          `"${host.again(`delete ${name}`)}" removes it.`,
+          `To remove it, run "${host.again(`delete ${name}`)}".`,
         )
       return now?.status?.phase === 'Running' ? now : undefined
     },

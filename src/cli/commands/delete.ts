@@ -4,42 +4,46 @@ import { hostOptions, seconds, type Command } from '../command.ts'
 import { removeContextsOf } from '../connect/contexts.ts'
 import { CliError, exitCodes, explain } from '../errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
+import { resolveNamespace } from '../namespace.ts'
 import { say } from '../output.ts'
 import { lastWords } from '../signals.ts'
 import { silenceOn } from '../silence.ts'
-import { getVirtualCluster, namespaceOf, waitFor } from '../virtual-clusters.ts'
+import { getVirtualCluster, waitFor } from '../virtual-clusters.ts'
 
 export const command: Command = {
   name: 'delete',
-  summary: 'delete virtual clusters with everything they have on the host',
+  summary: 'delete virtual clusters and all their objects on the host',
   usage: 'delete NAME …|--all [OPTIONS]',
   options: {
     ...hostOptions,
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait', default: '120' },
-    all: { type: 'boolean', description: 'every one of the namespace' },
-    'no-wait': { type: 'boolean', description: 'return once deletion has begun' },
+    all: { type: 'boolean', description: 'delete all virtual clusters in the namespace' },
+    'ignore-not-found': { type: 'boolean', description: 'succeed if a virtual cluster does not exist' },
+    'no-wait': { type: 'boolean', description: 'return once deletion has started' },
   },
   words: [0, Infinity],
   names: true,
-  examples: ['tenantry delete team-a', 'tenantry delete team-a team-b --no-wait'],
+  examples: ['tenantry delete team-a', 'tenantry delete team-a team-b --ignore-not-found --no-wait'],
 
   async run(input) {
-    const namespace = namespaceOf(input)
     const timeout = seconds(input, 'timeout') ?? 120
     const all = input.options['all'] === true
+    // With --all, a virtual cluster that someone else has deleted meanwhile is no failure.
+    const ignoreNotFound = all || input.options['ignore-not-found'] === true
     if (all === input.words.length > 0)
       throw new CliError(
-        all ? '--all and names exclude each other' : `usage: tenantry ${command.usage}`,
+        all ? '--all cannot be used with names' : `usage: tenantry ${command.usage}`,
         exitCodes.usage,
         'See "tenantry help delete".',
       )
     await using host = await openHost(input)
+    const namespace = await resolveNamespace(host, input)
     const names = all ? await everyName(host, namespace) : [...new Set(input.words)]
     if (names.length === 0) say(`there are no virtual clusters in namespace "${namespace}"`)
     const wait = input.options['no-wait'] !== true
     const silence = wait && names.length > 0 ? await silenceOn(host.client) : undefined
     if (silence !== undefined) say(silence)
-    const takeBack = lastWords(() => `${names.join(', ')}: deletion goes on`)
+    const takeBack = lastWords(() => `${names.join(', ')}: deletion continues in the background`)
     const results = await Promise.allSettled(
       names.map((name) => deleteOne(host, { namespace, name, seconds: timeout, wait })),
     )
@@ -51,6 +55,7 @@ export const command: Command = {
           : undefined,
       )
       .filter((error) => error !== undefined)
+      .filter(({ code }) => !(ignoreNotFound && code === exitCodes.notFound))
     const last = errors.pop()
     for (const { message } of errors) say(`tenantry: ${message}`)
     if (last !== undefined) throw last
@@ -77,7 +82,7 @@ async function deleteOne(host: OpenHost, { namespace, name, seconds, wait }: Doo
   const started = performance.now()
   const { uid } = (await getVirtualCluster(host, namespace, name)).metadata
   await host.client.delete(resources.virtualclusters, name, { namespace, preconditions: { uid: uid! } })
-  for (const context of await removeContextsOf(kubeconfigPaths()[0], uid!)) say(`context "${context}" is gone`)
+  for (const context of await removeContextsOf(kubeconfigPaths()[0], uid!)) say(`context "${context}" removed`)
   if (!wait) {
     say(`virtual cluster "${name}" is being deleted`)
     return

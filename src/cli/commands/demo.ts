@@ -26,12 +26,17 @@ const again = (words: string): string => `tenantry ${words}`
 
 export const command: Command = {
   name: 'demo',
-  summary: 'the whole chain on this machine: a host, two virtual clusters, one application in both',
+  summary: 'run a local demo: a host and two virtual clusters with the same application',
   usage: 'demo [--once] [OPTIONS]',
   options: {
     ...runOptions,
-    'data-dir': { type: 'string', value: 'DIR', description: 'where state is kept', default: 'a temporary directory' },
-    once: { type: 'boolean', description: 'end when everything runs' },
+    'data-dir': {
+      type: 'string',
+      value: 'DIR',
+      description: 'directory for stored data',
+      default: 'a temporary directory',
+    },
+    once: { type: 'boolean', description: 'exit once all pods are running' },
   },
   words: [0, 0],
   stays: true,
@@ -89,7 +94,7 @@ async function show(up: Up, step: (line: string) => void): Promise<void> {
           done: (vc) => (vc?.status?.phase === 'Running' ? vc : undefined),
         },
       )
-      step(`virtual cluster "${name}" answers at ${running.status!.endpoint!}`)
+      step(`virtual cluster "${name}" is ready at ${running.status!.endpoint!}`)
       await deploy(up, running, step)
     }),
   )
@@ -134,14 +139,14 @@ async function running(tenant: Client, name: string, step: (line: string) => voi
         const states = pods.list().map((p) => `${p.metadata.name!}=${p['status']?.phase}`)
         fail(
           new CliError(
-            `"${name}": its pods do not run after ${LIMIT} s: ${states.join(', ') || 'there are none'}`,
+            `"${name}": pods are not running after ${LIMIT} s: ${states.join(', ') || 'there are none'}`,
             exitCodes.timeout,
           ),
         )
       }, LIMIT * 1000)
       stop = pods.onEvent(() => {
         const count = pods.list().filter((p) => p['status']?.phase === 'Running').length
-        if (count > told) step(`"${name}": ${count} of ${PODS_EACH} pods run`)
+        if (count > told) step(`"${name}": ${count} of ${PODS_EACH} pods running`)
         told = Math.max(told, count)
         if (count >= PODS_EACH) done()
       })
@@ -188,12 +193,12 @@ async function picture(up: Up): Promise<string> {
 
 function hints(up: Up, dataDir: string, kept: boolean): string {
   return `
-Go on from another terminal:
+Continue in another terminal:
   npx tenantry list
   npx tenantry connect red -- kubectl get pods -A
   kubectl --kubeconfig ${join(dataDir, 'red.kubeconfig')} get all -n ${demoNamespace}
   kubectl --kubeconfig ${up.kubeconfig} get virtualclusters -A     (the host)
 
-Ctrl-C stops everything${kept ? '; the data directory stays' : ' and removes its data'}.
+Ctrl-C stops everything${kept ? '; the data directory is kept' : ' and removes its data'}.
 `
 }

@@ -1,27 +1,53 @@
 import { kubeconfigPaths } from '../../client/kubeconfig.ts'
 import { text, type Command } from '../command.ts'
-import { removeContext } from '../connect/contexts.ts'
+import { readCurrentContext, removeContext } from '../connect/contexts.ts'
 import { CliError, exitCodes } from '../errors.ts'
 import { say } from '../output.ts'
 
 export const command: Command = {
   name: 'disconnect',
-  summary: 'take the context of a virtual cluster out of your kubeconfig, and go back to the one before',
-  usage: 'disconnect NAME [OPTIONS]',
+  summary: "remove a virtual cluster's context from your kubeconfig and switch back to the previous context",
+  usage: 'disconnect [NAME] [OPTIONS]',
   options: {
-    context: { type: 'string', value: 'NAME', description: 'name of the context', default: 'tenantry-NAME' },
+    context: {
+      type: 'string',
+      value: 'NAME',
+      description: 'name of the context',
+      default: 'tenantry-NAME; without NAME, the current context',
+    },
+    'write-kubeconfig': {
+      type: 'string',
+      value: 'FILE',
+      also: ['kubeconfig', 'kube-config'],
+      description: 'kubeconfig file that has the context',
+      default: 'the first file of KUBECONFIG, else ~/.kube/config',
+    },
   },
-  words: [1, 1],
+  words: [0, 1],
   names: true,
-  examples: ['tenantry disconnect team-a'],
+  examples: ['tenantry disconnect', 'tenantry disconnect team-a'],
 
   async run(input) {
-    const context = text(input, 'context') ?? `tenantry-${input.words[0]!}`
-    const file = kubeconfigPaths()[0]
-    // Whoever keeps a port open for it sees that.
+    const [name] = input.words
+    const file = text(input, 'write-kubeconfig') ?? kubeconfigPaths()[0]
+    const context = text(input, 'context') ?? (name === undefined ? await getCurrentContext(file) : `tenantry-${name}`)
+    // A background "connect" notices that its context is gone, and exits.
     if (!(await removeContext(file, context)))
       throw new CliError(`there is no context "${context}" of a virtual cluster in ${file}`, exitCodes.notFound)
-    say(`context "${context}" is gone from ${file}`)
+    say(`context "${context}" removed from ${file}`)
     return exitCodes.ok
   },
+}
+
+/** @throws CliError unless the current context belongs to a virtual cluster */
+async function getCurrentContext(file: string): Promise<string> {
+  const { name, isVirtual } = await readCurrentContext(file)
+  if (name !== undefined && isVirtual) return name
+  throw new CliError(
+    name === undefined
+      ? `${file} has no current context`
+      : `the current context "${name}" was not added by "tenantry connect"`,
+    exitCodes.notFound,
+    'To remove another context, run "tenantry disconnect NAME".',
+  )
 }

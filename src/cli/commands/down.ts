@@ -4,15 +4,20 @@ import { CliError, exitCodes } from '../errors.ts'
 import { say } from '../output.ts'
 import { readState, runs } from '../state.ts'
 
-/** Milliseconds between looks whether a process has ended, which is not this one's child. */
+/** The polling interval in milliseconds. The process is not a child, so there is no exit event. */
 const LOOK = 50
 
 export const command: Command = {
   name: 'down',
-  summary: 'end a running "tenantry up"; its data stays',
+  summary: 'stop a running "tenantry up" and keep its data',
   usage: 'down [OPTIONS]',
   options: {
-    'data-dir': { type: 'string', value: 'DIR', description: 'its data directory', default: 'of the last one started' },
+    'data-dir': {
+      type: 'string',
+      value: 'DIR',
+      description: 'its data directory',
+      default: 'that of the most recently started one',
+    },
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait', default: '60' },
   },
   words: [0, 0],
@@ -22,7 +27,7 @@ export const command: Command = {
     const timeout = seconds(input, 'timeout') ?? 60
     const state = readState(text(input, 'data-dir'))
     if (state === undefined) {
-      say('no "tenantry up" runs')
+      say('"tenantry up" is not running')
       return exitCodes.ok
     }
     const { pid, dataDir } = state
@@ -30,8 +35,8 @@ export const command: Command = {
     say(`stopping "tenantry up" in ${dataDir} …`)
     for (const until = performance.now() + timeout * 1000; runs(state); await delay(LOOK))
       if (performance.now() > until)
-        throw new CliError(`process ${pid} has not ended after ${timeout} s`, exitCodes.timeout)
-    say(`it has ended; "tenantry up --data-dir ${dataDir}" goes on where it was`)
+        throw new CliError(`process ${pid} has not exited after ${timeout} s`, exitCodes.timeout)
+    say(`stopped; start it again with "tenantry up --data-dir ${dataDir}"`)
     return exitCodes.ok
   },
 }

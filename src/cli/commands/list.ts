@@ -1,10 +1,12 @@
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
+import { isReason } from '../../machinery/status.ts'
 import type { VirtualCluster } from '../../manager/virtual-cluster.ts'
 import { annotations, labels } from '../../syncer/identity.ts'
 import { hostOptions, outputOption, text, type Command } from '../command.ts'
 import { exitCodes, explain } from '../errors.ts'
 import { openHost } from '../host.ts'
+import { listVirtualClusters } from '../namespace.ts'
 import { print, say, table } from '../output.ts'
 import { silenceOn } from '../silence.ts'
 import { age, summary } from '../virtual-clusters.ts'
@@ -17,26 +19,34 @@ export const command: Command = {
   usage: 'list [OPTIONS]',
   options: {
     ...hostOptions,
-    namespace: { ...hostOptions['namespace']!, default: 'all' },
-    'all-namespaces': { type: 'boolean', short: 'A', description: 'those of all namespaces, as without --namespace' },
+    namespace: { ...hostOptions['namespace']!, default: "all, or the context's namespace if you may not list all" },
+    'all-namespaces': { type: 'boolean', short: 'A', description: 'list all namespaces, even with --namespace' },
+    selector: {
+      type: 'string',
+      short: 'l',
+      value: 'SELECTOR',
+      description: 'label selector, such as team=shop or "stage in (dev,test)"',
+    },
     output: { ...outputOption['output']!, description: FORMATS.join(', '), choices: FORMATS },
   },
   words: [0, 0],
-  examples: ['tenantry list', 'tenantry list --output wide', 'tenantry list --output json'],
+  examples: ['tenantry list', 'tenantry list --output wide', 'tenantry list --selector team=shop --output json'],
 
   async run(input) {
     await using host = await openHost(input)
-    const namespace = input.options['all-namespaces'] === true ? undefined : text(input, 'namespace')
     const format = text(input, 'output')
     try {
-      const { items } = await host.client.list<VirtualCluster>(
-        resources.virtualclusters,
-        namespace === undefined ? {} : { namespace },
-      )
+      const items = await listVirtualClusters(host, input)
+      const selector = text(input, 'selector')
       const tabular = format === undefined || format === 'table' || format === 'wide'
       if (items.length === 0 && tabular)
-        say(`no virtual clusters; "${host.again('create NAME', 'namespace')}" makes one`)
-      else if (format === 'name') process.stdout.write(items.map(({ metadata }) => `${metadata.name!}\n`).join(''))
+        say(
+          selector === undefined
+            ? `no virtual clusters; create one with "${host.again('create NAME')}"`
+            : `no virtual clusters match the selector "${selector}"`,
+        )
+      else if (format === 'name')
+        print(format, items, () => items.map(({ metadata }) => `${metadata.name!}\n`).join(''))
       else {
         const pods = format === 'wide' ? await podCounts(host.client) : undefined
         print(format, items.map(summary), () => tableOf(items, pods))
@@ -50,8 +60,11 @@ export const command: Command = {
   },
 }
 
-/** `pods`: for a wide one. */
-function tableOf(items: readonly VirtualCluster[], pods: ReadonlyMap<string, number> | undefined): string {
+/** Formats the number of pods of a virtual cluster. */
+type PodCounter = (cluster: VirtualCluster) => string
+
+/** The table is wide when `pods` is given. */
+function tableOf(items: readonly VirtualCluster[], pods: PodCounter | undefined): string {
   const reasons = items.map(reasonOf)
   const troubled = reasons.some((reason) => reason !== '')
   const wide = pods === undefined ? [] : ['NODE VIEW', 'WEIGHT', 'PODS']
@@ -64,26 +77,26 @@ function tableOf(items: readonly VirtualCluster[], pods: ReadonlyMap<string, num
     vc.spec.engine,
     vc.spec.placement,
     age(vc),
-    ...(pods === undefined
-      ? []
-      : [vc.spec.nodeView, `${vc.spec.weight}`, `${pods.get(`${vc.metadata.namespace!}/${vc.metadata.name!}`) ?? 0}`]),
+    ...(pods === undefined ? [] : [vc.spec.nodeView, `${vc.spec.weight}`, pods(vc)]),
     ...(troubled ? [reasons[i]!] : []),
   ])
   return table(troubled ? [...header, 'REASON'] : header, rows)
 }
 
-/** Why one does not run; '' for those that do. */
+/** Returns why a virtual cluster is not running, or an empty string. */
 function reasonOf({ status }: VirtualCluster): string {
-  if (status === undefined) return 'no manager has taken it up'
+  if (status === undefined) return 'no manager has reconciled it yet'
   const ready = status.conditions?.find(({ type }) => type === 'Ready')
   return status.phase === 'Running' || ready === undefined ? '' : ready.message
 }
 
-/** Pods on the host, by `namespace/name` of their virtual cluster. */
-async function podCounts(host: Client): Promise<Map<string, number>> {
-  const { items } = await host.list(resources.pods, { labelSelector: labels.cluster })
-  return items.reduce((counts, { metadata }) => {
-    const cluster = metadata.annotations?.[annotations.cluster] ?? ''
-    return counts.set(cluster, (counts.get(cluster) ?? 0) + 1)
-  }, new Map<string, number>())
+async function podCounts(host: Client): Promise<PodCounter> {
+  try {
+    const { items } = await host.list(resources.pods, { labelSelector: labels.cluster })
+    const pods = Map.groupBy(items, ({ metadata }) => metadata.annotations?.[annotations.cluster])
+    return ({ metadata }) => `${pods.get(`${metadata.namespace!}/${metadata.name!}`)?.length ?? 0}`
+  } catch (error) {
+    if (!isReason(error, 'Forbidden')) throw error
+    return () => '<unknown>'
+  }
 }

@@ -12,22 +12,22 @@ const KUBELET = '127.0.0.1:10250'
 
 export const command: Command = {
   name: 'node-tunnel',
-  summary: 'give the API server a way to the kubelet of a node that it does not reach',
+  summary: 'run a reverse tunnel to a kubelet that the API server cannot reach directly',
   usage: 'node-tunnel [OPTIONS]',
   options: {
     kubeconfig: {
       type: 'string',
       value: 'FILE',
-      description: 'the cluster of the node',
-      default: 'the current kubeconfig, else that of the pod it runs in',
+      description: 'kubeconfig of the cluster that the node belongs to',
+      default: 'the current kubeconfig, else the service account of the pod',
     },
     node: {
       type: 'string',
       value: 'NAME',
-      description: 'the node that it runs on',
-      default: '$NODE_NAME, else the name of this machine',
+      description: 'name of this node',
+      default: '$NODE_NAME, else the hostname',
     },
-    kubelet: { type: 'string', value: 'HOST:PORT', description: 'where its kubelet listens', default: KUBELET },
+    kubelet: { type: 'string', value: 'HOST:PORT', description: 'address of the kubelet', default: KUBELET },
   },
   words: [0, 0],
   examples: ['tenantry node-token team-a --tunnel registry.example/tenantry:0.1.0'],
@@ -68,6 +68,10 @@ export const command: Command = {
 function placeOf(given: string): { readonly host: string; readonly port: number } {
   const [, bracketed, plain, port] = /^(?:\[([\da-f:.]+)\]|([^:]+)):(\d{1,5})$/i.exec(given) ?? []
   if (port === undefined)
-    throw new CliError(`--kubelet ${given} is no address with a port`, exitCodes.usage, `Give one such as ${KUBELET}.`)
+    throw new CliError(
+      `--kubelet ${given} is not an address with a port`,
+      exitCodes.usage,
+      `Use a value such as ${KUBELET}.`,
+    )
   return { host: bracketed ?? plain!, port: Number(port) }
 }

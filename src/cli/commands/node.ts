@@ -8,22 +8,22 @@ import { interrupted } from '../signals.ts'
 
 export const command: Command = {
   name: 'node',
-  summary: 'lead pods of a node to Services where the rules of the node do not',
+  summary: 'run the node agent, a Service proxy for pods that bypass kube-proxy',
   usage: 'node [OPTIONS]',
   options: {
     kubeconfig: {
       type: 'string',
       value: 'FILE',
-      description: 'the host cluster',
-      default: 'that of the pod it runs in, else the current kubeconfig',
+      description: 'kubeconfig of the host cluster',
+      default: 'the service account in a pod, else the current kubeconfig',
     },
     node: {
       type: 'string',
       value: 'NAME',
-      description: 'the node that it runs on',
-      default: '$NODE_NAME, else the name of this machine',
+      description: 'name of this node',
+      default: '$NODE_NAME, else the hostname',
     },
-    wait: { type: 'boolean', description: 'wait until it has led the pod that this runs in, and end' },
+    wait: { type: 'boolean', description: 'wait until the node agent routes Service traffic for this pod, then exit' },
   },
   words: [0, 0],
   examples: ['tenantry install --set nodeServices.enabled=true'],
@@ -31,7 +31,9 @@ export const command: Command = {
   async run(input) {
     if (input.options['wait'] === true) {
       const { rulesStand } = await import('../../dataplane/gate.ts')
-      await rulesStand(() => say('this pod has no Services yet: it waits for "tenantry node" on its node'))
+      await rulesStand(() =>
+        say('this pod cannot reach Services yet: waiting for the node agent ("tenantry node") on its node'),
+      )
       return exitCodes.ok
     }
     const ended = interrupted()
@@ -44,7 +46,7 @@ export const command: Command = {
     const log = createStderrLog('info')
     const services = new NodeServices({ client: host.client, node, clock: systemClock, log, find: findPlaces })
     services.start()
-    log.info('leads pods to Services', { node })
+    log.info('routing Service traffic for pods', { node })
     await ended
     services.stop()
     return exitCodes.ok

@@ -21,8 +21,13 @@ export const command: Command = {
   summary: 'join simulated nodes to any cluster',
   usage: 'nodes --kubeconfig FILE [--nodes N]',
   options: {
-    kubeconfig: { type: 'string', value: 'FILE', description: 'the cluster', default: 'the current kubeconfig' },
-    nodes: { type: 'string', value: 'N', description: 'how many', default: '3' },
+    kubeconfig: {
+      type: 'string',
+      value: 'FILE',
+      description: 'kubeconfig of the cluster',
+      default: 'the current kubeconfig',
+    },
+    nodes: { type: 'string', value: 'N', description: 'number of nodes', default: '3' },
   },
   words: [0, 0],
   stays: true,
@@ -42,7 +47,7 @@ export const command: Command = {
 /** Until it is to end, or somebody has taken the Lease. */
 async function simulate(host: OpenHost, nodes: number, signal: AbortSignal): Promise<void> {
   const there = await host.client.list(resources.nodes).catch((error: unknown) => {
-    throw explain(error, `no nodes can join ${host.label}`)
+    throw explain(error, `cannot join nodes to ${host.label}`)
   })
   const log = createStderrLog('info')
   const over = Promise.withResolvers<void>()
@@ -64,9 +69,9 @@ async function simulate(host: OpenHost, nodes: number, signal: AbortSignal): Pro
     await tenure.take({ namespace: LEASE.namespace, data: randomUUID() }, signal)
   } catch (error) {
     if (signal.aborted) return
-    if (!(error instanceof TakenError)) throw explain(error, `no nodes can join ${host.label}`)
-    const hint = 'End it first, or start it with as many nodes as you need.'
-    throw new CliError(`another "tenantry nodes" simulates nodes of ${host.label} already`, exitCodes.failed, hint)
+    if (!(error instanceof TakenError)) throw explain(error, `cannot join nodes to ${host.label}`)
+    const hint = 'Stop it first, or restart it with the number of nodes that you need.'
+    throw new CliError(`another "tenantry nodes" is already simulating nodes for ${host.label}`, exitCodes.failed, hint)
   }
   const engine = new ControllerEngine({ log })
   const client = new FencedClient(host.client, tenure)

@@ -3,7 +3,7 @@ import { setPaused } from '../pausing.ts'
 
 export const command: Command = {
   name: 'resume',
-  summary: 'let a paused virtual cluster go on',
+  summary: 'resume a paused virtual cluster',
   usage: 'resume NAME [OPTIONS]',
   options: {
     ...hostOptions,

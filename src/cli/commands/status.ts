@@ -1,18 +1,22 @@
 import { resources } from '../../client/resources.ts'
 import type { Client } from '../../client/contract.ts'
-import { STATE } from '../../manager/virtual-cluster.ts'
+import { STATE, type VirtualCluster } from '../../manager/virtual-cluster.ts'
 import { labels } from '../../syncer/identity.ts'
 import { isReason } from '../../machinery/status.ts'
+import type { QuotaRow } from '../../ui/contract.ts'
+import { listQuotaUsage } from '../../ui/quota.ts'
 import { hostOptions, outputOption, text, type Command } from '../command.ts'
 import { explain } from '../errors.ts'
 import { openHost } from '../host.ts'
+import { resolveNamespace } from '../namespace.ts'
 import { print, say, table } from '../output.ts'
+import { formatCount } from '../plural.ts'
 import { silenceOn } from '../silence.ts'
-import { age, getVirtualCluster, namespaceOf, summary } from '../virtual-clusters.ts'
+import { age, getVirtualCluster, summary } from '../virtual-clusters.ts'
 
 export const command: Command = {
   name: 'status',
-  summary: 'show a virtual cluster, its conditions and what it has on the host',
+  summary: "show a virtual cluster's conditions, quota use and objects on the host",
   usage: 'status NAME [OPTIONS]',
   options: { ...hostOptions, ...outputOption },
   words: [1, 1],
@@ -23,9 +27,10 @@ export const command: Command = {
     const name = input.words[0]!
     await using host = await openHost(input)
     try {
-      const object = await getVirtualCluster(host, namespaceOf(input), name)
+      const object = await getVirtualCluster(host, await resolveNamespace(host, input), name)
       const onHost = await footprint(host.client, object.metadata.annotations?.[STATE] ?? object.metadata.uid!)
       const conditions = object.status?.conditions ?? []
+      const quota = listQuotaUsage(object)
       print(text(input, 'output'), { ...summary(object), onHost }, () =>
         [
           `Name:       ${name}`,
@@ -36,11 +41,13 @@ export const command: Command = {
           `Placement:  ${object.spec.placement}`,
           `Node view:  ${object.spec.nodeView}`,
           `Weight:     ${object.spec.weight}`,
+          `Store:      ${formatStore(object)}`,
           `Age:        ${age(object)}`,
-          `On host:    ${onHost === undefined ? 'only who may list pods of all namespaces knows' : told(onHost)}`,
+          `On host:    ${onHost === undefined ? 'unknown: no permission to list objects in all namespaces' : formatFootprint(onHost)}`,
           '',
+          ...(quota.length === 0 ? [] : [formatQuota(quota)]),
           conditions.length === 0
-            ? 'No manager has taken it up yet.\n'
+            ? 'No manager has reconciled it yet.\n'
             : table(
                 ['CONDITION', 'STATUS', 'REASON', 'MESSAGE'],
                 conditions.map((c) => [c.type, c.status, c.reason, c.message]),
@@ -64,10 +71,28 @@ interface Footprint {
   readonly namespaces: readonly string[]
 }
 
-const told = ({ pods, services, configMaps, secrets, namespaces }: Footprint): string =>
-  `${pods} pods, ${services} services, ${configMaps} config maps, ${secrets} secrets, ${namespaces.length} namespaces`
+function formatFootprint({ pods, services, configMaps, secrets, namespaces }: Footprint): string {
+  return [
+    formatCount(pods, 'pod'),
+    formatCount(services, 'service'),
+    formatCount(configMaps, 'config map'),
+    formatCount(secrets, 'secret'),
+    formatCount(namespaces.length, 'namespace'),
+  ].join(', ')
+}
 
-/** What of a cluster is on the host; undefined for those who may not see it. */
+function formatStore({ status }: VirtualCluster): string {
+  return status?.store === undefined ? '<unknown>' : `${status.store.used} of ${status.store.limit}`
+}
+
+function formatQuota(quota: readonly QuotaRow[]): string {
+  return table(
+    ['QUOTA', 'USED', 'LIMIT'],
+    quota.map(({ resource, used = '<unknown>', limit, full }) => [resource, used, full ? `${limit} (full)` : limit]),
+  )
+}
+
+/** Counts a virtual cluster's objects on the host. Returns undefined if the user may not list them. */
 async function footprint(host: Client, state: string): Promise<Footprint | undefined> {
   const labelSelector = `${labels.cluster}=${state}`
   const kinds = ['pods', 'services', 'configmaps', 'secrets', 'namespaces'] as const

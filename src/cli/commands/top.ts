@@ -1,24 +1,24 @@
-import { resources } from '../../client/resources.ts'
 import type { VirtualCluster } from '../../manager/virtual-cluster.ts'
 import { hostOptions, outputOption, text, type Command } from '../command.ts'
 import { exitCodes, explain } from '../errors.ts'
 import { openHost } from '../host.ts'
+import { listVirtualClusters, resolveNamespace } from '../namespace.ts'
 import { print, say, table } from '../output.ts'
 import type { Used } from '../../ui/contract.ts'
 import { sumOf } from '../../ui/measures.ts'
 import { usageOn, type PodUsage, type Usage } from '../usage.ts'
-import { getVirtualCluster, namespaceOf } from '../virtual-clusters.ts'
+import { getVirtualCluster } from '../virtual-clusters.ts'
 
 export const command: Command = {
   name: 'top',
-  summary: 'show what virtual clusters use on the host, or the pods of one',
+  summary: 'show the CPU and memory of all virtual clusters, or of the pods of one',
   usage: 'top [NAME] [OPTIONS]',
   options: {
     ...hostOptions,
-    namespace: { ...hostOptions['namespace']!, default: 'all; of a NAME tenantry' },
+    namespace: { ...hostOptions['namespace']!, default: 'all; tenantry if NAME is given' },
     'sort-by': {
       type: 'string',
-      value: 'WHAT',
+      value: 'COLUMN',
       description: 'cpu, memory or name',
       default: 'cpu',
       choices: ['cpu', 'memory', 'name'],
@@ -36,27 +36,23 @@ export const command: Command = {
     const format = text(input, 'output')
     try {
       if (name === undefined) {
-        const namespace = text(input, 'namespace')
-        const where = namespace === undefined ? {} : { namespace }
-        const [{ items }, usage] = await Promise.all([
-          host.client.list<VirtualCluster>(resources.virtualclusters, where),
-          usageOn(host.client),
-        ])
+        const items = await listVirtualClusters(host, input)
+        const usage = await usageOn(host.client, items)
         const rows = sorted(
           items.map((object) => totalOf(object, usage)),
           by,
         )
-        print(format, rows, () => clustersTable(rows))
+        print(format, rows, () => clustersTable(rows, usage))
         tellUnknown(usage)
       } else {
-        const { metadata } = await getVirtualCluster(host, namespaceOf(input), name)
-        const usage = await usageOn(host.client, `${metadata.namespace!}/${name}`)
+        const cluster = await getVirtualCluster(host, await resolveNamespace(host, input), name)
+        const usage = await usageOn(host.client, [cluster])
         const rows = sorted(usage.pods, by)
-        print(format, rows, () => podsTable(rows))
+        print(format, rows, () => podsTable(rows, usage))
         tellUnknown(usage)
       }
     } catch (error) {
-      throw explain(error, 'cannot show what is used')
+      throw explain(error, 'cannot show resource usage')
     }
     return exitCodes.ok
   },
@@ -68,12 +64,12 @@ interface Row {
   readonly namespace: string
   readonly name: string
   readonly requests: Used
+  readonly limits: Used
   readonly used?: Used
 }
 
 interface Total extends Row {
   readonly pods: number
-  readonly limits: Used
   /** Milliseconds, see VirtualClusterStatus. */
   readonly wait?: number
 }
@@ -91,7 +87,7 @@ function totalOf({ metadata, status }: VirtualCluster, { pods, measured }: Usage
   }
 }
 
-/** Who uses most comes first; where that is not known, who asks for most. */
+/** Sorts by descending usage, or by requests where usage is unknown. */
 function sorted<T extends Row>(rows: readonly T[], by: Order): T[] {
   const names = (a: Row, b: Row): number => a.namespace.localeCompare(b.namespace) || a.name.localeCompare(b.name)
   if (by === 'name') return rows.toSorted(names)
@@ -99,37 +95,46 @@ function sorted<T extends Row>(rows: readonly T[], by: Order): T[] {
   return rows.toSorted((a, b) => much(b) - much(a) || names(a, b))
 }
 
-const clustersTable = (rows: readonly Total[]): string =>
-  table(
-    ['NAME', 'NAMESPACE', 'PODS', 'CPU', 'MEMORY', 'CPU REQUESTED', 'MEMORY REQUESTED', 'CHANGES WAIT'],
-    rows.map(({ name, namespace, pods, used, requests, wait }) => [
-      name,
-      namespace,
-      `${pods}`,
-      ...shown(used),
-      ...shown(requests),
-      wait === undefined ? '<none>' : `${wait}ms`,
+function clustersTable(rows: readonly Total[], usage: Usage): string {
+  return table(
+    ['NAME', 'NAMESPACE', 'PODS', ...listAmountHeaders(usage), 'SYNC LATENCY'],
+    rows.map((row) => [
+      row.name,
+      row.namespace,
+      `${row.pods}`,
+      ...listAmountCells(row, usage),
+      row.wait === undefined ? '<none>' : `${row.wait}ms`,
     ]),
   )
+}
 
-const podsTable = (rows: readonly PodUsage[]): string =>
-  table(
-    ['NAMESPACE', 'NAME', 'CPU', 'MEMORY', 'CPU REQUESTED', 'MEMORY REQUESTED', 'NODE'],
-    rows.map(({ namespace, name, used, requests, host }) => [
-      namespace,
-      name,
-      ...shown(used),
-      ...shown(requests),
-      host.node ?? '<none>',
-    ]),
+function podsTable(rows: readonly PodUsage[], usage: Usage): string {
+  return table(
+    ['NAMESPACE', 'NAME', ...listAmountHeaders(usage), 'NODE'],
+    rows.map((row) => [row.namespace, row.name, ...listAmountCells(row, usage), row.host.node ?? '<none>']),
   )
+}
 
-/** As kubectl shows them. */
-function shown(amounts: Used | undefined): [string, string] {
+/** Without a metrics API, limits replace the usage columns, which would be empty. */
+function listAmountHeaders({ measured }: Usage): string[] {
+  const requests = ['CPU REQUESTED', 'MEMORY REQUESTED']
+  return measured ? ['CPU', 'MEMORY', ...requests] : [...requests, 'CPU LIMIT', 'MEMORY LIMIT']
+}
+
+function listAmountCells({ used, requests, limits }: Row, { measured }: Usage): string[] {
+  return (measured ? [used, requests] : [requests, limits]).flatMap(formatAmounts)
+}
+
+/** Uses kubectl's units up to 10 cores and 10 GiB, and whole units above. Every cell is a valid quantity. */
+function formatAmounts(amounts: Used | undefined): [cpu: string, memory: string] {
   if (amounts === undefined) return ['<unknown>', '<unknown>']
-  return [`${Math.round(amounts.cpu)}m`, `${Math.round(amounts.memory / 2 ** 20)}Mi`]
+  const [millicores, mebibytes] = [Math.round(amounts.cpu), Math.round(amounts.memory / 2 ** 20)]
+  return [
+    millicores < 10_000 ? `${millicores}m` : `${Math.round(millicores / 100) / 10}`,
+    mebibytes < 10_240 ? `${mebibytes}Mi` : `${Math.round(mebibytes / 102.4) / 10}Gi`,
+  ]
 }
 
 function tellUnknown({ measured }: Usage): void {
-  if (!measured) say('what is used is not known: the host serves no metrics API (metrics-server), or not to you')
+  if (!measured) say('usage unavailable (no metrics-server on the host, or no permission): showing requests and limits')
 }

@@ -8,14 +8,14 @@ import { interrupted } from '../signals.ts'
 
 export const command: Command = {
   name: 'ui',
-  summary: 'show virtual clusters, their pods and what is wrong, live, in the browser',
+  summary: 'open a live, read-only dashboard of virtual clusters and their pods',
   usage: 'ui [OPTIONS]',
   options: {
     kubeconfig: hostOptions['kubeconfig']!,
     'host-context': hostOptions['host-context']!,
     'data-dir': hostOptions['data-dir']!,
-    port: { type: 'string', value: 'PORT', description: 'port on this machine', default: 'a free one' },
-    'no-open': { type: 'boolean', description: 'print the link only' },
+    port: { type: 'string', value: 'PORT', description: 'port on this machine', default: 'a free port' },
+    'no-open': { type: 'boolean', description: 'print the link without opening a browser' },
   },
   words: [0, 0],
   stays: true,
@@ -51,14 +51,14 @@ export const command: Command = {
       files: await pageFiles(),
     })
     process.stdout.write(`${ui.link}\n`)
-    say('open until Ctrl-C; it shows and changes nothing')
+    say('the dashboard is read-only; press Ctrl-C to stop')
     if (input.options['no-open'] !== true) await open(ui.link)
     await ended
     return exitCodes.ok
   },
 }
 
-/** With what the desktop has for links; a machine without one has the line above. */
+/** Opens the link in the desktop's browser. Does nothing on a machine without a desktop. */
 async function open(link: string): Promise<void> {
   const { spawn } = await import('node:child_process')
   const [program, ...words] = process.platform === 'darwin' ? ['open'] : process.platform === 'win32' ? ['explorer'] : ['xdg-open'] // prettier-ignore

@@ -20,7 +20,7 @@ export const command: Command = {
   summary: 'run an embedded host cluster with simulated nodes, and the manager',
   usage: 'up [OPTIONS]',
   options: {
-    detach: { type: 'boolean', short: 'd', description: 'go on behind this command, until "tenantry down"' },
+    detach: { type: 'boolean', short: 'd', description: 'run in the background until "tenantry down"' },
     ...runOptions,
     ...reachOptions,
     ...rulesOptions,
@@ -34,7 +34,7 @@ export const command: Command = {
     if (input.options['detach'] === true) {
       const words = wordsOf(command, { ...input, options: { ...input.options, detach: undefined } })
       process.stdout.write(`${await goOnBehind(words, logOf(dataDirOf(input)))}\n`)
-      say('"tenantry down" ends it')
+      say('stop it with "tenantry down"')
       return exitCodes.ok
     }
     const ended = interrupted()
@@ -53,19 +53,19 @@ export interface Up {
   readonly dataDir: string
   /** Admin kubeconfig file of the host. */
   readonly kubeconfig: string
-  /** The line that says that it runs. */
+  /** The line that reports readiness. Scripts wait for it. */
   readonly ready: string
   stop(): Promise<void>
 }
 
-/** What it writes when it goes on behind its command. */
+/** The log file of a detached `up`. */
 const logOf = (dataDir: string): string => join(dataDir, 'up.log')
 
 function dataDirOf(input: Input): string {
   return resolve(text(input, 'data-dir') ?? defaultDataDir())
 }
 
-/** Starts what `up` runs and tells other commands of it. */
+/** Starts the embedded host and the manager, and writes the state file by which other commands find them. */
 export async function startUp(input: Input, dataDir = dataDirOf(input)): Promise<Up> {
   const port = integer(input, 'port', 0, 65_535)
   const nodes = integer(input, 'nodes', 0, 10_000)
@@ -73,9 +73,9 @@ export async function startUp(input: Input, dataDir = dataDirOf(input)): Promise
   const other = readState(dataDir)
   if (other !== undefined && other.dataDir === dataDir && other.pid !== process.pid) {
     throw new CliError(
-      `"tenantry up" runs already in ${dataDir} (process ${other.pid})`,
+      `"tenantry up" is already running in ${dataDir} (process ${other.pid})`,
       exitCodes.failed,
-      'Use it, or give another directory with --data-dir.',
+      'Use it, or choose another directory with --data-dir.',
     )
   }
   const { LocalHost } = await import('../../manager/local.ts')
@@ -97,9 +97,9 @@ export async function startUp(input: Input, dataDir = dataDirOf(input)): Promise
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error
     throw new CliError(
-      `port ${port ?? 0} is taken`,
+      `port ${port ?? 0} is already in use`,
       exitCodes.failed,
-      'Give another one with --port, or none to get a free one.',
+      'Choose another port with --port, or leave the option out to get a free port.',
     )
   }
   await ensureNamespace({ client: local.cluster.client }, DEFAULT_NAMESPACE)

@@ -7,7 +7,6 @@ import { existsSync } from 'node:fs'
 import { chmod, mkdir, open, readFile, realpath, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { dump } from 'js-yaml'
 import type { ContextSource } from '../../client/connection.ts'
 import {
   formatKubeconfig,
@@ -17,8 +16,10 @@ import {
   type Config,
   type Named,
 } from '../../client/kubeconfig.ts'
+import { textOf } from '../../machinery/codec/text.ts'
 import { subjectOf } from '../../machinery/pki/certificate.ts'
 import { CliError, exitCodes } from '../errors.ts'
+import { updateYamlText } from './yaml-edit.ts'
 
 /** Which virtual cluster a context leads to. */
 export interface Leads {
@@ -44,8 +45,8 @@ export interface Found {
 /** A name that belongs to somebody else. */
 export class ContextTaken extends CliError {
   constructor(file: string, name: string) {
-    const message = `${file} has a context, cluster or user "${name}" of somebody else`
-    super(message, exitCodes.failed, 'It stays as it is. Give another name, or another file.')
+    const message = `${file} already has a context, cluster or user "${name}" that Tenantry did not create`
+    super(message, exitCodes.failed, 'The file is unchanged. Choose another name or another file.')
   }
 }
 
@@ -106,6 +107,18 @@ function found(config: Config, name: string): Found | undefined {
 /** A context of ours; undefined when none has this name. */
 export async function contextIn(file: string, name: string): Promise<Found | undefined> {
   return existsSync(file) ? found(readConfig(await readFile(file), file), name) : undefined
+}
+
+/** Returns the name of the file's current context, and whether "tenantry connect" has added that context. */
+export async function readCurrentContext(file: string): Promise<{ name: string | undefined; isVirtual: boolean }> {
+  const config = existsSync(file) ? readConfig(await readFile(file), file) : {}
+  const name = config['current-context'] || undefined
+  const context = name === undefined ? undefined : found(config, name)
+  // "tenantry cluster" marks its contexts too, but names no virtual cluster in the mark.
+  return {
+    name,
+    isVirtual: context !== undefined && (context.mark === undefined || context.mark.cluster !== undefined),
+  }
 }
 
 /**
@@ -206,12 +219,13 @@ async function change(file: string, edit: (config: Config) => Config): Promise<v
   await mkdir(dirname(file), { recursive: true, mode: 0o700 })
   const target = existsSync(file) ? await realpath(file) : file
   await locked(`${target}.lock`, async () => {
-    const before = existsSync(target) ? readConfig(await readFile(target), target) : {}
+    const content = existsSync(target) ? await readFile(target) : new Uint8Array()
+    const before = readConfig(content, target)
     const after = edit(before)
     if (after === before) return
     const temporary = `${target}.${randomBytes(6).toString('hex')}`
     try {
-      await writeFile(temporary, dump(after, { lineWidth: -1 }), { mode: 0o600, flag: 'wx' })
+      await writeFile(temporary, updateYamlText(textOf(content), after), { mode: 0o600, flag: 'wx' })
       await chmod(temporary, 0o600)
       await rename(temporary, target)
     } finally {
@@ -229,7 +243,11 @@ async function locked(lock: string, run: () => Promise<void>): Promise<void> {
       break
     } catch (error) {
       if ((error as { code?: string }).code !== 'EEXIST') throw error
-      if (attempt >= 250) throw new KubeconfigError(`another program holds ${lock}; remove it if there is none`, error)
+      if (attempt >= 250)
+        throw new KubeconfigError(
+          `another program holds ${lock}; remove that file if no such program is running`,
+          error,
+        )
       await delay(20)
     }
   }

@@ -57,12 +57,16 @@ export async function keep(
 ): Promise<void> {
   const ended = interrupted()
   const ready = (): void => {
-    say(`context "${context}" is in ${file} and is the current one, as long as this command runs`)
+    say(`context "${context}" added to ${file} and set as current until this command exits`)
     announce('connected')
   }
   const held = { name: context, kubeconfig, server, leads }
   const how = await holdContext(file, held, ready, Promise.race([ended, deleted(host.client, cluster)]))
-  say(how === 'taken' ? `context "${context}" was taken away` : `context "${context}" is gone from ${file}`)
+  say(
+    how === 'taken'
+      ? `context "${context}" was removed or replaced by another command`
+      : `context "${context}" removed from ${file}`,
+  )
 }
 
 /** Resolves when a virtual cluster is no more. */

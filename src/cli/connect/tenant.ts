@@ -12,7 +12,7 @@ import { reach } from './way.ts'
 export async function openTenant(host: OpenHost, cluster: VirtualCluster, ways: AsyncDisposableStack): Promise<Client> {
   const own = parseKubeconfig(await kubeconfigOf(host, cluster))
   const { way, connection } = await reach(host.client, cluster, own)
-  if (way === 'nowhere') throw new Error('it is not reached from here')
+  if (way === 'nowhere') throw new Error('the virtual cluster is unreachable from this machine')
   if (way === 'straight') return new HttpsClient(connection)
   return new HttpsClient(ways.use(await openPort(host, way, own, undefined)).connection)
 }

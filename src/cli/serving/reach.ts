@@ -7,16 +7,20 @@ export const reachOptions: Command['options'] = {
   'allow-calls': {
     type: 'string',
     value: 'CIDR,…',
-    description: 'addresses that webhooks and API services of tenants may have, although they are denied',
+    also: ['egress-allow'],
+    description: "addresses that tenants' webhooks and API services may use, even if otherwise denied",
   },
   'deny-calls': {
     type: 'string',
     value: 'CIDR,…',
-    description: 'addresses that they may not have, beside loopback, link-local and metadata services',
+    also: ['egress-deny'],
+    description:
+      "addresses that tenants' webhooks and API services may not use, in addition to loopback, link-local and metadata addresses",
   },
   'local-calls': {
     type: 'boolean',
-    description: 'they call this machine only, and what --allow-calls names (always so on an embedded host)',
+    also: ['egress-local-only'],
+    description: "restrict tenants' API servers to this machine and --allow-calls; always on for an embedded host",
   },
 }
 

@@ -1,0 +1,63 @@
+/** The destination of a backup. An existing file is replaced only by a complete backup. */
+import { open, rename, rm, stat } from 'node:fs/promises'
+import type { Writable } from 'node:stream'
+import { finished } from 'node:stream/promises'
+import { CliError, exitCodes } from '../errors.ts'
+import { say } from '../output.ts'
+
+/** Disposing of an output that was not committed leaves the destination file as it was. */
+export interface BackupOutput extends AsyncDisposable {
+  readonly stream: Writable
+  commit(): Promise<void>
+}
+
+/** Opens a file, or standard output if `file` is undefined. @throws CliError */
+export async function openOutput(
+  file: string | undefined,
+  { overwrite }: { overwrite: boolean },
+): Promise<BackupOutput> {
+  if (file === undefined)
+    return { stream: ignoreErrorEvents(process.stdout), commit: async () => {}, [Symbol.asyncDispose]: async () => {} }
+  const existing = await stat(file).catch(() => undefined)
+  if (existing?.isFile() === true && !overwrite)
+    throw new CliError(`${file} already exists`, exitCodes.failed, 'Choose another file, or leave out --no-clobber.')
+  if (existing?.isDirectory() === true) throw new CliError(`cannot write ${file}: it is a directory`, exitCodes.usage)
+  // A rename would replace a device or a named pipe with a regular file.
+  const partial = existing === undefined || existing.isFile() ? `${file}.part` : undefined
+  const handle = await open(partial ?? file, 'w', 0o600).catch((error: unknown) => {
+    throw new CliError(`cannot write ${file}: ${(error as Error).message}`, exitCodes.usage)
+  })
+  const stream = ignoreErrorEvents(handle.createWriteStream())
+  return {
+    stream,
+    async commit() {
+      await finished(stream.end())
+      if (partial === undefined) return
+      await rename(partial, file)
+      if (existing !== undefined && existing.size > 0)
+        say(`warning: replaced the existing file ${file}; --no-clobber prevents this`)
+    },
+    async [Symbol.asyncDispose]() {
+      stream.destroy()
+      if (partial !== undefined) await rm(partial, { force: true })
+    },
+  }
+}
+
+/** Write errors reach the caller through `writeChunk`. Without a listener, the event would also crash the process. */
+function ignoreErrorEvents(stream: Writable): Writable {
+  return stream.on('error', () => {})
+}
+
+/** Resolves when the stream has processed the chunk, which applies backpressure. Leaves no listener on the stream. */
+export function writeChunk(stream: Writable, chunk: Uint8Array): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const onClose = (): void => reject(stream.errored ?? new Error('the output was closed'))
+    stream.once('close', onClose)
+    stream.write(chunk, (error) => {
+      stream.off('close', onClose)
+      if (error) reject(error)
+      else resolve()
+    })
+  })
+}

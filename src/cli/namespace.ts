@@ -1,0 +1,78 @@
+/**
+ * Chooses the host namespace when --namespace is absent. The default is `tenantry`, whatever the kubeconfig says, because
+ * scripts rely on it. The namespace of the context applies only where the host denies the default.
+ */
+import type { Client, Resource } from '../client/contract.ts'
+import { resources } from '../client/resources.ts'
+import { isReason } from '../machinery/status.ts'
+import type { VirtualCluster } from '../manager/virtual-cluster.ts'
+import { text, type Input } from './command.ts'
+import type { OpenHost } from './host.ts'
+import { say } from './output.ts'
+import { DEFAULT_NAMESPACE } from './virtual-clusters.ts'
+
+const ACCESS_REVIEWS: Resource = {
+  group: 'authorization.k8s.io',
+  version: 'v1',
+  resource: 'selfsubjectaccessreviews',
+  kind: 'SelfSubjectAccessReview',
+  namespaced: false,
+}
+
+/** Returns the namespace of the virtual clusters that a command names. */
+export async function resolveNamespace({ client, connection }: OpenHost, input: Input): Promise<string> {
+  const given = text(input, 'namespace')
+  if (given !== undefined) return given
+  const { namespace = DEFAULT_NAMESPACE } = connection
+  if (namespace === DEFAULT_NAMESPACE || (await hasAccess(client, DEFAULT_NAMESPACE))) return DEFAULT_NAMESPACE
+  say(`using namespace "${namespace}" of the context: no permission for virtual clusters in "${DEFAULT_NAMESPACE}"`)
+  return namespace
+}
+
+/** Returns false only on an explicit denial, so that a failed review never redirects a command to another namespace. */
+async function hasAccess(client: Client, namespace: string): Promise<boolean> {
+  const { group, resource } = resources.virtualclusters
+  const reviews = ['get', 'create'].map(async (verb) => {
+    const review = await client.create(ACCESS_REVIEWS, {
+      apiVersion: 'authorization.k8s.io/v1',
+      kind: ACCESS_REVIEWS.kind,
+      metadata: {},
+      spec: { resourceAttributes: { namespace, verb, group, resource } },
+    })
+    return (review as { status?: { allowed?: boolean } }).status?.allowed !== false
+  })
+  return Promise.all(reviews).then(
+    (allowed) => allowed.includes(true),
+    () => true,
+  )
+}
+
+/**
+ * Lists the virtual clusters of --namespace, or else of all namespaces. A user who may not list all namespaces, and has not
+ * asked for them with --all-namespaces, gets the namespace of the context.
+ */
+export async function listVirtualClusters(host: OpenHost, input: Input): Promise<readonly VirtualCluster[]> {
+  const labelSelector = text(input, 'selector')
+  const list = async (namespace: string | undefined): Promise<readonly VirtualCluster[]> => {
+    const query = {
+      ...(namespace !== undefined && { namespace }),
+      ...(labelSelector !== undefined && { labelSelector }),
+    }
+    return (await host.client.list<VirtualCluster>(resources.virtualclusters, query)).items
+  }
+  if (input.options['all-namespaces'] === true) return list(undefined)
+  const given = text(input, 'namespace')
+  if (given !== undefined) return list(given)
+  try {
+    return await list(undefined)
+  } catch (error) {
+    if (!isReason(error, 'Forbidden')) throw error
+    for (const namespace of new Set([host.connection.namespace ?? DEFAULT_NAMESPACE, DEFAULT_NAMESPACE])) {
+      const items = await list(namespace).catch(() => undefined)
+      if (items === undefined) continue
+      say(`showing namespace "${namespace}" only: no permission to list virtual clusters in all namespaces`)
+      return items
+    }
+    throw error
+  }
+}
