@@ -15,8 +15,10 @@ import type { Handler } from '../exchange.ts'
 import { certificatesOf, type Authorities } from './authorities.ts'
 import type { Connection, Surroundings } from './connection.ts'
 import { Http1Connection } from './http1.ts'
+import { getHttp2Implementation, type Http2Implementation } from './http2-implementation.ts'
 import { Http2Connection } from './http2.ts'
 import { defaultLimits, type Limits } from './limits.ts'
+import { NodeHttp2Connection } from './node-http2.ts'
 import type { OpenExchange } from './request.ts'
 
 /** Listeners without clients that keep their TLS contexts, the one that was left first in front. */
@@ -44,6 +46,8 @@ export interface ListenOptions {
   readonly port?: number
   /** @default defaultLimits; give all listeners the same object, they share what is made for it */
   readonly limits?: Limits
+  /** @default the process's choice */
+  readonly http2?: Http2Implementation
   /** Called with what a handler threw against its contract. @default none */
   readonly onError?: (error: unknown) => void
 }
@@ -73,6 +77,7 @@ class ClusterListener implements Listener, Surroundings {
   readonly limits: Limits
   readonly #handler: Handler
   readonly #onError: ((error: unknown) => void) | undefined
+  readonly #http2: Http2Implementation
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
   readonly #connections = new Set<Connection>()
@@ -86,6 +91,7 @@ class ClusterListener implements Listener, Surroundings {
     this.limits = options.limits ?? defaultLimits
     this.#handler = options.handler
     this.#onError = options.onError
+    this.#http2 = options.http2 ?? getHttp2Implementation()
     this.#given = options.credentials
     const tcp = { noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 }
     this.#server = createServer(tcp, (socket) => this.#accept(socket))
@@ -218,8 +224,8 @@ class ClusterListener implements Listener, Surroundings {
   #established(socket: TLSSocket): void {
     socket.on('error', () => undefined)
     if (socket.destroyed) return
-    const connection =
-      socket.alpnProtocol === 'h2' ? new Http2Connection(socket, this) : new Http1Connection(socket, this)
+    const Http2 = this.#http2 === 'node' ? NodeHttp2Connection : Http2Connection
+    const connection = socket.alpnProtocol === 'h2' ? new Http2(socket, this) : new Http1Connection(socket, this)
     this.#connections.add(connection)
     if (this.#closing !== undefined) connection.close()
   }

@@ -20,7 +20,7 @@ import { createStderrLog } from '../output.ts'
 import { makeDataDir } from '../paths.ts'
 import { reachOf, reachOptions } from '../serving/reach.ts'
 import { interrupted, parentEnded } from '../signals.ts'
-import { runOptions } from '../serving/run-options.ts'
+import { applyHttp2Option, runOptions } from '../serving/run-options.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 /** One tenant's process has a thread for its database once there is more to write: that thread takes 10 MiB. */
@@ -150,6 +150,7 @@ export const command: Command = {
     const given = text(input, 'data-dir')
     const dataDir = given === undefined ? mkdtempSync(join(tmpdir(), 'tenantry-')) : resolve(given)
     makeDataDir(dataDir)
+    applyHttp2Option(input)
     const nodes = integer(input, 'nodes', 0, 10_000) ?? 3
     const loops = (text(input, 'controllers') ?? 'all') as HostLoops
     const port = integer(input, 'port', 0, 65_535)

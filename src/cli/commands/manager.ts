@@ -20,7 +20,7 @@ import { serveProbes, type Check } from '../serving/probes.ts'
 import { reachOf, reachOptions } from '../serving/reach.ts'
 import { rulesOf, rulesOptions } from '../serving/rules.ts'
 import { interrupted } from '../signals.ts'
-import { runOptions } from '../serving/run-options.ts'
+import { applyHttp2Option, runOptions } from '../serving/run-options.ts'
 
 export const command: Command = {
   name: 'manager',
@@ -38,6 +38,7 @@ export const command: Command = {
       default: `${runOptions['data-dir']!.default!}, in an installation ${POD_DATA_DIR}`,
     },
     store: runOptions['store']!,
+    http2: runOptions['http2']!,
     address: {
       type: 'string',
       value: 'IP',
@@ -87,6 +88,7 @@ export const command: Command = {
 
   async run(input) {
     const ended = interrupted()
+    applyHttp2Option(input)
     const pod = ownPod()
     const dataDir = resolve(text(input, 'data-dir') ?? (pod === undefined ? defaultDataDir() : POD_DATA_DIR))
     const probePort = integer(input, 'probe-port', 1, 65_535) ?? (pod === undefined ? undefined : POD_PROBE_PORT)

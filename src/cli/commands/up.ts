@@ -9,7 +9,7 @@ import { defaultDataDir, makeDataDir } from '../paths.ts'
 import { memoryOptions, readMemoryFlags } from '../serving/memory.ts'
 import { reachOf, reachOptions } from '../serving/reach.ts'
 import { rulesOf, rulesOptions } from '../serving/rules.ts'
-import { runOptions } from '../serving/run-options.ts'
+import { applyHttp2Option, runOptions } from '../serving/run-options.ts'
 import { interrupted } from '../signals.ts'
 import { readState, removeState, writeState } from '../state.ts'
 import { DEFAULT_NAMESPACE } from '../virtual-clusters.ts'
@@ -67,6 +67,7 @@ function dataDirOf(input: Input): string {
 
 /** Starts the embedded host and the manager, and writes the state file by which other commands find them. */
 export async function startUp(input: Input, dataDir = dataDirOf(input)): Promise<Up> {
+  applyHttp2Option(input)
   const port = integer(input, 'port', 0, 65_535)
   const nodes = integer(input, 'nodes', 0, 10_000)
   const store = (text(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'

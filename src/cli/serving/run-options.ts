@@ -1,4 +1,5 @@
-import type { Command } from '../command.ts'
+import { setHttp2Implementation } from '../../apiserver/transport/http2-implementation.ts'
+import { text, type Command, type Input } from '../command.ts'
 
 /** Options of commands that run clusters in this process. */
 export const runOptions: Command['options'] = {
@@ -22,4 +23,17 @@ export const runOptions: Command['options'] = {
     default: 'sqlite',
     choices: ['sqlite', 'memory'],
   },
+  http2: {
+    type: 'string',
+    value: 'builtin|node',
+    description: 'HTTP/2 server of the API servers: the faster built-in one, or node:http2',
+    choices: ['builtin', 'node'],
+    default: 'builtin',
+  },
+}
+
+/** Call before the first API server listens. */
+export function applyHttp2Option(input: Input): void {
+  const chosen = text(input, 'http2')
+  if (chosen !== undefined) setHttp2Implementation(chosen === 'node' ? 'node' : 'builtin')
 }
