@@ -33,7 +33,16 @@ export interface OpenHost extends AsyncDisposable {
  * resolves to its host. Prints the chosen host on standard error.
  */
 export async function openHost(input: Input): Promise<OpenHost> {
-  return open(choose(input), input)
+  const choice = choose(input)
+  const host = await open(choice, input)
+  const cluster = choice.embedded === true ? await findCurrentCluster(host.way) : undefined
+  return cluster === undefined ? host : { ...host, cluster }
+}
+
+/** Returns the virtual cluster of the user's current context, if that virtual cluster runs on the given host. */
+async function findCurrentCluster({ kubeconfig }: ContextSource): Promise<string | undefined> {
+  const mark = markIn((await loadContext({}).catch(() => undefined))?.fields)
+  return mark?.host?.kubeconfig === kubeconfig ? mark.cluster : undefined
 }
 
 /** The cluster of `--kubeconfig` and `--context`, as kubectl finds it; never a running `up`. */
@@ -48,6 +57,8 @@ interface Choice {
   readonly kubeconfig?: string
   readonly context?: string
   readonly source: string
+  /** Whether the host is a running `up`, which was found without reading the user's kubeconfig. */
+  readonly embedded?: boolean
 }
 
 function given(kubeconfig: string | undefined, context: string | undefined): Choice {
@@ -146,7 +157,8 @@ function choose(input: Input): Choice {
     )
   if (kubeconfig !== undefined || context !== undefined) return given(kubeconfig, context)
   const state = readState(dataDir)
-  if (state !== undefined) return { kubeconfig: state.kubeconfig, source: `tenantry up, ${state.dataDir}` }
+  if (state !== undefined)
+    return { kubeconfig: state.kubeconfig, source: `tenantry up, ${state.dataDir}`, embedded: true }
   if (dataDir !== undefined) {
     throw new CliError(
       `"tenantry up" is not running in ${dataDir}`,

@@ -51,7 +51,7 @@ suite('without a host', () => {
         'create a --wieght 2',
         `tenantry: Unknown option '--wieght'\nDid you mean --weight? See "tenantry help create".\n`,
       ],
-      ['create', 'tenantry: usage: tenantry create NAME [OPTIONS]\nSee "tenantry help create".\n'],
+      ['status', 'tenantry: usage: tenantry status NAME [OPTIONS]\nSee "tenantry help status".\n'],
       [
         'create a --engine x',
         'tenantry: --engine is "x", it must be one of packed, dedicated\nSee "tenantry help create".\n',

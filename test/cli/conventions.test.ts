@@ -149,6 +149,14 @@ suite('on an embedded host', () => {
     }
   })
 
+  test('create -f takes the name and the namespace from the file, also for --connect', async () => {
+    const [file, env] = [join(cli.home, 'shop.yaml'), { KUBECONFIG: join(cli.home, 'shop') }]
+    writeFileSync(file, 'kind: VirtualCluster\nmetadata: {name: shop, namespace: team-shop}\n')
+    await succeed(`create -f ${file} --connect`, env)
+    assert.ok(await exists('team-shop', 'shop'))
+    assert.match(readFileSync(env.KUBECONFIG, 'utf8'), /cluster: team-shop\/shop/)
+  })
+
   test('create --dry-run=server validates on the host and stores nothing', async () => {
     const { stdout } = await succeed('create trial --dry-run=server -o json')
     assert.equal(JSON.parse(stdout).spec.engine, 'packed')
@@ -182,6 +190,7 @@ suite('on an embedded host', () => {
     assert.match(connected, /# Careful!\n.*# ours\n[^]*current-context: tenantry-linked/)
     const tenant = new HttpsClient(parseKubeconfig(connected))
     await tenant.get(resources.namespaces, 'default').finally(() => tenant.close())
+    assert.match((await cli.run('explain pod/absent', env)).stderr, /virtual cluster "linked"/)
     await succeed('disconnect', env)
     assert.ok(readFileSync(env.KUBECONFIG, 'utf8').startsWith(text))
     const again = await cli.run('disconnect', env)

@@ -1,19 +1,17 @@
-import type { Values } from '../../install/set.ts'
-import { gather } from '../../install/values.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { VirtualCluster } from '../../manager/virtual-cluster.ts'
-import { hostOptions, integer, outputOption, seconds, text, texts, type Command, type Input } from '../command.ts'
+import { readManifest } from '../cluster-manifest.ts'
+import { hostOptions, outputOption, seconds, text, type Command } from '../command.ts'
 import { runClientDryRun, runServerDryRun } from '../dry-run.ts'
 import { CliError, exitCodes, explain } from '../errors.ts'
 import { openHost } from '../host.ts'
-import { valuesIn } from '../installation.ts'
 import { resolveNamespace } from '../namespace.ts'
 import { putOnHost } from '../new-cluster.ts'
 import { print, say } from '../output.ts'
 import { lastWords } from '../signals.ts'
 import { silenceOn } from '../silence.ts'
 import { createUnknownFieldsError, parseUnknownFields } from '../unknown-fields.ts'
-import { namespaceOf, summary, waitFor, type Host } from '../virtual-clusters.ts'
+import { summary, waitFor, type Host } from '../virtual-clusters.ts'
 
 export const command: Command = {
   name: 'create',
@@ -52,7 +50,8 @@ export const command: Command = {
       type: 'string',
       short: 'f',
       value: 'FILE',
-      description: 'fields of the spec, or a whole VirtualCluster, as YAML; other options take precedence',
+      description:
+        'fields of the spec, or a whole VirtualCluster, as YAML; NAME may then be left out, and other options take precedence',
       multiple: true,
     },
     set: {
@@ -73,7 +72,7 @@ export const command: Command = {
     connect: { type: 'boolean', description: 'make it the current context, like "tenantry connect NAME --background"' },
     ...outputOption,
   },
-  words: [1, 1],
+  words: [0, 1],
   examples: [
     'tenantry create team-a',
     'tenantry create team-b --engine dedicated --weight 5',
@@ -82,13 +81,13 @@ export const command: Command = {
     'tenantry create team-d --set isolation.quota.pods=10 --dry-run',
   ],
 
-  async run(input) {
+  async run(given) {
+    const { manifest, input } = readManifest(given)
     const timeout = seconds(input, 'timeout') ?? 60
     const dryRun = text(input, 'dry-run') ?? 'none'
     const wait = input.options['no-wait'] !== true
     if (input.options['connect'] === true && (dryRun !== 'none' || !wait))
       say(`warning: --connect has no effect with ${wait ? '--dry-run' : '--no-wait'}`)
-    const manifest = objectOf(input, input.words[0]!, namespaceOf(input))
     const name = manifest.metadata.name!
     if (dryRun === 'client') {
       runClientDryRun(manifest, text(input, 'output'))
@@ -138,32 +137,6 @@ function explainRejection(error: unknown, host: Host, { metadata }: VirtualClust
     exitCodes.failed,
     `Use it with "${host.again(`connect ${name}`)}", or choose another name.`,
   )
-}
-
-function objectOf(input: Input, name: string, namespace: string): VirtualCluster {
-  const { metadata, spec } = parts(gather({ files: texts(input, 'values').map(valuesIn) }))
-  const weight = integer(input, 'weight', 1, 100)
-  const { labels, annotations } = metadata
-  return {
-    apiVersion: 'tenantry.dev/v1alpha1',
-    kind: 'VirtualCluster',
-    metadata: { name, namespace, ...(labels && { labels }), ...(annotations && { annotations }) },
-    spec: {
-      ...gather({ files: [spec], set: texts(input, 'set') }),
-      ...(text(input, 'engine') !== undefined && { engine: text(input, 'engine') }),
-      ...(text(input, 'placement') !== undefined && { placement: text(input, 'placement') }),
-      ...(text(input, 'node-view') !== undefined && { nodeView: text(input, 'node-view') }),
-      ...(weight !== undefined && { weight }),
-    },
-  } as VirtualCluster
-}
-
-/** Files hold a spec, or an object that has one. */
-function parts(values: Values): { readonly metadata: Values; readonly spec: Values } {
-  if (values['kind'] === undefined) return { metadata: {}, spec: values }
-  if (values['kind'] !== 'VirtualCluster')
-    throw new CliError(`the values hold a ${JSON.stringify(values['kind'])}, not a VirtualCluster`, exitCodes.usage)
-  return { metadata: (values['metadata'] ?? {}) as Values, spec: (values['spec'] ?? {}) as Values }
 }
 
 interface Which {

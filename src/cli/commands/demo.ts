@@ -40,7 +40,7 @@ export const command: Command = {
   },
   words: [0, 0],
   stays: true,
-  examples: ['npm start', 'npm start -- --once', 'tenantry demo --nodes 5'],
+  examples: ['tenantry demo', 'tenantry demo --once --nodes 5'],
 
   async run(input) {
     const given = text(input, 'data-dir')
