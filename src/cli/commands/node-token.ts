@@ -11,8 +11,9 @@ import { openTenant } from '../connect/tenant.ts'
 import { CliError, exitCodes, explain } from '../errors.ts'
 import { openHost } from '../host.ts'
 import { ADD_ONS, bringAddOns } from '../joining/add-ons/bring.ts'
-import { CLUSTER_INFO, joinObjects, KUBEADM_CONFIG, tokenSecret, type JoinFacts } from '../joining/objects.ts'
+import { CLUSTER_INFO, formatEndpoint, joinObjects, KUBEADM_CONFIG, refreshClusterConfiguration, tokenSecret, type JoinFacts } from '../joining/objects.ts'
 import { addTunnel } from '../joining/tunnel.ts'
+import { describeRequiredVersions, describeSkewedNodes } from '../joining/versions.ts'
 import { say } from '../output.ts'
 import { getVirtualCluster, kubeconfigOf, namespaceOf } from '../virtual-clusters.ts'
 
@@ -92,6 +93,9 @@ export const command: Command = {
       const image = text(input, 'tunnel')
       if (image !== undefined) await addTunnel(tenant, image, facts)
       await tenant.create(resources.secrets, tokenSecret(token), { namespace: 'kube-system' })
+      say(describeRequiredVersions(facts.version))
+      const skewed = describeSkewedNodes(facts.version, (await tenant.list(resources.nodes)).items)
+      if (skewed !== undefined) say(`warning: ${skewed}`)
     } catch (error) {
       throw explain(error, `cannot let nodes join virtual cluster "${name}"`)
     }
@@ -103,7 +107,7 @@ export const command: Command = {
     const key = new X509Certificate(ca!).publicKey.export({ type: 'spki', format: 'der' })
     const hash = createHash('sha256').update(key).digest('hex')
     process.stdout.write(
-      `kubeadm join ${new URL(server).host} --token ${bearer} --discovery-token-ca-cert-hash sha256:${hash}\n`,
+      `kubeadm join ${formatEndpoint(server)} --token ${bearer} --discovery-token-ca-cert-hash sha256:${hash}\n`,
     )
     return exitCodes.ok
   },
@@ -130,7 +134,7 @@ function addOnsOf(given: string | undefined): readonly string[] | undefined {
   throw new CliError(`--add-ons has "${wrong}", there are ${names.join(', ')}, or none`, exitCodes.usage)
 }
 
-/** What is there already may have been changed for a reason; but where the cluster is, is known better here. */
+/** Creates the objects that kubeadm reads. Existing ones keep the tenant's changes, except for the endpoint and the version. */
 async function prepare(tenant: Client, facts: JoinFacts): Promise<void> {
   for (const { resource, object } of joinObjects(facts)) {
     const { namespace, name } = object.metadata
@@ -139,8 +143,14 @@ async function prepare(tenant: Client, facts: JoinFacts): Promise<void> {
       await tenant.create(resource, object, where)
     } catch (error) {
       if (!isReason(error, 'AlreadyExists')) throw error
-      if (name !== CLUSTER_INFO) continue
-      await tenant.patch(resource, name, { type: 'merge', body: { data: object['data'] } }, where)
+      if (name === CLUSTER_INFO)
+        await tenant.patch(resource, name, { type: 'merge', body: { data: object['data'] } }, where)
+      if (name === KUBEADM_CONFIG) {
+        const { data } = await tenant.get(resource, name, where)
+        const stored = (data?.ClusterConfiguration || object['data'].ClusterConfiguration) as string
+        const body = { data: { ClusterConfiguration: refreshClusterConfiguration(stored, facts) } }
+        await tenant.patch(resource, name, { type: 'merge', body }, where)
+      }
     }
   }
 }

@@ -2,7 +2,7 @@
  * What a virtual cluster with nodes of its own tells those that join: the objects that kubeadm makes for a new cluster and
  * looks for in one that it joins, by its names.
  */
-import { dump } from 'js-yaml'
+import { dump, load } from 'js-yaml'
 import { formatKubeconfig } from '../../client/kubeconfig.ts'
 import type { Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -38,13 +38,30 @@ export interface Named {
   readonly object: KubeObject
 }
 
+/** Returns `host:port`. kubeadm rejects a join address without a port, and reads a stored endpoint without one as 6443. */
+export function formatEndpoint(server: string): string {
+  const { hostname, port } = new URL(server)
+  return `${hostname}:${port === '' ? '443' : port}`
+}
+
+/**
+ * Returns a stored ClusterConfiguration with the current endpoint and version; kubeadm refuses to join a cluster that seems
+ * more than one minor version older than itself. The tenant's other settings stay.
+ */
+export function refreshClusterConfiguration(stored: string, { server, version }: JoinFacts): string {
+  const before = load(stored) as Readonly<Record<string, unknown>>
+  const current = { controlPlaneEndpoint: formatEndpoint(server), kubernetesVersion: version }
+  const isCurrent = Object.entries(current).every(([field, value]) => before[field] === value)
+  return isCurrent ? stored : dump({ ...before, ...current })
+}
+
 export function joinObjects(facts: JoinFacts): Named[] {
   const { name, server, ca, version, services, pods, dns } = facts
   const cluster = {
     apiVersion: 'kubeadm.k8s.io/v1beta4',
     kind: 'ClusterConfiguration',
     clusterName: name,
-    controlPlaneEndpoint: new URL(server).host,
+    controlPlaneEndpoint: formatEndpoint(server),
     kubernetesVersion: version,
     networking: { dnsDomain: 'cluster.local', podSubnet: pods, serviceSubnet: services },
   }
