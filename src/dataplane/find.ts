@@ -26,16 +26,15 @@ export function findPlaces(
   host = '/proc/1/root',
 ): Map<string, Place> {
   const guests = guestsOf(host)
-  /** The first process of each pod: others may have made networks of their own. */
-  const first = new Map<string, { readonly process: string; readonly started: number }>()
+  const candidates: PodProcess[] = []
   for (const process of readdirSync('/proc')) {
     if (!/^\d+$/.test(process)) continue
     if (guests.size > 0) nameGuest(process, guests)
     const pod = podOf(process)
     if (pod === undefined || !pods.has(pod)) continue
-    const started = startOf(process)
-    if (started < (first.get(pod)?.started ?? Infinity)) first.set(pod, { process, started })
+    candidates.push({ pod, process, started: startOf(process), network: linkOf(`/proc/${process}/ns/net`) })
   }
+  const first = chooseProcesses(candidates, [linkOf('/proc/1/ns/net'), linkOf('/proc/self/ns/net')])
   const places = new Map<string, Place>()
   for (const [id, { directory, pod }] of guests) {
     if (pod === undefined || !pods.has(pod)) continue
@@ -44,18 +43,41 @@ export function findPlaces(
     const place = known.has(id) ? undefined : attempt(() => new Guest(id, directory, pod))
     if (place !== undefined) places.set(pod, place)
   }
-  const shared = [linkOf('/proc/1/ns/net'), linkOf('/proc/self/ns/net')]
-  for (const [pod, { process }] of first) {
-    const path = `/proc/${process}/ns/net`
-    const id = linkOf(path)
-    // The network of the host is nobody's.
-    if (id === undefined || known.has(id) || shared.includes(id)) continue
-    const place = attempt(() => new NetworkNamespace(path, pod))
+  for (const [pod, { process, network: id }] of first) {
+    if (known.has(id!)) continue
+    const place = attempt(() => new NetworkNamespace(`/proc/${process}/ns/net`, pod))
     if (place === undefined) continue
     if (place.id === id && podOf(process) === pod) places.set(pod, place)
     else place.close()
   }
   return places
+}
+
+interface PodProcess {
+  /** The uid of the pod whose control group has the process. */
+  readonly pod: string
+  readonly process: string
+  /** In clock ticks since the machine started. */
+  readonly started: number
+  /** The id of its network namespace; undefined if the process has exited. */
+  readonly network: string | undefined
+}
+
+/**
+ * Returns, by pod, the oldest process outside the `shared` network namespaces. Younger processes may have created networks of
+ * their own, and CRI-O puts conmon, which runs in the host's network, into the pod's control group.
+ */
+export function chooseProcesses(
+  processes: readonly PodProcess[],
+  shared: readonly (string | undefined)[],
+): Map<string, PodProcess> {
+  const oldest = new Map<string, PodProcess>()
+  for (const candidate of processes) {
+    const { pod, started, network } = candidate
+    if (network === undefined || shared.includes(network)) continue
+    if (started < (oldest.get(pod)?.started ?? Infinity)) oldest.set(pod, candidate)
+  }
+  return oldest
 }
 
 interface Found {

@@ -31,17 +31,25 @@ test('node-token updates the version and endpoint in kubeadm-config, and reports
     return ran
   }
   const stored = async () =>
-    load((await tenant.client.get(resources.configmaps, 'kubeadm-config', system))['data'].ClusterConfiguration) as object
+    load(
+      (await tenant.client.get(resources.configmaps, 'kubeadm-config', system))['data'].ClusterConfiguration,
+    ) as object
 
   const first = await run()
-  assert.match(first.stderr, new RegExp(`needs kubeadm v1\\.${MINOR} and a kubelet of v1\\.${MINOR - 3} to v1\\.${MINOR}$`, 'm'))
+  assert.match(
+    first.stderr,
+    new RegExp(`needs kubeadm v1\\.${MINOR} and a kubelet of v1\\.${MINOR - 3} to v1\\.${MINOR}$`, 'm'),
+  )
   assert.doesNotMatch(first.stderr, /warning/)
   const current = { ...(await stored()), imageRepository: 'registry.example' }
   const outdated = { ...current, kubernetesVersion: 'v1.30.0', controlPlaneEndpoint: 'old.example' }
   const body = { data: { ClusterConfiguration: dump(outdated) } }
   await tenant.client.patch(resources.configmaps, 'kubeadm-config', { type: 'merge', body }, system)
   for (const [name, minor] of Object.entries({ new: MINOR + 1, oldest: MINOR - 3, 'too-old': MINOR - 4 }))
-    await tenant.client.create(resources.nodes, { metadata: { name }, status: { nodeInfo: { kubeletVersion: `v1.${minor}.0` } } })
+    await tenant.client.create(resources.nodes, {
+      metadata: { name },
+      status: { nodeInfo: { kubeletVersion: `v1.${minor}.0` } },
+    })
 
   const second = await run()
   assert.deepEqual(await stored(), current)

@@ -11,7 +11,15 @@ import { openTenant } from '../connect/tenant.ts'
 import { CliError, exitCodes, explain } from '../errors.ts'
 import { openHost } from '../host.ts'
 import { ADD_ONS, bringAddOns } from '../joining/add-ons/bring.ts'
-import { CLUSTER_INFO, formatEndpoint, joinObjects, KUBEADM_CONFIG, refreshClusterConfiguration, tokenSecret, type JoinFacts } from '../joining/objects.ts'
+import {
+  CLUSTER_INFO,
+  formatEndpoint,
+  joinObjects,
+  KUBEADM_CONFIG,
+  refreshClusterConfiguration,
+  tokenSecret,
+  type JoinFacts,
+} from '../joining/objects.ts'
 import { addTunnel } from '../joining/tunnel.ts'
 import { describeRequiredVersions, describeSkewedNodes } from '../joining/versions.ts'
 import { say } from '../output.ts'

@@ -76,3 +76,12 @@ test('objects are marked while nodes lead their connections, and unmarked ones a
   assert.deepEqual(servicesLabel(unled, marked), { 'tenantry.dev/services': 'host' })
   assert.deepEqual(servicesLabel(unled, { metadata: {} }), {})
 })
+
+test('the init container names a user id only if it would otherwise inherit root from the pod', () => {
+  const userOf = (securityContext?: object) => {
+    const spec: KubeObject['spec'] = { securityContext }
+    holdBack(spec, pod(), seenBy(led))
+    return spec.initContainers[0].securityContext.runAsUser
+  }
+  assert.deepEqual([userOf(), userOf({ runAsUser: 1000 }), userOf({ runAsUser: 0 })], [undefined, undefined, 65_532])
+})

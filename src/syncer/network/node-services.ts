@@ -43,20 +43,22 @@ export function holdBack(
 }
 
 function newGate(
-  { runtimeClassName = '' }: KubeObject['spec'],
+  { runtimeClassName = '', securityContext }: KubeObject['spec'],
   pod: KubeObject,
   view: Pick<TenantView, 'walls' | 'runtimes'>,
 ): object | undefined {
   const { services, gate } = view.walls
   if (services !== NODE || gate === undefined) return undefined
   const handler = view.runtimes().find(({ name }) => name === runtimeClassName)?.handler
-  return OUTSIDE.test(`${runtimeClassName} ${handler}`) ? undefined : gateOf(gate, pod['status']?.qosClass)
+  return OUTSIDE.test(`${runtimeClassName} ${handler}`)
+    ? undefined
+    : gateOf(gate, pod['status']?.qosClass, securityContext?.runAsUser === 0)
 }
 
 /** What keeps a pod in the class that its own containers give it. */
 const GUARANTEED = { cpu: '250m', memory: '128Mi' }
 
-function gateOf(image: string, qosClass: unknown): object {
+function gateOf(image: string, qosClass: unknown, podRunsAsRoot: boolean): object {
   return {
     name: GATE_CONTAINER,
     image,
@@ -66,7 +68,8 @@ function gateOf(image: string, qosClass: unknown): object {
       allowPrivilegeEscalation: false,
       readOnlyRootFilesystem: true,
       runAsNonRoot: true,
-      runAsUser: 65_532,
+      // OpenShift admits only user ids of the namespace's range, so the image or the host chooses one where possible.
+      ...(podRunsAsRoot && { runAsUser: 65_532 }),
       capabilities: { drop: ['ALL'] },
       seccompProfile: { type: 'RuntimeDefault' },
     },
