@@ -8,13 +8,16 @@
 import { hash } from 'node:crypto'
 import type { KubeObject, StringMap } from '../machinery/object.ts'
 import type { Descriptor, TenantView, Touched } from './contract.ts'
-import { annotations, marks } from './identity.ts'
+import { annotations, DOMAIN, marks } from './identity.ts'
 import { carriedAnnotations, carriedLabels } from './metadata.ts'
 import { isOwnershipKey } from './rules/host-keys.ts'
 import { matches } from './rules/rules.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 
 const FORM = '2'
+
+/** A fingerprint of the body that was written last: see merge/host-additions.ts. */
+export const FIELDS_ANNOTATION = `${DOMAIN}/fields`
 
 /** Whether a host object was made by release 0.1.0, and is kept as it is. */
 export function isFormer(host: KubeObject): boolean {
@@ -43,6 +46,8 @@ export interface Stamped {
   readonly object: KubeObject
   /** Annotations and labels to which somebody on the host would have listened. */
   readonly missed: readonly string[]
+  /** Labels and annotations that the host added first, with another value than the tenant's. */
+  readonly overruled: readonly string[]
 }
 
 /**
@@ -75,8 +80,21 @@ export function stamp(
     ...extra,
   }
   const parts: Record<string, string> = {}
-  for (const key of Object.keys(labels)) parts[`labels/${key}`] = digest(labels[key], 8)
-  for (const key of Object.keys(notes)) parts[`annotations/${key}`] = digest(notes[key], 8)
+  const last = host && partsOf(host)
+  const overruled: string[] = []
+  for (const section of ['labels', 'annotations'] as const) {
+    const [wanted, actual] = [section === 'labels' ? labels : notes, host?.metadata[section] ?? {}]
+    for (const key of Object.keys(wanted)) {
+      const part = `${section}/${key}`
+      // A key that the host added stays the host's: the tenant can neither replace it nor adopt and then remove it.
+      if (last === undefined || last[part] !== undefined || !Object.hasOwn(actual, key))
+        parts[part] = digest(wanted[key], 8)
+      else if (wanted[key] !== actual[key]) {
+        if (section === 'labels' || !Object.hasOwn(extra, key)) overruled.push(key)
+        wanted[key] = actual[key]!
+      }
+    }
+  }
   const body = descriptor.parts?.(desired, source)
   for (const key of Object.keys(body ?? {})) parts[`spec/${key}`] = digest(body![key], 8)
   const { metadata: _, ...whole } = desired
@@ -102,7 +120,7 @@ export function stamp(
     },
   }
   const unheard = Object.keys(source.metadata.labels ?? {}).filter((key) => matches(view.rules.reservedLabels, key))
-  return { object, missed: former ? [] : [...carried.missed, ...unheard] }
+  return { object, missed: former ? [] : [...carried.missed, ...unheard], overruled }
 }
 
 /** The tenant's keys that an object of the first form has as they are: somebody may count on them. */
@@ -144,24 +162,36 @@ export function metadataChange(
     labels: keysChange('labels', desired, host, last),
     annotations: keysChange('annotations', desired, host, last),
   }
-  const { parts, applied } = annotations
-  const differs = (key: string): boolean => host.metadata.annotations?.[key] !== desired.metadata.annotations![key]
+  const notes = desired.metadata.annotations!
+  const differs = (key: string): boolean => notes[key] !== undefined && host.metadata.annotations?.[key] !== notes[key]
   const other = Object.keys(change.labels).length + Object.keys(change.annotations).length > 0
   // What was made by an earlier release is not written for the sake of the notes alone.
-  if (!other && !written && (last === undefined || !differs(parts))) return undefined
-  for (const key of [parts, applied]) if (differs(key)) change.annotations[key] = desired.metadata.annotations![key]!
+  if (!other && !written && (last === undefined || !(differs(annotations.parts) || differs(FIELDS_ANNOTATION))))
+    return undefined
+  for (const key of NOTES) if (differs(key)) change.annotations[key] = notes[key]!
   return change
 }
 
 /** Annotations that say what was written. */
-const NOTES: readonly string[] = [annotations.applied, annotations.parts]
+const NOTES: readonly string[] = [annotations.applied, annotations.parts, FIELDS_ANNOTATION]
 
-/** The same change without saying what was written. */
-export function withoutNotes(change: Record<string, unknown> | undefined): Record<string, unknown> | undefined {
+/** Returns the same change for a write that leaves the spec behind: only labels and annotations are recorded as written. */
+export function withoutNotes(
+  change: Record<string, unknown> | undefined,
+  desired: KubeObject,
+  host: KubeObject,
+): Record<string, unknown> | undefined {
   if (change === undefined) return undefined
   const { labels, annotations: all } = change as { labels: object; annotations: Record<string, unknown> }
   const rest = Object.fromEntries(Object.entries(all).filter(([key]) => !NOTES.includes(key)))
-  return Object.keys(labels).length + Object.keys(rest).length === 0 ? undefined : { labels, annotations: rest }
+  if (Object.keys(labels).length + Object.keys(rest).length === 0) return undefined
+  const last = partsOf(host)
+  if (last !== undefined) {
+    const metadata = Object.entries(partsOf(desired)!).filter(([part]) => !part.startsWith('spec/'))
+    const spec = Object.entries(last).filter(([part]) => part.startsWith('spec/'))
+    rest[annotations.parts] = JSON.stringify(Object.fromEntries([...metadata, ...spec]))
+  }
+  return { labels, annotations: rest }
 }
 
 function keysChange(

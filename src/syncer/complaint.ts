@@ -5,6 +5,7 @@ import { timestamp } from '../machinery/codec/times.ts'
 
 /** Reasons of its events, with what they mean. docs/reference.md is made of it. */
 export const COMPLAINTS = {
+  ChangedByHost: 'of type Normal: admission or a controller of the host has replaced the values that the message names',
   NotSynced: 'the object is not on the host; the message says what keeps it back, and what to do',
   NotCarried: 'the object is on the host without the part that the message names',
   Outdated: 'the pod runs on, and would be refused if it were made today: the operator has tightened the rules',
@@ -49,7 +50,7 @@ export function complaint(
       ...(namespace !== undefined && { namespace }),
       uid: uid!,
     },
-    type: 'Warning',
+    type: reason === 'ChangedByHost' ? 'Normal' : 'Warning',
     reason,
     message,
     count: 1,

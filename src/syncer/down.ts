@@ -11,10 +11,12 @@ import { dropped } from './rules/dropped.ts'
 import { hostName, REFERRED, type Host } from './host/host.ts'
 import { annotations, identityOf } from './identity.ts'
 import type { Complaint } from './complaint.ts'
-import { WALL_POLICIES } from './kinds/network-policy.ts'
+import { isWallPolicy, WALL_POLICIES } from './kinds/network-policy.ts'
 import { wasOnHost } from './kinds/pod/binding.ts'
 import type { PodDepartures } from './kinds/pod/departure.ts'
 import { kindsOf, type SyncedKind } from './kinds.ts'
+import { keepHostAdditions, recordFields } from './merge/host-additions.ts'
+import { findOverwritten } from './merge/overwritten.ts'
 import type { Namespaces } from './host/namespaces.ts'
 import {
   BlockedError,
@@ -185,6 +187,7 @@ export class Down {
         const made = await this.#host.create(this.#host.resource(kind), body as unknown as KubeObject)
         const lost = dropped(body['spec'], made['spec'], 'spec')
         if (lost.length > 0) this.#complain(session, object, 'NotCarried', notKept(lost))
+        return made
       })
       if (object['spec']?.ephemeralContainers !== undefined)
         this.#options.again(session, kind, namespace, object.metadata.name!)
@@ -293,12 +296,18 @@ export class Down {
   }
 
   /** One request for all that the tenant changed. */
-  async #write(place: Place, descriptor: Descriptor, desired: KubeObject, host: KubeObject): Promise<void> {
+  async #write(place: Place, descriptor: Descriptor, own: KubeObject, host: KubeObject): Promise<void> {
     const { session, kind, object } = place
+    // An isolation policy is the syncer's own, and any rule added to it would open the network.
+    const isIsolation = kind === 'NetworkPolicy' && isWallPolicy(object.metadata.name!)
+    const desired = isIsolation ? own : keepHostAdditions(kind, own, host)
     const touched = touchedSince(desired, host)
     const trouble = await this.#writeSubresources(place, descriptor.subresources?.(desired, host, touched) ?? [], host)
     let change = descriptor.change(desired, host, touched)
-    if (change !== undefined && isApplied(desired, host) && this.#insists(host, change.body)) change = undefined
+    if (change !== undefined && isApplied(desired, host) && this.#insists(host, change.body)) {
+      this.#reportOverwritten(place, change.body, host)
+      change = undefined
+    }
     if (kind === 'Service' && change !== undefined && (await this.#waits(session, object, host, change.body))) return
     // Pods get renamed labels before a policy or budget selects by them, so that none is unprotected in between.
     if (change !== undefined && (kind === 'NetworkPolicy' || kind === 'PodDisruptionBudget'))
@@ -311,13 +320,15 @@ export class Down {
         : undefined
     const all = metadataChange(desired, host, change !== undefined || owner !== undefined)
     // What was not written is not noted as such, and tried again.
-    const metadata = trouble === undefined ? all : withoutNotes(all)
+    const metadata = trouble === undefined ? all : withoutNotes(all, desired, host)
     const body = { ...change?.body, metadata: { ...metadata, ...owner, uid: host.metadata.uid } }
     const news = change !== undefined || metadata !== undefined || owner !== undefined
     // Who makes it again what it was before the tenant changed it wants it so.
     if (news && (isApplied(desired, host) || !this.#insists(host, [object.metadata.resourceVersion, body]))) {
       try {
-        await this.#insist(place, body, (now) =>
+        // The patch and its record of what the syncer owns are valid only for the host object that they were computed from.
+        const guarded = { ...body, metadata: { ...body.metadata, resourceVersion: host.metadata.resourceVersion } }
+        await this.#insist(place, guarded, (now) =>
           this.#host.patch(this.#host.resource(kind), host, change?.type ?? 'merge', now),
         )
       } catch (error) {
@@ -351,13 +362,14 @@ export class Down {
 
   /** Writes an object or a patch. What the host refuses of it and it can do without is left out, which the tenant is told. */
   async #insist(
-    { session, kind, object }: Place,
+    place: Place,
     whole: object,
-    write: (body: Record<string, unknown>) => Promise<unknown>,
+    write: (body: Record<string, unknown>) => Promise<KubeObject>,
   ): Promise<void> {
+    const { session, kind, object } = place
     for (let body = whole as Record<string, unknown>; ;) {
       try {
-        await write(body)
+        this.#reportOverwritten(place, body, await write(body))
         return
       } catch (error) {
         const lesser = error instanceof StatusError ? session.kinds.of(kind).lesser?.(body, error) : undefined
@@ -366,6 +378,14 @@ export class Down {
         body = lesser.body
       }
     }
+  }
+
+  #reportOverwritten({ session, object }: Place, sent: Record<string, unknown>, stored: KubeObject): void {
+    const { labels, annotations: notes } = (sent['metadata'] ?? {}) as KubeObject['metadata']
+    const paths = findOverwritten({ ...sent, metadata: { labels, annotations: notes } }, stored)
+    if (paths.length === 0) return
+    const message = `the host has replaced the values of ${listed(paths)}; "tenantry explain" shows the values in effect`
+    this.#complain(session, object, 'ChangedByHost', message)
   }
 
   /** Whether somebody on the host wants it otherwise than the tenant, who did not change it: it was put right before. */
@@ -445,13 +465,19 @@ export function translated(view: TenantView, kind: SyncedKind, source: KubeObjec
     return { object: undefined, told: translation.absent === undefined ? [] : [translation.absent], absent: true }
   if ('refused' in translation) return { object: undefined, told: [translation.refused] }
   const { annotations, told = [] } = translation
-  const { object, missed } = stamp(descriptor, translation.object, source, view, annotations, host)
+  const { object, missed, overruled } = stamp(descriptor, translation.object, source, view, annotations, host)
+  recordFields(kind, object)
+  const warnings = overruled.length === 0 ? told : [...told, notReplaced(overruled)]
   // ConfigMaps and Secrets are on the host only to be mounted: no program there needs their annotations or labels.
-  return { object, told: missed.length === 0 || REFERRED.has(kind) ? told : [...told, notCarried(missed)] }
+  return { object, told: missed.length === 0 || REFERRED.has(kind) ? warnings : [...warnings, notCarried(missed)] }
 }
 
 function listed(items: readonly string[]): string {
   return items.slice(0, 10).join(', ') + (items.length > 10 ? ` and ${items.length - 10} more` : '')
+}
+
+function notReplaced(keys: readonly string[]): string {
+  return `the host has set these labels and annotations itself, and its values stay there: ${listed(keys)}; use other keys`
 }
 
 function notKept(fields: readonly string[]): string {

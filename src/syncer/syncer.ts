@@ -6,6 +6,7 @@ import type { FairQueue } from '../client/queue.ts'
 import { resources } from '../client/resources.ts'
 import { Stretches } from '../client/stretches.ts'
 import type { KubeObject, StringMap } from '../machinery/object.ts'
+import { isReason } from '../machinery/status.ts'
 import type { Complaint } from './complaint.ts'
 import type { Tenant } from './contract.ts'
 import { Down, type Complain } from './down.ts'
@@ -426,10 +427,12 @@ export class Syncer {
         queue.forget(flow, key)
       } catch (error) {
         if (this.#sessions.get(flow) === session && !this.#stopped) {
-          this.#options.onError?.(`sync ${direction} of ${key} failed`, {
-            tenant: flow,
-            error: error instanceof Error ? error.message : String(error),
-          })
+          // A conflict means only that the host cache was behind.
+          if (tracked === undefined || !isReason(error, 'Conflict'))
+            this.#options.onError?.(`sync ${direction} of ${key} failed`, {
+              tenant: flow,
+              error: error instanceof Error ? error.message : String(error),
+            })
           queue.retry(flow, key, item)
           if (tracked !== undefined) outcome = describeFailure(tracked, error, this.#hostNameOf(tracked))
         }

@@ -5,6 +5,7 @@ import type { Upward } from '../contract.ts'
 import { identityOf } from '../identity.ts'
 import type { SyncedKind } from '../kinds.ts'
 import { awaitedResources, waitsForScheduler } from '../kinds/pod/binding.ts'
+import { keepHostAdditions } from '../merge/host-additions.ts'
 import { renameReferences, type ReferredKind } from '../references.ts'
 import type { Known } from './explanation.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
@@ -59,11 +60,11 @@ function absence({ kind, object, view, missing, translated, events }: Known): st
 }
 
 /** What the syncer has still to write. */
-function underWay({ descriptor, object, view, translated }: Known, host: KubeObject): string[] {
+function underWay({ kind, descriptor, object, view, translated }: Known, host: KubeObject): string[] {
   const out: string[] = []
   const desired = translated.object
   if (desired !== undefined && !isApplied(desired, host)) {
-    const change = descriptor.change(desired, host, touchedSince(desired, host))
+    const change = descriptor.change(keepHostAdditions(kind, desired, host), host, touchedSince(desired, host))
     if (change !== undefined) out.push(`the host has not yet what was changed of ${partsOf(change.body)}`)
   }
   const back = descriptor.toTenant?.(object, host, view) ?? {}

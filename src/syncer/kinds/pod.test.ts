@@ -42,7 +42,7 @@ test('change: images, by the container’s name; containers that the host added 
   })
 })
 
-test('change: a deadline, tolerations that came, gates that went', () => {
+test('change: a deadline and added tolerations are written, and a gate of unknown origin stays', () => {
   const toleration = { key: 'a', operator: 'Exists' }
   const own = { key: 'node.kubernetes.io/not-ready', operator: 'Exists' }
   const body = change(
@@ -53,7 +53,6 @@ test('change: a deadline, tolerations that came, gates that went', () => {
     spec: {
       activeDeadlineSeconds: 5,
       tolerations: [own, toleration],
-      schedulingGates: [{ $patch: 'replace' }, { name: 'b' }],
     },
   })
 })

@@ -13,6 +13,7 @@ import { hostName, type Host } from '../host/host.ts'
 import { metadataChange } from '../applied.ts'
 import { identityOf } from '../identity.ts'
 import { askedChange, collides } from '../kinds/service.ts'
+import { keepHostAdditions } from '../merge/host-additions.ts'
 import { hostRefusal } from '../rules/refusal.ts'
 import type { Namespaces } from '../host/namespaces.ts'
 import type { Session } from '../session/session.ts'
@@ -73,8 +74,9 @@ export class ServiceWriter {
       if (before === undefined) return this.#create(session, service, object)
       await this.#down.relabel(session, service.metadata.namespace!)
       const { uid, resourceVersion } = before.metadata
-      const metadata = { ...metadataChange(object, before, true), uid, resourceVersion }
-      return this.#host.patch(resources.services, before, 'merge', { metadata, spec: askedChange(object, before) })
+      const merged = keepHostAdditions('Service', object, before)
+      const metadata = { ...metadataChange(merged, before, true), uid, resourceVersion }
+      return this.#host.patch(resources.services, before, 'merge', { metadata, spec: askedChange(merged, before) })
     })
     if (before === undefined) return this.#made(now, told)
     const { uid, resourceVersion, namespace, name } = now.metadata

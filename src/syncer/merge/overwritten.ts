@@ -1,0 +1,45 @@
+/** Finds the values that the host replaced when it accepted a write. */
+
+/** Returns the paths of scalars in `sent` that have another value in `stored`, such as `spec.containers[web].image`. */
+export function findOverwritten(sent: unknown, stored: unknown): string[] {
+  return collect(sent, stored)?.map((path) => path.slice(1)) ?? []
+}
+
+/** Every write passes through here, so paths are built only for differences. */
+function collect(sent: unknown, stored: unknown): string[] | undefined {
+  if (sent === stored || sent === undefined || sent === null || stored === undefined || stored === null)
+    return undefined
+  if (typeof sent !== 'object' || typeof stored !== 'object') return ['']
+  let paths: string[] | undefined
+  const isList = Array.isArray(sent)
+  for (const key of Object.keys(sent)) {
+    const value = (sent as Record<string, unknown>)[key]
+    const inner = collect(value, isList ? findItem(sent, Number(key), stored) : fieldOf(stored, key))
+    if (inner === undefined) continue
+    const step = isList ? `[${nameOf(value) ?? key}]` : `.${key}`
+    paths ??= []
+    for (const path of inner) paths.push(step + path)
+  }
+  return paths
+}
+
+/** Items without a name are known by their position, unless the host has added items. */
+function findItem(sent: readonly unknown[], index: number, stored: object): unknown {
+  if (!Array.isArray(stored)) return undefined
+  const name = nameOf(sent[index])
+  if (sent.length === stored.length && nameOf(stored[index]) === name) return stored[index]
+  if (name === undefined || stored.length > MAX_SEARCHED_ITEMS) return undefined
+  const named = stored.filter((item) => nameOf(item) === name)
+  return named.length === 1 ? named[0] : undefined
+}
+
+/** Searching is quadratic in the length of a list. */
+const MAX_SEARCHED_ITEMS = 1000
+
+const fieldOf = (map: object, key: string): unknown =>
+  Object.hasOwn(map, key) ? (map as Record<string, unknown>)[key] : undefined
+
+function nameOf(item: unknown): string | undefined {
+  const name = (item as { readonly name?: unknown } | null | undefined)?.name
+  return typeof name === 'string' ? name : undefined
+}
