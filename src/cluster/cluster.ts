@@ -227,6 +227,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
     get revision() {
       return range.revision
     },
+    range,
     client: mayRest ? new PatientClient(visit) : use().client,
     vacant: (where) => use().parts.vacant(where),
     clientAs: (user) => use().parts.clientAs(user),

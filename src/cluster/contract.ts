@@ -14,11 +14,13 @@ import type { UserInfo } from '../apiserver/contract.ts'
 import type { ServiceResolver } from '../apiserver/dial/contract.ts'
 import { type ReachOptions } from '../apiserver/dial/reach.ts'
 import type { ServiceHost } from '../apiserver/registry/services/host.ts'
+import type { StoreLimits } from '../apiserver/registry/store-limit.ts'
 import type { Client } from '../client/contract.ts'
 import type { Authority } from '../controllers/authority.ts'
 import type { ControllerFactory, Sleeper } from '../controllers/contract.ts'
 import type { AggregatedResources, DiscoveredResource } from '../controllers/discovery.ts'
 import type { KubeObject } from '../machinery/object.ts'
+import type { Range } from '../store/contract.ts'
 import type { Incoming } from './backup/restore.ts'
 import type { About } from './backup/take.ts'
 import type { Seen } from './seen.ts'
@@ -87,6 +89,8 @@ export interface ClusterOptions {
   readonly authentication?: CheckedAuthentication
   /** What its pods may not be, whatever its own policies say. @default they decide */
   readonly podGuard?: PodGuard
+  /** How much it may store. @default any amount */
+  readonly storeLimits?: StoreLimits
   /** By which the syncer of an engine in another process is known: see authn/engine.ts. @default there is none */
   readonly engineKey?: string
   /** Fixed tokens; see staticTokens. @default none */
@@ -135,6 +139,8 @@ export interface Cluster extends AsyncDisposable {
   onRenewal(run: () => void): void
   /** Newest revision of its state. */
   readonly revision: number
+  /** The size of its state. */
+  readonly range: Pick<Range, 'usage' | 'observeUsage'>
   /** In-process, as a member of system:masters. */
   readonly client: Client
   /** Whether nobody is at an address, as its simulated nodes know. */

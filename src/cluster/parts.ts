@@ -183,6 +183,7 @@ export function assemble(options: ClusterOptions, range: Range, identity: Cluste
         ...(call.warnings !== undefined && { warnings: call.warnings }),
       }),
     serviceCidr,
+    ...(options.storeLimits !== undefined && { storeLimits: options.storeLimits }),
     ...(options.serviceHost !== undefined && { serviceHost: options.serviceHost }),
     metrics,
     now: runtime.now,

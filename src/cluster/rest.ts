@@ -56,6 +56,14 @@ export class Rest {
     this.#collect({ type: 'major', flavor: 'last-resort' })
   }
 
+  /** Collects garbage under load: unlike `collect`, it keeps compiled code and the heap's size. */
+  collectGarbage(): void {
+    this.#collect ??= collector()
+    this.#collect({ type: 'major' })
+    // V8 frees buffers in the background, and counts them as freed when the next collection starts.
+    this.#collect({ type: 'minor' })
+  }
+
   close(): void {
     clearTimeout(this.#timer)
   }

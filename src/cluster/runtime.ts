@@ -11,6 +11,8 @@ import { ControllerEngine } from '../controllers/engine.ts'
 import { Rest } from './rest.ts'
 import { Risers } from './risers.ts'
 import type { Store } from '../store/contract.ts'
+import { restDecoded } from '../store/decoded.ts'
+import { memoryPressure } from '../store/pressure.ts'
 import { Upkeep } from './upkeep.ts'
 
 export interface RuntimeOptions {
@@ -26,10 +28,13 @@ export interface RuntimeOptions {
 export const HISTORY = 5 * 60_000
 /** Milliseconds between looks at what grows old. */
 const LOOK = 60_000
+/** The history that each cluster keeps when memory is short. */
+const SHORT_HISTORY_BYTES = 256 << 10
 
 export class Runtime {
   /** One timer for what grows old in all clusters of the process. */
   readonly #endLooks: () => void
+  #stopMonitor: (() => void) | undefined
   readonly log: Log
   readonly store: Store
   readonly clock: Clock
@@ -75,9 +80,23 @@ export class Runtime {
     })
   }
 
+  /** Keeps the heap and buffers of this process under a threshold: see store/pressure.ts. */
+  monitorMemory(thresholdBytes: () => number): void {
+    this.#stopMonitor?.()
+    const stops = [
+      memoryPressure.monitor({ thresholdBytes, collect: () => this.rest.collectGarbage() }),
+      memoryPressure.onShortage(() => {
+        this.store.compact(HISTORY, SHORT_HISTORY_BYTES)
+        restDecoded()
+      }),
+    ]
+    this.#stopMonitor = () => stops.forEach((stop) => stop())
+  }
+
   /** Ends the controllers and the store. Clusters must have been stopped. */
   async close(): Promise<void> {
     this.#endLooks()
+    this.#stopMonitor?.()
     this.rest.close()
     await this.engine.close()
     await this.store.close()

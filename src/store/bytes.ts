@@ -7,3 +7,10 @@ export function ownBytes(text: string): Buffer {
   bytes.write(text, 'utf8')
   return bytes
 }
+
+/** Returns a copy that shares its memory with no other buffer. */
+export function copyBytes(source: Buffer): Buffer {
+  const bytes = Buffer.allocUnsafeSlow(source.length)
+  bytes.set(source)
+  return bytes
+}

@@ -13,6 +13,7 @@
  *  6. Entries are immutable; a reader may keep them for ever.
  *  7. Nothing here blocks the event loop on a sync or a checkpoint, and a range at rest owns no timer.
  */
+import type { Usage } from './usage.ts'
 
 /** What a write stores. `object` is the decoded form of `bytes`, kept for readers if given. */
 export interface Encoded {
@@ -87,6 +88,10 @@ export interface Range {
   readonly revision: number
   /** Watches and lists below this revision throw Compacted. */
   readonly compacted: number
+  /** The size of all entries, including writes whose commit is under way. Unwritten base entries cost nothing. */
+  readonly usage: Usage
+  /** Sets the one listener that is called whenever `usage` has changed. */
+  observeUsage(listener: (() => void) | undefined): void
   /** Newest committed value. */
   get(key: string): Entry | undefined
   /** Newest value, also one whose commit is under way: the base of a read-modify-write. */
@@ -132,13 +137,21 @@ export interface Store {
   open(id: string, options?: OpenOptions): Promise<Range>
   /** Ids of all ranges, open or not. */
   ids(): Promise<readonly string[]>
+  /** Returns the usage of a range without loading it. A range that does not exist uses nothing. */
+  measure(id: string): Promise<Usage>
+  /**
+   * Frees the memory of an open range once its pending writes are committed; `open` loads it again. Writes to the released
+   * range are rejected. Returns false if the range stays in memory because the store has no other copy.
+   */
+  release(id: string): Promise<boolean>
   /** Deletes a range and all its state, durably. */
   drop(id: string): Promise<void>
   /**
    * Forgets, in every open range, history older than so many milliseconds. Ranges without history cost nothing;
    * one owner in the process calls it now and then, for all ranges.
+   * With `maxBytes`, each range also forgets the oldest history beyond that size.
    */
-  compact(olderThan: number): void
+  compact(olderThan: number, maxBytes?: number): void
   /** Finds out whether it can write, unless that is known already. Rejects with a StoreError. */
   check(): Promise<void>
   /** Waits for pending commits, then frees everything. */

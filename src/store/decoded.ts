@@ -8,12 +8,14 @@
  */
 import { getHeapStatistics } from 'node:v8'
 import type { Entry } from './contract.ts'
+import { memoryPressure } from './pressure.ts'
 
 /**
  * Bytes of the entries whose decoded forms are kept: these take a fifth of the heap at most. Whoever goes through more
  * objects than that again and again, as kubelets and a start do, decodes each one each time.
  */
-let maxBytes = Math.max(24 << 20, getHeapStatistics().heap_size_limit / 16)
+const DEFAULT_BYTES = Math.max(24 << 20, getHeapStatistics().heap_size_limit / 16)
+let maxBytes = DEFAULT_BYTES
 /** Those that are kept at rest. */
 const RESTING_BYTES = 4 << 20
 
@@ -23,8 +25,8 @@ const PAST_BYTES = 8 << 20
 /** Places of the smallest ring. */
 const SLOTS = 1024
 
-/** Entries whose bytes are counted. */
-const kept = new Set<Entry>()
+/** Entries that are counted, with their weights. */
+const kept = new Map<Entry, number>()
 /** The order in which they came, with some that were dropped since. A ring that grows: the oldest is at `first`. */
 let ring: (Entry | undefined)[] = Array.from({ length: SLOTS })
 let first = 0
@@ -37,11 +39,32 @@ let past = 0
 export function keepDecoded(entry: Entry): void {
   if (kept.has(entry)) return
   if (count === ring.length) makeRoom()
-  kept.add(entry)
+  const weight = weigh(entry.bytes)
+  kept.set(entry, weight)
   ring[(first + count) % ring.length] = entry
   count++
-  bytes += entry.bytes.length
+  bytes += weight
   while (bytes > maxBytes && count > 1) forget()
+  memoryPressure.allocated(weight)
+}
+
+/** The weights of an object or array, and of a member: a quarter of the heap that V8 takes for each. */
+const CONTAINER_WEIGHT = 16
+const MEMBER_WEIGHT = 8
+/** Below this size the fixed cost of an entry matters more than the shape of its value. */
+const WEIGH_FROM_BYTES = 1024
+
+/** Returns the size of a value, or more if it is dense: `[{},{},…]` takes twenty times its size when it is decoded. */
+function weigh(json: Buffer): number {
+  if (json.length < WEIGH_FROM_BYTES) return json.length
+  let weight = 0
+  for (let i = 0; i < json.length; i++) {
+    const byte = json[i]!
+    // `[` and `{` differ in one bit.
+    if ((byte | 0x20) === 0x7b) weight += CONTAINER_WEIGHT
+    else if (byte === 0x2c) weight += MEMBER_WEIGHT
+  }
+  return Math.max(json.length, weight)
 }
 
 /**
@@ -64,9 +87,11 @@ export function dropDecoded(entry: Entry): void {
 }
 
 function take(entry: Entry): boolean {
-  if (!kept.delete(entry)) return false
+  const weight = kept.get(entry)
+  if (weight === undefined) return false
+  kept.delete(entry)
   entry.object = undefined
-  bytes -= entry.bytes.length
+  bytes -= weight
   return true
 }
 
@@ -81,7 +106,7 @@ function forget(): void {
 
 /** Leaves out what was dropped: without that, updates of a few objects would fill the ring with states of the past. */
 function makeRoom(): void {
-  const live = [...kept]
+  const live = [...kept.keys()]
   ring = Array.from({ length: Math.max(SLOTS, 2 ** Math.ceil(Math.log2(live.length + 1)) * 2) })
   for (const [i, entry] of live.entries()) ring[i] = entry
   first = 0
@@ -89,9 +114,9 @@ function makeRoom(): void {
   past = 0
 }
 
-/** For tests. */
+/** Lowers the bound, for a process that shares its memory limit with others. */
 export function limitDecoded(most: number): void {
-  maxBytes = most
+  maxBytes = Math.min(most, DEFAULT_BYTES)
 }
 
 /** Entries that are held here, with those that were dropped since. For tests. */

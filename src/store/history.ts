@@ -13,7 +13,8 @@ export const defaultLimits: HistoryLimits = { events: 10_000, bytes: 8 << 20 }
 /** The newest events of a range: one for each revision behind `compacted`. */
 export class History {
   readonly #limits: HistoryLimits
-  #events: StoreEvent[] = []
+  /** Slots before `#head` are empty. */
+  #events: (StoreEvent | undefined)[] = []
   #times: number[] = []
   #head = 0
   #bytes = 0
@@ -43,7 +44,7 @@ export class History {
 
   /** Events behind a revision that is not compacted, oldest first. */
   since(revision: number): readonly StoreEvent[] {
-    return this.#events.slice(this.#head + (revision - this.#compacted))
+    return this.#events.slice(this.#head + (revision - this.#compacted)) as StoreEvent[]
   }
 
   /** Forgets events up to this revision. */
@@ -52,14 +53,15 @@ export class History {
     this.#trim()
   }
 
-  /** Forgets events from before this time. */
-  compactBefore(time: number): void {
-    while (this.size > 0 && this.#times[this.#head]! < time) this.#shift()
+  /** Forgets events from before this time, and the oldest ones beyond `maxBytes`. */
+  compactBefore(time: number, maxBytes = Infinity): void {
+    while (this.size > 0 && (this.#times[this.#head]! < time || this.#bytes > maxBytes)) this.#shift()
     this.#trim()
   }
 
   #shift(): void {
-    const event = this.#events[this.#head++]!
+    const event = this.#events[this.#head]!
+    this.#events[this.#head++] = undefined
     this.#bytes -= sizeOf(event)
     this.#compacted = event.revision
     // Who decoded a state of the past, to compare or to tell it, has no more use for that.
@@ -76,6 +78,7 @@ export class History {
   }
 }
 
-function sizeOf(event: StoreEvent): number {
-  return event.entry.bytes.length + event.entry.key.length + 256
+/** An event also holds the value that it replaced, which may be much larger than the new one. */
+function sizeOf({ entry, previous }: StoreEvent): number {
+  return Math.max(entry.bytes.length, previous?.bytes.length ?? 0) + entry.key.length + 256
 }

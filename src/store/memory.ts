@@ -4,6 +4,7 @@ import { RenderCache } from './base.ts'
 import { StoreError } from './error.ts'
 import { defaultLimits, type HistoryLimits } from './history.ts'
 import { StoredRange, type Owner, type Transaction } from './range.ts'
+import { NO_USAGE, type Usage } from './usage.ts'
 
 /** Options that every store has. */
 export interface StoreOptions {
@@ -68,6 +69,15 @@ class MemoryStore implements Store, Owner {
     return [...this.#ranges.keys()]
   }
 
+  async measure(id: string): Promise<Usage> {
+    this.#checkOpen()
+    return this.#ranges.get(id)?.usage ?? NO_USAGE
+  }
+
+  async release(): Promise<boolean> {
+    return false
+  }
+
   async drop(id: string): Promise<void> {
     this.#checkOpen()
     const range = this.#ranges.get(id)
@@ -78,8 +88,8 @@ class MemoryStore implements Store, Owner {
     this.#remembering.delete(range)
   }
 
-  compact(olderThan: number): void {
-    compactAll(this.#remembering, this.now() - olderThan)
+  compact(olderThan: number, maxBytes?: number): void {
+    compactAll(this.#remembering, this.now() - olderThan, maxBytes)
   }
 
   async check(): Promise<void> {
@@ -128,9 +138,9 @@ export function checkBase(range: StoredRange, base: OpenOptions['base']): void {
 }
 
 /** Forgets history from before a time; ranges without any leave the set. */
-export function compactAll(ranges: Set<StoredRange>, before: number): void {
+export function compactAll(ranges: Set<StoredRange>, before: number, maxBytes?: number): void {
   for (const range of ranges) {
-    range.compactBefore(before)
+    range.compactBefore(before, maxBytes)
     if (range.remembered === 0) ranges.delete(range)
   }
 }

@@ -4,7 +4,9 @@ import { Compacted, RevisionMismatch } from './contract.ts'
 import { BaseLayer, type RenderCache } from './base.ts'
 import { History, type HistoryLimits } from './history.ts'
 import { checkKey, compareKeys, isBefore, isNotBehind } from './key.ts'
+import { memoryPressure } from './pressure.ts'
 import { SortedKeys } from './sorted.ts'
+import { UsageCounter, type Usage } from './usage.ts'
 import { Watchers } from './watchers.ts'
 
 /** A write on its way to the disk. */
@@ -50,6 +52,8 @@ export class StoredRange implements Range {
   #pendingRevision: number
   #closed: Error | undefined
   #encoding = false
+  readonly #usage = new UsageCounter()
+  #onUsage: (() => void) | undefined
 
   constructor(owner: Owner, identity: RangeIdentity, revision: number, base: readonly BaseEntry[] | undefined) {
     this.#owner = owner
@@ -70,6 +74,14 @@ export class StoredRange implements Range {
 
   get compacted(): number {
     return this.#history.compacted
+  }
+
+  get usage(): Usage {
+    return this.#usage
+  }
+
+  observeUsage(listener: (() => void) | undefined): void {
+    this.#onUsage = listener
   }
 
   get(key: string): Entry | undefined {
@@ -144,7 +156,14 @@ export class StoredRange implements Range {
       if (changes.length === 0) return Promise.resolve([])
       this.#pendingRevision += changes.length
       const pending = (this.#pending ??= new Map())
-      for (const change of changes) pending.set(change.entry.key, change)
+      for (const change of changes) {
+        const { key, bytes } = change.entry
+        const before = pending.get(key)
+        this.#usage.replace(key, before === undefined ? this.#entries.get(key)?.bytes.length : sizeOf(before), sizeOf(change)) // prettier-ignore
+        pending.set(key, change)
+        memoryPressure.allocated(bytes.length)
+      }
+      this.#onUsage?.()
       const { promise, resolve, reject } = Promise.withResolvers<readonly Entry[]>()
       this.#owner.submit({ range: this, changes, resolve, reject })
       return promise
@@ -186,8 +205,13 @@ export class StoredRange implements Range {
     return this.#history.size
   }
 
-  compactBefore(time: number): void {
-    this.#history.compactBefore(time)
+  /** Whether a write has not been committed or aborted yet. */
+  get isWriting(): boolean {
+    return this.#pending !== undefined
+  }
+
+  compactBefore(time: number, maxBytes?: number): void {
+    this.#history.compactBefore(time, maxBytes)
   }
 
   hasBase(base: readonly BaseEntry[]): boolean {
@@ -203,6 +227,7 @@ export class StoredRange implements Range {
   load(key: string, entry: Entry | undefined): void {
     this.#base?.hide(key)
     if (entry === undefined) return
+    this.#usage.replace(key, undefined, entry.bytes.length)
     this.#entries.set(key, entry)
     this.#keys.add(key)
   }
@@ -240,6 +265,9 @@ export class StoredRange implements Range {
 
   /** Nothing that is pending will be committed. The owner rejects the transactions. */
   aborted(): void {
+    for (const [key, change] of this.#pending ?? [])
+      this.#usage.replace(key, sizeOf(change), this.#entries.get(key)?.bytes.length)
+    this.#onUsage?.()
     this.#pending = undefined
     this.#pendingRevision = this.#revision
   }
@@ -312,6 +340,9 @@ const MAX_CHANGES = 16
 
 /** Far above what an API server takes, far below what SQLite refuses: no value may be the reason of a failed commit. */
 const MAX_VALUE = 64 << 20
+
+/** Bytes of the value that a change leaves, or undefined for a delete. */
+const sizeOf = ({ type, entry }: Change): number | undefined => (type === 'put' ? entry.bytes.length : undefined)
 
 function check(write: Write, newest: Entry | undefined): void {
   const actual = newest?.revision ?? 0

@@ -2,13 +2,16 @@ import { resolve } from 'node:path'
 import { Turns } from '../machinery/turns.ts'
 import type { Entry, OpenOptions, Range, Store } from './contract.ts'
 import { RenderCache } from './base.ts'
+import { copyBytes } from './bytes.ts'
 import { StoreError } from './error.ts'
 import type { HistoryLimits } from './history.ts'
 import { checkBase, compactAll, withDefaults, type StoreOptions } from './memory.ts'
+import { memoryPressure } from './pressure.ts'
 import { StoredRange, type Owner, type Transaction } from './range.ts'
 import { readRows, removed, rowSize, tombstone, writeRow } from './sqlite/frame.ts'
 import type { Opened, Page, RangeRecord, Rows } from './sqlite/protocol.ts'
 import { DatabaseThread } from './sqlite/thread.ts'
+import type { Usage } from './usage.ts'
 
 export interface SqliteOptions extends StoreOptions {
   /** The file; made if it is not there, its directory too. One process at a time may have it open. */
@@ -92,6 +95,7 @@ class SqliteStore implements Store, Owner {
   readonly #numbers = new WeakMap<StoredRange, number>()
   /** Ranges that have history. */
   readonly #remembering = new Set<StoredRange>()
+  /** Drops and releases under way. A load of the same range waits for them. */
   readonly #dropping = new Map<string, Promise<void>>()
   /** The first ones are there early, and the thread reads for one while another is put in its place. */
   readonly #reading = new Turns(2)
@@ -145,10 +149,24 @@ class SqliteStore implements Store, Owner {
     return (await this.#thread.request({ type: 'ids' })).ids
   }
 
+  async measure(id: string): Promise<Usage> {
+    if (this.#ended !== undefined) throw this.#ended
+    const open = await this.#ranges.get(id)?.catch(() => undefined)
+    return open?.usage ?? (await this.#thread.request({ type: 'measure', id })).usage
+  }
+
+  async release(id: string): Promise<boolean> {
+    const open = this.#ranges.get(id)
+    if (open !== undefined) await this.#unload(id, this.#release(id, open))
+    return true
+  }
+
   async drop(id: string): Promise<void> {
     if (this.#ended !== undefined) throw this.#ended
-    const open = this.#ranges.get(id)
-    const dropped = this.#drop(id, open)
+    await this.#unload(id, this.#drop(id, this.#ranges.get(id)))
+  }
+
+  async #unload(id: string, dropped: Promise<void>): Promise<void> {
     this.#ranges.delete(id)
     this.#dropping.set(id, dropped)
     try {
@@ -158,8 +176,8 @@ class SqliteStore implements Store, Owner {
     }
   }
 
-  compact(olderThan: number): void {
-    compactAll(this.#remembering, this.now() - olderThan)
+  compact(olderThan: number, maxBytes?: number): void {
+    compactAll(this.#remembering, this.now() - olderThan, maxBytes)
   }
 
   async check(): Promise<void> {
@@ -192,18 +210,29 @@ class SqliteStore implements Store, Owner {
     const { number, seed, createdAt, revision } = opened
     const range = new StoredRange(this, { id, seed, createdAt }, revision, base)
     this.#numbers.set(range, number)
-    let after = loadPage(range, opened.rows)
+    let after = loadPage(range, opened.rows, opened.more)
     if (opened.more)
       await this.#reading.take(async () => {
         for (let page: Page = opened; page.more;) {
           page = await this.#thread.request({ type: 'page', range: number, after: after ?? new Uint8Array() })
-          after = loadPage(range, page.rows)
+          after = loadPage(range, page.rows, true)
         }
       })
     // Ended meanwhile.
     if (this.#ended !== undefined) throw this.#ended
     this.#open.add(range)
     return range
+  }
+
+  async #release(id: string, open: Promise<StoredRange>): Promise<void> {
+    const range = await open.catch(() => undefined)
+    if (range === undefined) return
+    range.close(new StoreError('closed', `range ${id} was released`))
+    // An empty transaction is settled after all earlier ones of its range.
+    if (range.isWriting)
+      await new Promise((settled) => this.submit({ range, changes: [], resolve: settled, reject: settled }))
+    this.#open.delete(range)
+    this.#remembering.delete(range)
   }
 
   async #drop(id: string, open: Promise<StoredRange> | undefined): Promise<void> {
@@ -381,14 +410,20 @@ class SqliteStore implements Store, Owner {
   }
 }
 
-/** Puts the rows of a page into the range, gives the last key. */
-function loadPage(range: StoredRange, rows: ArrayBuffer): Uint8Array | undefined {
+/**
+ * Puts the rows of a page into the range and returns the last key.
+ *
+ * @param copy whether each value gets its own memory. Otherwise one value that stays keeps its whole page alive, which
+ * `usage` does not count: that is acceptable only for a range of one page.
+ */
+function loadPage(range: StoredRange, rows: ArrayBuffer, copy: boolean): Uint8Array | undefined {
+  memoryPressure.allocated(rows.byteLength)
   let last: Uint8Array | undefined
   for (const { key: bytes, value, revision, created } of readRows(Buffer.from(rows))) {
     last = bytes
     const key = bytes.toString('utf8')
     const entry: Entry | undefined =
-      typeof value === 'number' ? undefined : { key, bytes: value, revision, created, object: undefined }
+      typeof value === 'number' ? undefined : { key, bytes: copy ? copyBytes(value) : value, revision, created, object: undefined }
     range.load(key, entry)
   }
   return last

@@ -34,6 +34,7 @@ import { patchObject } from './patch/patch.ts'
 import { createServiceAllocator } from './services/allocator.ts'
 import type { ServiceHost } from './services/host.ts'
 import { hostedServices } from './services/host.ts'
+import { StoreLimiter, type StoreLimits } from './store-limit.ts'
 import { synthetic } from './stored.ts'
 import type { Created } from './subresource.ts'
 import { updateObject } from './write/update.ts'
@@ -61,6 +62,8 @@ export interface ApiOptions {
   readonly nodePorts?: PortPool
   /** Gives addresses and ports of Services in the place of ranges. @default none */
   readonly serviceHost?: ServiceHost
+  /** @default the cluster may store any amount */
+  readonly storeLimits?: StoreLimits
   /** @default the process's */
   readonly bookmarks?: BookmarkTicker
   /** Milliseconds since the epoch. @default the system's clock */
@@ -102,6 +105,7 @@ export function createApi(options: ApiOptions): Registry {
     now,
     random,
     events: new EventExpiry(range, now),
+    ...(options.storeLimits !== undefined && { limiter: new StoreLimiter(range, options.storeLimits) }),
     uuid: options.uuid ?? randomUUID,
   }
   const find = createFinder(options.issueToken)

@@ -1,9 +1,9 @@
 /** What the verbs of one cluster share. */
-import type { Authorizer, Call, ServedResource } from '../contract.ts'
+import type { Authorizer, Call, ServedResource, Target } from '../contract.ts'
 import type { KindRules } from '../../machinery/kinds/contract.ts'
 import { rulesFor } from '../../machinery/kinds/index.ts'
 import { StatusError, errors } from '../../machinery/status.ts'
-import type { Entry, Range } from '../../store/contract.ts'
+import type { Encoded, Entry, Range } from '../../store/contract.ts'
 import type { AdmissionChain } from '../admission/contract.ts'
 import type { ClusterMetrics } from '../metrics/cluster.ts'
 import type { BookmarkTicker } from './read/bookmarks.ts'
@@ -25,7 +25,16 @@ export interface Core {
   /** A number in [0, 1). */
   random(): number
   readonly events: EventExpiry
+  /** Absent in a cluster without a store limit. */
+  readonly limiter?: WriteLimiter
   uuid(): string
+}
+
+type Encode = (revision: number) => Encoded
+
+export interface WriteLimiter {
+  /** Wraps the encoder of a create or an update. The returned encoder throws StatusError 403 if the write has no room. */
+  guard(call: Call, target: Target, key: string, previous: Entry | undefined, encode: Encode): Encode
 }
 
 /** What versions of a kind and times need. */

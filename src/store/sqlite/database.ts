@@ -1,5 +1,6 @@
 import { statSync } from 'node:fs'
 import { DatabaseSync, type StatementSync } from 'node:sqlite'
+import { UsageCounter, type Usage } from '../usage.ts'
 import { readRows, removed, rowSize, tombstone, writeRow } from './frame.ts'
 import type { DatabaseOptions, Opened, Page, RangeRecord } from './protocol.ts'
 
@@ -53,6 +54,7 @@ export class Database {
   readonly #dropRange: StatementSync
   readonly #noteDropped: StatementSync
   readonly #page: StatementSync
+  #sizes: StatementSync | undefined
   #garbage: number[]
   /** Bytes, about, that the log holds since the last checkpoint. */
   #logged: number
@@ -146,6 +148,17 @@ export class Database {
       at = writeRow(buffer, at, range, key, value ?? tombstone, revision, created)
     }
     return { rows: buffer.buffer, more }
+  }
+
+  /** SQLite takes the length of a value from its row header, without reading the value. */
+  measure(id: string): Usage {
+    this.#sizes ??= this.#db.prepare(`
+      SELECT CAST(key AS TEXT) AS key, length(value) AS bytes FROM entries
+      WHERE range = (SELECT number FROM ranges WHERE id = ?)`)
+    const usage = new UsageCounter()
+    for (const { key, bytes } of this.#sizes.iterate(id))
+      if (bytes !== null) usage.replace(key as string, undefined, bytes as number)
+    return usage
   }
 
   ids(): readonly string[] {

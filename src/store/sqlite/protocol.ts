@@ -1,4 +1,5 @@
 /** Messages between the event loop and the worker. Answers come in the order of the requests. */
+import type { Usage } from '../usage.ts'
 
 /** A range to be found or made. */
 export interface RangeRecord {
@@ -24,6 +25,7 @@ export type Request =
   /** The rows of a range behind a key. */
   | { readonly type: 'page'; readonly range: number; readonly after: Uint8Array }
   | { readonly type: 'ids' }
+  | { readonly type: 'measure'; readonly id: string }
   /** Writes something that changes nothing. */
   | { readonly type: 'check' }
   | { readonly type: 'close' }
@@ -54,6 +56,7 @@ export type Reply =
   | { readonly type: 'committed'; readonly opened: readonly Opened[] }
   | ({ readonly type: 'page' } & Page)
   | { readonly type: 'ids'; readonly ids: readonly string[] }
+  | { readonly type: 'measure'; readonly usage: Usage }
   | { readonly type: 'checked' }
   | { readonly type: 'closed' }
   | Failure

@@ -52,6 +52,9 @@ export function serve(options: DatabaseOptions, port: Port): void {
       case 'ids':
         reply({ type: 'ids', ids: db.ids() })
         break
+      case 'measure':
+        reply({ type: 'measure', usage: db.measure(request.id) })
+        break
       case 'check':
         db.check()
         reply({ type: 'checked' })

@@ -306,9 +306,11 @@ class Changing extends ObjectWrite {
     const others = ends || request === undefined ? [] : core.admission.reserve(request)
     if (call.dryRun === true) {
       reservation?.revert()
-      return written(await viewed(call, synthetic(object, key, entry.revision, entry.created).entry, resource))
+      const result = synthetic(object, key, entry.revision, entry.created)
+      if (!ends) this.limitDryRun(result)
+      return written(await viewed(call, result.entry, resource))
     }
-    const encode = ends ? reencoder(object) : encoder(object)
+    const encode = ends ? reencoder(object) : this.limit(key, encoder(object))
     const type = ends ? 'delete' : 'put'
     const [after] = await core.range.write([{ type, key, expect: entry.revision, encode }, ...sideWrites(others)])
     reservation?.commit(after!.revision)

@@ -176,12 +176,13 @@ class Creation extends ObjectWrite {
       reservation?.revert()
       if (version === '') delete object.metadata.resourceVersion
       else object.metadata.resourceVersion = version
-      const { entry } = synthetic(object, key, core.range.revision, core.range.revision)
-      return created(await viewed(call, entry, resource))
+      const result = synthetic(object, key, core.range.revision, core.range.revision)
+      this.limitDryRun(result)
+      return created(await viewed(call, result.entry, resource))
     }
     try {
       const [entry] = await core.range.write([
-        { type: 'put', key, expect: 0, encode: encoder(object) },
+        { type: 'put', key, expect: 0, encode: this.limit(key, encoder(object)) },
         ...sideWrites(others),
       ])
       reservation?.commit(entry!.revision)

@@ -1,7 +1,7 @@
 /** The way of every write: its steps, their order, and that others have their turn between them. */
-import type { Call, ServedResource, Target, Written } from '../../contract.ts'
+import type { Call, ServedResource, Stored, Target, Written } from '../../contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import type { Entry } from '../../../store/contract.ts'
+import type { Encoded, Entry } from '../../../store/contract.ts'
 import type { AdmissionRequest } from '../../admission/contract.ts'
 import type { Core } from '../core.ts'
 import { breathe, outside } from '../core.ts'
@@ -79,6 +79,16 @@ export abstract class ObjectWrite {
     const { call, core, reservation } = this
     if (reservation?.ask === undefined) return core.admission.validate(request)
     return outside(call, reservation.ask(call)).then(() => core.admission.validate(request))
+  }
+
+  /** Makes an encoder reject the write if it exceeds the cluster's store limit. */
+  protected limit(key: string, encode: (revision: number) => Encoded): (revision: number) => Encoded {
+    return this.core.limiter?.guard(this.call, this.target, key, this.entry, encode) ?? encode
+  }
+
+  /** Rejects a dry run whose write would exceed the store limit. @throws StatusError 403 */
+  protected limitDryRun({ entry, object }: Stored): void {
+    this.limit(entry.key, () => ({ bytes: entry.bytes, object }))(entry.revision)
   }
 
   /** The finished object as it is stored. */
