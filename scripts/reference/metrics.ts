@@ -1,4 +1,5 @@
 /** Names of metrics with what they say: of what registers them, and of what a cluster shows that is read off its state. */
+import assert from 'node:assert/strict'
 import { AccessMetrics } from '../../src/apiserver/metrics/access.ts'
 import { AccountMetrics } from '../../src/apiserver/metrics/accounts.ts'
 import { AdmissionMetrics } from '../../src/apiserver/metrics/admission.ts'
@@ -12,7 +13,7 @@ import { WatchMetrics } from '../../src/apiserver/metrics/watches.ts'
 import { processMetrics } from '../../src/cluster/process-metrics.ts'
 import { queueMetrics } from '../../src/cluster/queue-metrics.ts'
 import { createCluster } from '../../src/index.ts'
-import { syncerMetrics } from '../../src/manager/metrics.ts'
+import { budgetMetrics, syncerMetrics } from '../../src/manager/metrics.ts'
 
 export interface Metric {
   readonly name: string
@@ -35,6 +36,7 @@ class Recorder extends Registry {
 export function ofProcess(): readonly Metric[] {
   const registry = new Recorder()
   syncerMetrics(registry)
+  budgetMetrics(registry, () => assert.fail('only names are read'))
   waitMetrics(registry)
   queueMetrics(registry, () => 0)
   processMetrics(registry)

@@ -7,9 +7,11 @@ import type { Orders } from '../manager/engines/processes.ts'
 import { read } from './command.ts'
 import { command, optimize } from './commands/cluster.ts'
 import { conclude } from './errors.ts'
+import { grantedMemory } from './serving/granted-memory.ts'
 
 // Without orders, and without a manager, nothing keeps it.
 const ordered = new Promise<Orders>((resolve) => process.once('message', resolve))
+grantedMemory.listen()
 void conclude(async () => {
   if (process.argv.includes('--ahead')) {
     const { rehearse } = await import('./serving/rehearsal.ts')

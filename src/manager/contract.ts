@@ -11,6 +11,7 @@ import type { PodRules } from '../syncer/rules/walls.ts'
 import type { Incoming } from '../cluster/backup/restore.ts'
 import type { About } from '../cluster/backup/take.ts'
 import type { Seen } from '../cluster/seen.ts'
+import type { StoreStatus } from './memory/status.ts'
 
 /** What an engine has to know to run a control plane. */
 export interface ControlPlaneSpec {
@@ -36,6 +37,8 @@ export interface ControlPlaneSpec {
   readonly ownNodes?: { readonly host: string; readonly port: number } | 'here'
   /** With `ownNodes`: whether only pods that stay at home are there, and the others on the host. @default false */
   readonly mixed?: boolean
+  /** `spec.storeLimit`. @default the manager's */
+  readonly storeLimit?: string | undefined
   /** What others have seen of its state. @default nothing */
   readonly seen?: Seen
   /** A backup that its state is made of first. @default its state as it is */
@@ -63,6 +66,8 @@ export interface ControlPlane {
    * was said before. @default at once
    */
   beforeUse?(prepare: Preparation): Promise<void>
+  /** How much it stores, for its status. */
+  describeStore(): StoreStatus
   /** Newest revision of its state. */
   revision(): Promise<number>
   /** All its state as it is now, as a file. */
@@ -80,7 +85,7 @@ export interface Engine {
   kept(): Promise<readonly string[]>
   /** A new one on the host is about to be asked for: what needs no more than its id may begin. @default nothing does */
   expect?(uid: string): void
-  /** @throws OutdatedError */
+  /** @throws OutdatedError; Undecided if its data does not fit into memory */
   ensure(spec: ControlPlaneSpec): Promise<ControlPlane>
   /**
    * Authentication or audit of a running control plane have changed. False: it was ended for that, and the next

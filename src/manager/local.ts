@@ -20,6 +20,7 @@ import { hostConnections } from './streams/connections.ts'
 import type { IsolationDefaults } from './walls/isolation.ts'
 import { hostLogs } from './streams/logs.ts'
 import { Manager, type ManagerOptions } from './manager.ts'
+import { createBudget } from './memory/setup.ts'
 import { hostServices } from './services.ts'
 import { syncerMetrics } from './metrics.ts'
 import { HostUsage } from './usage.ts'
@@ -109,6 +110,7 @@ export function createManager({
   onLost,
   escalationPolicy = true,
   storeLimitBytes,
+  memoryLimitBytes,
 }: ManagerSetup): Manager {
   const place = placeOf({ store, dataDir })
   const auditDir = join(dataDir, 'audit')
@@ -131,7 +133,9 @@ export function createManager({
   const usage = new HostUsage({ host, syncer: () => manager.syncer, now: runtime.now })
   const connections = (uid: string) =>
     hostConnections({ streams, syncer: () => manager.syncer }, uid, services(uid), usage.of(uid))
+  const budget = createBudget(runtime, { storeLimitBytes, memoryLimitBytes }, (cluster) => manager.enqueue(cluster))
   const manager: Manager = new Manager({
+    budget,
     host,
     escalationPolicy,
     ...(storeLimitBytes !== undefined && { storeLimitBytes }),
@@ -141,6 +145,7 @@ export function createManager({
     ...(isolation !== undefined && { isolation }),
     engines: {
       packed: new PackedEngine({
+        budget,
         runtime,
         ...listens,
         auditDir,
@@ -154,6 +159,7 @@ export function createManager({
         onRenewal: (uid) => manager.renewed(uid),
       }),
       dedicated: new DedicatedEngine({
+        budget,
         dataDir: join(dataDir, 'dedicated'),
         ...listens,
         auditDir,

@@ -22,6 +22,7 @@ import { Fronts } from './reach/front.ts'
 import type { IsolationDefaults } from './walls/isolation.ts'
 import { followKubeconfigs } from './kubeconfig-secret.ts'
 import { hostDomains, Names } from './reach/names.ts'
+import type { MemoryBudget } from './memory/budget.ts'
 import { Reconciler } from './reconcile.ts'
 import { keyOf, States, STATES } from './state/states.ts'
 import { References } from './references.ts'
@@ -54,6 +55,7 @@ export interface ManagerOptions extends EscalationOptions {
   readonly engines: Readonly<Record<VirtualClusterSpec['engine'], Engine>>
   /** Where it remembers whose state is whose. */
   readonly store: Store
+  readonly budget: MemoryBudget
   /** Directory of backups that states are made of. */
   readonly incoming: string
   /** The pod that this process runs in. @default none */
@@ -162,6 +164,7 @@ export class Manager {
       now,
       log: options.log,
       engines: options.engines,
+      budget: options.budget,
       plane: (id) => this.#reconciler?.running.get(id)?.plane,
       again: (object) => this.#again(object.metadata.uid!),
     })
@@ -310,6 +313,7 @@ export class Manager {
   async stop(): Promise<void> {
     for (const stop of this.#unsubscribe) stop()
     this.#references.close()
+    this.#options.budget.close()
     this.#queue.close()
     this.#ending.abort(new Error('the manager ends'))
     await this.#transfers.close()
@@ -346,6 +350,11 @@ export class Manager {
   renewed(state: string): void {
     const object = this.#ofState(state)
     if (object !== undefined) this.#again(object.metadata.uid!)
+  }
+
+  /** Reconciles a virtual cluster again. */
+  enqueue({ namespace, name }: Item): void {
+    this.#queue.add(`${namespace}/${name}`, 'virtualcluster', { namespace, name })
   }
 
   #ofState(state: string): VirtualCluster | undefined {

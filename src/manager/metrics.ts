@@ -1,7 +1,8 @@
-/** What the manager measures of its syncer: how long the work of each tenant waits, in each direction. */
+/** The manager's own metrics: how long the syncer's work waits, and how much data virtual clusters store. */
 import type { Registry } from '../apiserver/metrics/registry.ts'
 import type { Tenant } from '../syncer/contract.ts'
 import type { Direction } from '../syncer/pace/queues.ts'
+import type { MemoryBudget } from './memory/budget.ts'
 
 /** Seconds. */
 const WAITS = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60]
@@ -27,4 +28,47 @@ export function syncerMetrics(registry: Registry): SyncerMetrics {
       for (const direction of DIRECTIONS) waits.delete([label(tenant), direction])
     },
   }
+}
+
+/** Registers the gauges of stored data. They are read from the budget at each scrape. */
+export function budgetMetrics(registry: Registry, getBudget: () => MemoryBudget): void {
+  const labels = ['virtual_cluster']
+  const used = registry.gauge({
+    name: 'tenantry_store_used_bytes',
+    help: 'Data that a virtual cluster stores, without events.',
+    labels,
+    series: Infinity,
+  })
+  const limit = registry.gauge({
+    name: 'tenantry_store_limit_bytes',
+    help: 'Data that a virtual cluster may store.',
+    labels,
+    series: Infinity,
+  })
+  registry.gauge(
+    { name: 'tenantry_memory_budget_bytes', help: 'Memory that the data of all virtual clusters may take.' },
+    () => getBudget().budgetBytes,
+  )
+  registry.gauge(
+    {
+      name: 'tenantry_memory_budget_used_bytes',
+      help: 'Estimated memory that the data of all virtual clusters takes.',
+    },
+    () => getBudget().totalBytes,
+  )
+  registry.gauge(
+    { name: 'tenantry_memory_waiting_virtual_clusters', help: 'Virtual clusters that do not fit into memory.' },
+    () => getBudget().waitingCount,
+  )
+  let shown: string[] = []
+  registry.onRender(() => {
+    for (const label of shown) for (const gauge of [used, limit]) gauge.delete([label])
+    shown = []
+    for (const { namespace, name, storedBytes, limitBytes } of getBudget().accounts.values()) {
+      const label = `${namespace}/${name}`
+      used.set(storedBytes, [label])
+      limit.set(limitBytes, [label])
+      shown.push(label)
+    }
+  })
 }

@@ -101,7 +101,7 @@ export class Notes {
     const over = new Set<Condition['type']>([
       ...(object.spec.expose === undefined ? (['Exposed'] as const) : []),
       ...(this.#options.host.namespaces === undefined ? (['Limited'] as const) : []),
-      ...(phase === 'Running' ? (['Renewed'] as const) : []),
+      ...(phase === 'Running' ? (['Renewed', 'StorePressure'] as const) : []),
     ])
     const at = { now: this.#options.now(), generation }
     const before = this.latest(object).status

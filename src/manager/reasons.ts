@@ -10,6 +10,7 @@ export const REASONS = {
     Error: 'something failed that is tried again; the message says what',
     StateLost: 'its state is not in the data directory of the manager',
     StateOutdated: 'its state is a copy from before',
+    InsufficientMemory: 'its data does not fit into the memory of the manager; it starts as soon as there is room',
     Restoring: 'its state comes from a backup',
     Terminating: 'its objects are being removed from the host',
   },
@@ -26,6 +27,12 @@ export const REASONS = {
   },
   Renewed: {
     CopiesEnd: 'certificates were renewed; the message says when copies of the kubeconfig from before end',
+  },
+  StorePressure: {
+    NearLimit: 'it stores at least 80 % of its store limit',
+    LimitReached: 'it has reached its store limit; writes that add data are rejected',
+    NearBudget: "at least 80 % of the manager's memory budget is used, and this virtual cluster would be affected",
+    BudgetExhausted: "the manager's memory budget is used up; writes that add data are rejected",
   },
   Limited: {
     NamedNamespaces: 'the manager has rights in some namespaces only; the message says what is left out',

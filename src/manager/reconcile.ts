@@ -236,6 +236,7 @@ export class Reconciler {
       ...owner,
       names: [...front.names, ...front.addresses, ...(exposure?.names ?? [])],
       serviceIp: front.addresses[0],
+      storeLimit: object.spec.storeLimit,
       ...((own || mixed) && { ownNodes: await addressOf(exposure?.endpoint), mixed }),
       pods: {
         walls,
@@ -251,6 +252,7 @@ export class Reconciler {
       spec.names,
       spec.pods,
       spec.ownNodes,
+      spec.storeLimit,
     ])
     if (running !== undefined && running.configured !== configured) {
       if (await this.#options.engines[engine].configure(spec)) running.configured = configured
@@ -320,7 +322,9 @@ export class Reconciler {
     const same = before !== undefined && before.volatile === seen.volatile
     const rules = this.#rules
     const inForce = { ...(!own && { isolation: walls }), ...(Object.keys(rules).length > 0 && { rules }) }
+    const { store, findings } = plane.describeStore()
     const known = {
+      store,
       ...inForce,
       endpoint,
       version: KUBERNETES_VERSION,
@@ -336,6 +340,7 @@ export class Reconciler {
       own
         ? ['Synced', 'True', 'OwnNodes', 'its pods run on nodes of its own, which join with "tenantry node-token"']
         : ['Synced', 'True', 'Syncing', 'pods are carried to the host cluster'],
+      ...findings,
       ...(exposure === undefined ? [] : [conditionOf(exposure)]),
       ...(secret.copiesEnd === undefined ? [] : [renewal(secret.name, secret.copiesEnd)]),
       ...(confined === undefined ? [] : [['Limited', 'True', 'NamedNamespaces', confined.means] as const]),

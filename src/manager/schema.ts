@@ -343,7 +343,7 @@ export const definition: KubeObject = {
                     type: 'object',
                     description: 'How much data the virtual cluster stores.',
                     properties: {
-                      used: { type: 'string', description: 'Stored data without events, rounded up to 1Mi.' },
+                      used: { type: 'string', description: 'Stored data without events, rounded up.' },
                       limit: { type: 'string', description: "spec.storeLimit, or the manager's default." },
                     },
                   },

@@ -83,7 +83,7 @@ export interface Condition {
    * `Limited`: the manager's rights leave something out, and the message says what. `Renewed`: kubeconfigs that were
    * taken before end, and the message says when.
    */
-  readonly type: 'Ready' | 'Synced' | 'Exposed' | 'Limited' | 'Renewed'
+  readonly type: 'Ready' | 'Synced' | 'Exposed' | 'Limited' | 'Renewed' | 'StorePressure'
   readonly status: 'True' | 'False' | 'Unknown'
   readonly reason: string
   readonly message: string

@@ -423,7 +423,9 @@ function loadPage(range: StoredRange, rows: ArrayBuffer, copy: boolean): Uint8Ar
     last = bytes
     const key = bytes.toString('utf8')
     const entry: Entry | undefined =
-      typeof value === 'number' ? undefined : { key, bytes: copy ? copyBytes(value) : value, revision, created, object: undefined }
+      typeof value === 'number'
+        ? undefined
+        : { key, bytes: copy ? copyBytes(value) : value, revision, created, object: undefined }
     range.load(key, entry)
   }
   return last

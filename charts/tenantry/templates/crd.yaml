@@ -463,7 +463,7 @@ spec:
                   properties:
                     used:
                       type: string
-                      description: Stored data without events, rounded up to 1Mi.
+                      description: Stored data without events, rounded up.
                     limit:
                       type: string
                       description: spec.storeLimit, or the manager's default.

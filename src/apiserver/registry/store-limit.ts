@@ -30,6 +30,8 @@ const MIB = 1 << 20
 /** One unit of headroom is this share of what a full cluster holds, and at least MIN_HEADROOM_BYTES. */
 const HEADROOM_SHARE = 0.05
 const MIN_HEADROOM_BYTES = MIB
+/** All three units: see `countHeadroom`. */
+export const MAX_HEADROOM_SHARE = 3 * HEADROOM_SHARE
 /** Growth that the digits of resourceVersion and generation explain. */
 const DIGITS_BYTES = 8
 /** Events may take this share of the store limit in addition to it, and at least MIN_EVENT_BYTES. */
@@ -135,7 +137,13 @@ const SUPPORTING: ReadonlySet<string> = new Set([
  * Returns the units of headroom of a write. The classes are stacked, so that a tenant's status updates cannot use up the
  * room of the syncer, and neither can use up the room that deletions need.
  */
-function countHeadroom(call: Call, target: Target, object: KubeObject, previous: Entry | undefined, growth: Usage): number {
+function countHeadroom(
+  call: Call,
+  target: Target,
+  object: KubeObject,
+  previous: Entry | undefined,
+  growth: Usage,
+): number {
   const old = previous && objectOf(previous)
   const countFinalizers = ({ metadata }: KubeObject): number => metadata.finalizers?.length ?? 0
   const countManagerBytes = ({ metadata }: KubeObject): number => JSON.stringify(metadata.managedFields ?? []).length

@@ -18,6 +18,7 @@ import { auditOf, auditOptions } from '../serving/audit.ts'
 import { CliError, exitCodes } from '../errors.ts'
 import { createStderrLog } from '../output.ts'
 import { makeDataDir } from '../paths.ts'
+import { grantedMemory } from '../serving/granted-memory.ts'
 import { reachOf, reachOptions } from '../serving/reach.ts'
 import { interrupted, parentEnded } from '../signals.ts'
 import { applyHttp2Option, runOptions } from '../serving/run-options.ts'
@@ -216,6 +217,7 @@ export const command: Command = {
       ...(audit !== undefined && { audit }),
       ...(await authenticationOf(input)),
       ...(engineKey !== undefined && { engineKey }),
+      ...(manager !== undefined && { storeLimits: grantedMemory }),
       ...(podRules !== undefined && { podGuard: await podGuardOf(podRules) }),
       id: ONLY_CLUSTER,
       name,
@@ -254,6 +256,7 @@ export const command: Command = {
       child?.letGo()
       throw new CliError(error.message, exitCodes.outdated, 'Restore the newer data, or continue with --accept-older.')
     })
+    if (manager !== undefined) grantedMemory.follow(runtime, cluster, manager.reportUsage)
     manager?.onSave((about) => cluster.backup(about))
     manager?.onChange(({ pods, names: more, authentication }) => {
       void import('../../apiserver/authn/oidc/config.ts').then(({ checkAuthentication }) =>

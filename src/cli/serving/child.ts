@@ -13,6 +13,7 @@ import type { Answer, Changes, Question, Telling } from '../../manager/engines/d
 import { logQueryText } from '../../manager/streams/logs.ts'
 import { passLog, passStream, type Passage } from '../../manager/streams/passage.ts'
 import { refusalText } from '../../manager/refusal.ts'
+import type { Usage } from '../../store/usage.ts'
 
 /** What its manager's syncer shows; nothing that this process starts gets it. */
 export function engineKey(): string | undefined {
@@ -37,6 +38,7 @@ class Channel {
   constructor() {
     process.on('message', (message) => {
       const told = message as Telling | object
+      if ('grant' in told) return
       if ('changes' in told) return this.onChange?.(told.changes)
       if ('save' in told) return void this.#save(told.save.id, told.save.about).catch(() => undefined)
       const { id, ...answer } = message as Answer & { readonly id: number }
@@ -84,6 +86,8 @@ export function parent(): {
   vacant(address: string): Promise<boolean>
   /** Its certificates were renewed, and its kubeconfig written. */
   renewed(): void
+  /** The size of its state has changed. */
+  reportUsage(usage: Usage): void
 } {
   const channel = new Channel()
   let streams: Streams | undefined
@@ -100,6 +104,7 @@ export function parent(): {
   }
   return {
     onChange: (handler) => void (channel.onChange = handler),
+    reportUsage: (stored) => void (process.connected && channel.ask({ stored })),
     renewed() {
       // The next one gets new certificates there, too.
       streams = undefined

@@ -45,6 +45,9 @@ const LEAST = 64 * MIB
 /** MiB; V8's own choice for each half of the room for young objects, of which it counts three. */
 const LARGEST_HALF = 32
 
+/** With a fixed threshold, glibc returns each large buffer to the system instead of keeping its memory for the next one. */
+const MALLOC_ENV = { MALLOC_MMAP_THRESHOLD_: String(128 << 10) }
+
 /** V8's flags for a process that may take so many bytes. */
 export function heapFlags(limit: number): string[] {
   const heap = Math.max(LEAST, (limit - FIXED) * SHARE) / MIB
@@ -61,14 +64,20 @@ export function fitHeap(): void {
   // A channel to the process that started this one would be lost.
   if (process.execve === undefined || process.send !== undefined || /--max[-_](old[-_]space|heap)[-_]size/.test(given))
     return
-  const limit = memoryLimit(textOf)
-  if (limit === undefined || limit >= totalmem()) return
+  const limit = readCgroupLimit()
+  if (limit === undefined) return
   const cache = getCompileCacheDir()
   process.execve(
     process.execPath,
     [process.execPath, ...process.execArgv, ...heapFlags(limit), ...process.argv.slice(1)],
-    { ...process.env, ...(cache !== undefined && { NODE_COMPILE_CACHE: dirname(cache) }) },
+    { ...MALLOC_ENV, ...process.env, ...(cache !== undefined && { NODE_COMPILE_CACHE: dirname(cache) }) },
   )
+}
+
+/** Returns the memory limit of this process's cgroup, if that is lower than the machine's memory. */
+export function readCgroupLimit(): number | undefined {
+  const limit = memoryLimit(textOf)
+  return limit === undefined || limit >= totalmem() ? undefined : limit
 }
 
 function textOf(file: string): string | undefined {

@@ -3,6 +3,7 @@ import type { ManagerSetup } from '../../manager/local.ts'
 import { DEFAULT_STORE_LIMIT, parseBytes } from '../../manager/memory/store-limit.ts'
 import { text, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
+import { readCgroupLimit } from './heap.ts'
 
 export const memoryOptions: Command['options'] = {
   'store-limit': {
@@ -22,7 +23,7 @@ export const memoryOptions: Command['options'] = {
 /** @throws CliError if a flag is not a quantity of bytes */
 export function readMemoryFlags(input: Input): Pick<ManagerSetup, 'storeLimitBytes' | 'memoryLimitBytes'> {
   const storeLimitBytes = readBytes(input, 'store-limit')
-  const memoryLimitBytes = readBytes(input, 'memory-limit')
+  const memoryLimitBytes = readBytes(input, 'memory-limit') ?? readCgroupLimit()
   return {
     ...(storeLimitBytes !== undefined && { storeLimitBytes }),
     ...(memoryLimitBytes !== undefined && { memoryLimitBytes }),

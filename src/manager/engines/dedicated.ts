@@ -1,6 +1,6 @@
 /** Virtual clusters in processes of their own: one `tenantry cluster` each, with its own data directory. */
 import type { ChildProcess } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -22,12 +22,17 @@ import type { Named, Used } from '../../apiserver/usage/contract.ts'
 import type { Connection } from '../../client/connection.ts'
 import { StatusError, type Status } from '../../machinery/status.ts'
 import { Turns } from '../../machinery/turns.ts'
+import { NO_USAGE, type Usage } from '../../store/usage.ts'
 import type { ControlPlane, ControlPlaneSpec, Engine } from '../contract.ts'
+import type { MemoryBudget } from '../memory/budget.ts'
+import { buildGrant, followGrant, type Grant } from '../memory/grant.ts'
+import { measureWithBackup } from '../memory/restore.ts'
 import { openGate, type Gate, type GateOptions } from '../streams/gate.ts'
 import { Processes, startProcess } from './processes.ts'
 import { RunningPlanes } from './running.ts'
 
 export interface DedicatedOptions {
+  readonly budget: MemoryBudget
   /** Holds one directory for each cluster, named by the id of its state. */
   readonly dataDir: string
   /** Directory of the audit logs of clusters that have an audit policy. */
@@ -78,6 +83,8 @@ const UID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
 const START_LIMIT = 300_000
 /** Processes that begin at once: each keeps a core busy until it is ready. */
 const STARTS = 16
+/** A store whose files are smaller is not worth a thread to measure it: its process reports its size. */
+const MEASURE_FROM_BYTES = 1 << 20
 
 export class DedicatedEngine implements Engine {
   readonly #options: DedicatedOptions
@@ -102,6 +109,7 @@ export class DedicatedEngine implements Engine {
     const running = await this.#planes.find(spec.uid)
     if (running?.child.connected === true && running.fixed === fixedOf(spec)) {
       const { pods, names, authentication } = spec
+      this.#options.budget.setLimit(spec)
       const changes: Changes = { pods, names, ...(authentication && { authentication: authentication.config }) }
       return running.child.send({ changes } satisfies Telling)
     }
@@ -114,12 +122,13 @@ export class DedicatedEngine implements Engine {
     return names.filter((name) => UID.test(name) && existsSync(join(this.#options.dataDir, name, 'tenantry.db')))
   }
 
-  stop(uid: string): Promise<void> {
-    return this.#planes.stop(uid)
+  async stop(uid: string): Promise<void> {
+    await this.#planes.stop(uid)
+    this.#options.budget.release(uid)
   }
 
   async remove(uid: string): Promise<void> {
-    await this.#planes.stop(uid)
+    await this.stop(uid)
     rmSync(this.#dir(uid), { recursive: true, force: true })
   }
 
@@ -129,14 +138,28 @@ export class DedicatedEngine implements Engine {
     return this.#planes.stopAll()
   }
 
-  async *backup(uid: string, about: About): AsyncGenerator<Uint8Array> {
-    const { store = 'sqlite', serviceRange } = this.#options
+  async backup(uid: string, about: About): Promise<AsyncIterable<Uint8Array>> {
+    const { store = 'sqlite', serviceRange, budget } = this.#options
+    // The data is loaded into the manager, under an account that a start of the cluster does not share.
+    const account = `${uid}/backup`
     const state = await openStore({ store, dataDir: this.#dir(uid) })
+    const close = (): Promise<void> => state.close().finally(() => budget.release(account))
     try {
-      yield* await savedAtRest(state, ONLY_CLUSTER, serviceRange(), about)
-    } finally {
-      await state.close()
+      budget.admitBackup({ ...about.virtualCluster, uid: account }, await state.measure(ONLY_CLUSTER))
+      return closeAfter(await savedAtRest(state, ONLY_CLUSTER, serviceRange(), about), close)
+    } catch (error) {
+      await close()
+      throw error
     }
+  }
+
+  /** Returns the size of a state whose process does not run. */
+  async #measure(uid: string): Promise<Usage> {
+    const dataDir = this.#dir(uid)
+    const sizeOf = (name: string): number => statSync(join(dataDir, name), { throwIfNoEntry: false })?.size ?? 0
+    if (sizeOf('tenantry.db') + sizeOf('tenantry.db-wal') < MEASURE_FROM_BYTES) return NO_USAGE
+    const state = await openStore({ store: this.#options.store ?? 'sqlite', dataDir })
+    return state.measure(ONLY_CLUSTER).finally(() => state.close())
   }
 
   #dir(uid: string): string {
@@ -145,6 +168,12 @@ export class DedicatedEngine implements Engine {
   }
 
   async #start(spec: ControlPlaneSpec): Promise<Running> {
+    const { budget } = this.#options
+    const account = budget.admit(
+      spec,
+      'dedicated',
+      await measureWithBackup(await this.#measure(spec.uid), spec.incoming),
+    )
     const dir = this.#dir(spec.uid)
     mkdirSync(dir, { recursive: true, mode: 0o700 })
     const kubeconfig = join(dir, 'kubeconfig')
@@ -202,7 +231,10 @@ export class DedicatedEngine implements Engine {
     else if (this.#options.advertiseAddress !== undefined)
       args.push('--advertise-address', this.#options.advertiseAddress)
     args.push(...reachArguments(this.#options.reach ?? {}))
-    const { child, key } = this.#processes.take({ of: `${spec.namespace}/${spec.name}`, args })
+    const grant = buildGrant(budget, account)
+    const { child, key } = this.#processes.take({ of: `${spec.namespace}/${spec.name}`, args, grant })
+    const send = (next: Grant) => child.connected && child.send({ grant: next } satisfies Telling, () => undefined)
+    child.once('close', followGrant(budget, account, grant, send))
     const { logs, connections, serviceHost, clock } = this.#options
     let text = ''
     const questions = new Questions({
@@ -211,6 +243,7 @@ export class DedicatedEngine implements Engine {
       connections: connections(spec.uid),
       serviceHost: serviceHost(spec.uid),
       now: () => clock.now(),
+      onUsage: (usage) => account.report(usage),
       onRenewal: () => {
         text = readFileSync(kubeconfig, 'utf8')
         this.#options.onRenewal(spec.uid)
@@ -236,6 +269,7 @@ export class DedicatedEngine implements Engine {
       newClient,
       admin: new HttpsClient(config),
       backup: (about: About) => questions.backup(child, about),
+      describeStore: () => account.publishStatus(),
       revision: async () => Number((await client.list(resources.namespaces, { limit: 1 })).metadata.resourceVersion),
     }
     child.once('exit', (code, signal) => {
@@ -243,6 +277,14 @@ export class DedicatedEngine implements Engine {
       this.#options.onExit?.(spec.uid, `its process ended with ${signal ?? code}`)
     })
     return { child, plane, fixed: fixedOf(spec) }
+  }
+}
+
+async function* closeAfter(file: AsyncIterable<Uint8Array>, close: () => Promise<void>): AsyncGenerator<Uint8Array> {
+  try {
+    yield* file
+  } finally {
+    await close()
   }
 }
 
@@ -301,6 +343,8 @@ export type Question =
   | { readonly usage: 'pods' | 'nodes'; readonly names: readonly Named[] }
   /** An address of the host's network. */
   | { readonly vacant: string }
+  /** Its size has changed. */
+  | { readonly stored: Usage }
   /** The way into pods. */
   | { readonly gate: true }
   /** Its certificates were, and the kubeconfig is another one. */
@@ -319,7 +363,10 @@ interface Piece {
 }
 
 /** What the manager tells a child, beside answers. */
-export type Telling = { readonly changes: Changes } | { readonly save: { readonly id: number; readonly about: About } }
+export type Telling =
+  | { readonly grant: Grant }
+  | { readonly changes: Changes }
+  | { readonly save: { readonly id: number; readonly about: About } }
 
 export interface Answer {
   readonly address?: Address
@@ -339,6 +386,7 @@ interface QuestionsOptions extends GateOptions {
   readonly vacant: DedicatedOptions['vacant']
   readonly serviceHost: ServiceHost
   onRenewal(): void
+  onUsage(usage: Usage): void
 }
 
 /** The end of one child's channel. */
@@ -382,6 +430,10 @@ class Questions {
     if ('end' in question) {
       this.#asked.get(question.end)?.end(question.revision)
       this.#asked.delete(question.end)
+      return {}
+    }
+    if ('stored' in question) {
+      this.#options.onUsage(question.stored)
       return {}
     }
     if ('backup' in question) return this.#pass(question)

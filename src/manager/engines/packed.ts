@@ -17,11 +17,14 @@ import type { Runtime } from '../../cluster/runtime.ts'
 import { hostControllers, mixedControllers, virtualControllers } from '../../controllers/sets.ts'
 import { guardOf } from '../../syncer/rules/walls.ts'
 import type { ControlPlane, ControlPlaneSpec, Engine } from '../contract.ts'
+import type { MemoryBudget } from '../memory/budget.ts'
+import { measureWithBackup } from '../memory/restore.ts'
 import type { VirtualClusterSpec } from '../virtual-cluster.ts'
 import { RunningPlanes } from './running.ts'
 
 export interface PackedOptions {
   readonly runtime: Runtime
+  readonly budget: MemoryBudget
   /** Directory of the audit logs of clusters that have an audit policy. */
   readonly auditDir: string
   /** Where control planes listen. @default '127.0.0.1' */
@@ -51,6 +54,9 @@ export interface PackedOptions {
 
 /** Ranges of virtual clusters, beside that of an embedded host. */
 const PREFIX = 'virtual/'
+
+/** A stopped cluster of up to this size stays in memory with its history, so that its watchers can resume. */
+const RESIDENT_BYTES = 4 << 20
 
 /** What the cluster of a state is called in its process. */
 export const packedId = (uid: string): string => PREFIX + uid
@@ -93,6 +99,7 @@ export class PackedEngine implements Engine {
       await this.#planes.stop(spec.uid)
       return false
     }
+    this.#options.budget.setLimit(spec)
     await running.cluster.setNames(spec.names)
     running.cluster.setPodGuard(isOnHost(spec) ? guardOf(spec.pods) : undefined)
     running.cluster.setAuthentication(spec.authentication)
@@ -119,20 +126,36 @@ export class PackedEngine implements Engine {
 
   async backup(uid: string, about: About): Promise<AsyncIterable<Uint8Array>> {
     // With nodes of its own it has Services of its own.
-    const { nodes } = about.virtualCluster.spec as VirtualClusterSpec
+    const { nodes, storeLimit } = about.virtualCluster.spec as VirtualClusterSpec
     const range = nodes === 'own' ? undefined : this.#options.serviceRange()
-    return savedAtRest(this.#options.runtime.store, packedId(uid), range, about)
+    const { runtime, budget } = this.#options
+    const usage = await runtime.store.measure(packedId(uid))
+    budget.admitBackup({ ...about.virtualCluster, uid, storeLimit }, usage)
+    const file = await savedAtRest(runtime.store, packedId(uid), range, about)
+    return file.once('close', () => void this.#unload(uid))
+  }
+
+  /** Frees the memory of a cluster that does not run. */
+  async #unload(uid: string): Promise<void> {
+    const { runtime, budget } = this.#options
+    if (this.#planes.has(uid)) return
+    const costBytes = budget.accounts.get(uid)?.costBytes
+    const released =
+      costBytes === undefined || (costBytes > RESIDENT_BYTES && (await runtime.store.release(packedId(uid))))
+    if (released && !this.#planes.has(uid)) budget.release(uid)
   }
 
   async stop(uid: string): Promise<void> {
     await this.#planes.stop(uid)
     await this.#logs.get(uid)?.close()
     this.#logs.delete(uid)
+    await this.#unload(uid)
   }
 
   async remove(uid: string): Promise<void> {
     await this.stop(uid)
     await this.#options.runtime.store.drop(packedId(uid))
+    this.#options.budget.release(uid)
   }
 
   async close(): Promise<void> {
@@ -169,9 +192,12 @@ export class PackedEngine implements Engine {
   }
 
   async #start(spec: ControlPlaneSpec): Promise<Running> {
-    const { runtime, address, advertiseAddress } = this.#options
+    const { runtime, budget, address, advertiseAddress } = this.#options
+    const usage = await measureWithBackup(await runtime.store.measure(packedId(spec.uid)), spec.incoming)
+    const account = budget.admit(spec, 'packed', usage)
     const cluster = await startCluster({
       runtime,
+      storeLimits: account,
       id: packedId(spec.uid),
       name: spec.name,
       ...(spec.seen !== undefined && { seen: spec.seen }),
@@ -190,6 +216,9 @@ export class PackedEngine implements Engine {
       ...(spec.ownNodes !== undefined &&
         spec.ownNodes !== 'here' && { advertiseAddress: spec.ownNodes.host, advertisePort: spec.ownNodes.port }),
     })
+    const { range } = cluster
+    range.observeUsage(() => account.report(range.usage))
+    account.report(range.usage)
     const newClient = () => cluster.clientAs(SYNCER_USER)
     cluster.onRenewal(() => this.#options.onRenewal(spec.uid))
     // The next `ensure` begins anew.
@@ -214,6 +243,7 @@ export class PackedEngine implements Engine {
           await cluster.beforeUse(prepare)
           this.#beginAhead(cluster)
         },
+        describeStore: () => account.publishStatus(),
         revision: async () => cluster.revision,
         backup: cluster.backup,
       },

@@ -14,6 +14,7 @@ import { fileURLToPath } from 'node:url'
 import { ENGINE_KEY } from '../../apiserver/authn/engine.ts'
 import type { Clock } from '../../client/clock.ts'
 import { ownFile } from '../../machinery/own-file.ts'
+import type { Grant } from '../memory/grant.ts'
 
 /** The first message to a process: what it is from now on. */
 export interface Orders {
@@ -21,6 +22,8 @@ export interface Orders {
   readonly of: string
   /** Those of `tenantry cluster`. */
   readonly args: readonly string[]
+  /** The memory that it may use at first. @default any amount */
+  readonly grant?: Grant
 }
 
 export interface Started {

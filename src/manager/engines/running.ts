@@ -27,6 +27,11 @@ export class RunningPlanes<R extends { readonly plane: ControlPlane }> {
     return this.#running.get(uid)
   }
 
+  /** Whether one runs or is starting. */
+  has(uid: string): boolean {
+    return this.#running.has(uid)
+  }
+
   /** Takes one out that ended by itself. Answers whether it was here. */
   forget(uid: string): boolean {
     return this.#running.delete(uid)

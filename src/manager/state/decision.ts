@@ -5,7 +5,7 @@ import { DECISIONS, LOST_STATE, STATE, type Decision, type VirtualCluster } from
 
 /** Something that the operator has to decide: until then nothing is changed on the host. */
 export class Undecided extends Error {
-  readonly reason: 'StateLost' | 'StateOutdated' | 'Restoring'
+  readonly reason: 'StateLost' | 'StateOutdated' | 'Restoring' | 'InsufficientMemory'
 
   constructor(reason: Undecided['reason'], message: string) {
     super(message)

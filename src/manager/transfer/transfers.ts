@@ -9,7 +9,11 @@ import { ifThere } from '../../client/failure.ts'
 import { resources } from '../../client/resources.ts'
 import { partsOf } from '../../cluster/backup/file.ts'
 import { broken, type Head } from '../../cluster/backup/format.ts'
+import { UsageCounter, type Usage } from '../../store/usage.ts'
 import type { ControlPlane, Engine } from '../contract.ts'
+import type { MemoryBudget } from '../memory/budget.ts'
+import { explainOversizedBackup } from '../memory/restore.ts'
+import { Undecided } from '../state/decision.ts'
 import type { Identified } from '../state/identify.ts'
 import { keyOf } from '../state/states.ts'
 import { DOOR, KUBECONFIG_KEY, kubeconfigSecretName, TRANSFER, type VirtualCluster } from '../virtual-cluster.ts'
@@ -18,6 +22,7 @@ import { Door, hashOf, Refused, type DoorOptions, type Guest } from './door.ts'
 
 export interface TransfersOptions extends DoorOptions {
   readonly host: Client
+  readonly budget: MemoryBudget
   /** Where backups are kept that states are made of. */
   readonly dir: string
   now(): number
@@ -110,14 +115,23 @@ export class Transfers {
       spec: object.spec,
     }
     const about = { id, taken: new Date(this.#options.now()).toISOString(), virtualCluster }
-    return this.#options.plane(id)?.backup(about) ?? this.#options.engines[object.spec.engine].backup(id, about)
+    try {
+      return (
+        this.#options.plane(id)?.backup(about) ?? (await this.#options.engines[object.spec.engine].backup(id, about))
+      )
+    } catch (error) {
+      throw error instanceof Undecided ? new Refused(507, error.message) : error
+    }
   }
 
   async #take(object: VirtualCluster, { id }: Identified, file: AsyncIterable<Uint8Array>, newVolumes: boolean) {
     const place = this.#arrivals.place()
     try {
       await pipeline(file, (bytes: AsyncIterable<Uint8Array>) => roomy(bytes, place), createWriteStream(place, { mode: 0o600 })) // prettier-ignore
-      const { namespace, name } = (await onlyOne(place)).virtualCluster
+      const { head, usage } = await onlyOne(place)
+      const oversized = explainOversizedBackup(this.#options.budget, id, object.spec, usage)
+      if (oversized !== undefined) throw new Refused(507, oversized)
+      const { namespace, name } = head.virtualCluster
       const copy = `${namespace}/${name}` !== keyOf(object)
       await this.#arrivals.take(id, copy ? 'copy' : newVolumes ? 'new-volumes' : 'same', place)
     } finally {
@@ -152,13 +166,17 @@ async function demandRoom(place: string, bytes: number): Promise<void> {
   throw new Refused(507, "the volume of the manager's state has no room for it")
 }
 
-/** The head of a file that holds one backup, whole. @throws BackupError, Refused */
-async function onlyOne(place: string): Promise<Head> {
+/** Returns the head and the size of a file that holds one complete backup. @throws BackupError, Refused */
+async function onlyOne(place: string): Promise<{ readonly head: Head; readonly usage: Usage }> {
+  const usage = new UsageCounter()
   let head: Head | undefined
   let bytes = 0
   let looked = 0
   for await (const part of partsOf(createReadStream(place))) {
-    if ('item' in part) bytes += part.item.bytes.length
+    if ('item' in part) {
+      bytes += part.item.bytes.length
+      usage.replace(part.item.key, undefined, part.item.bytes.length)
+    }
     // A small file may hold much.
     if (bytes - looked > LOOK) await demandRoom(place, (looked = bytes))
     if (!('head' in part)) continue
@@ -166,5 +184,5 @@ async function onlyOne(place: string): Promise<Head> {
     head = part.head
   }
   await demandRoom(place, bytes)
-  return head!
+  return { head: head!, usage }
 }

@@ -1,0 +1,276 @@
+/**
+ * The manager's memory budget: one account for each virtual cluster whose data is in memory, in either engine.
+ *
+ * An engine opens an account before it loads data and reports every change of its size. The account answers how much the
+ * cluster may hold. The budget owns a timer only for a moment after sizes have changed.
+ */
+import { formatBytes, type StoreLimits } from '../../apiserver/registry/store-limit.ts'
+import type { Clock } from '../../client/clock.ts'
+import { NO_USAGE, type Usage } from '../../store/usage.ts'
+import { Undecided } from '../state/decision.ts'
+import type { VirtualClusterSpec } from '../virtual-cluster.ts'
+import {
+  BUDGET_SHARE,
+  computeLoadableBytes,
+  computeSmallBytes,
+  computeThresholdBytes,
+  computeUsableBytes,
+  computeWorkingBytes,
+  computeWritableBytes,
+  hasRoomForProcess,
+  type Totals,
+} from './shares.ts'
+import { describeStore, type StoreStatus } from './status.ts'
+import { parseBytes } from './store-limit.ts'
+
+export interface BudgetOptions {
+  /** The memory of the manager and its child processes together. */
+  readonly memoryLimitBytes: number
+  /** For virtual clusters without `spec.storeLimit`. */
+  readonly storeLimitBytes: number
+  readonly clock: Pick<Clock, 'after'>
+  /** Whether the manager's measured memory is short, whatever the accounts say. */
+  isShort(): boolean
+  /** Called when the status of a virtual cluster is out of date, or when one that waits fits into memory. */
+  onChange(cluster: Applicant): void
+}
+
+/** A virtual cluster that needs memory. */
+export interface Applicant {
+  /** The id of its state. */
+  readonly uid: string
+  readonly namespace: string
+  readonly name: string
+  readonly storeLimit?: string | undefined
+}
+
+type EngineName = VirtualClusterSpec['engine']
+
+/** The data of a dedicated control plane is in its own process, and again in the caches of the manager's syncer. */
+const COPIES: Readonly<Record<EngineName, number>> = { packed: 1, dedicated: 2 }
+/** How long a status may lag behind. Changes within this time cost one write to the host. */
+const REVIEW_DELAY_MS = 2000
+/** An account that has changed by this much since the last review causes the next, or by a 64th of a smaller limit. */
+const REVIEW_BYTES = 256 << 10
+
+export class MemoryBudget implements Totals {
+  readonly #options: BudgetOptions
+  readonly #accounts = new Map<string, Account>()
+  readonly #waiting = new Map<
+    string,
+    { readonly cluster: Applicant; readonly engine: EngineName; readonly usage: Usage }
+  >()
+  readonly #listeners = new Set<() => void>()
+  #cancelReview: (() => void) | undefined
+  #closed = false
+  totalBytes = 0
+  dedicatedBytes = 0
+  processes = 0
+
+  constructor(options: BudgetOptions) {
+    this.#options = options
+  }
+
+  get usableBytes(): number {
+    return computeUsableBytes(this.#options.memoryLimitBytes, this.processes)
+  }
+
+  get budgetBytes(): number {
+    return Math.max(0, Math.floor(this.usableBytes * BUDGET_SHARE))
+  }
+
+  /** See `computeThresholdBytes`. */
+  get thresholdBytes(): number {
+    return computeThresholdBytes(this)
+  }
+
+  /** See `computeWorkingBytes`. */
+  get workingBytes(): number {
+    return computeWorkingBytes(this)
+  }
+
+  get isShort(): boolean {
+    return this.#options.isShort()
+  }
+
+  get accounts(): ReadonlyMap<string, Account> {
+    return this.#accounts
+  }
+
+  /** Virtual clusters that do not fit into memory. */
+  get waitingCount(): number {
+    return this.#waiting.size
+  }
+
+  resolveLimitBytes({ storeLimit }: Pick<Applicant, 'storeLimit'>): number {
+    return (storeLimit === undefined ? undefined : parseBytes(storeLimit)) ?? this.#options.storeLimitBytes
+  }
+
+  /** Returns why data of this size cannot be loaded in place of what the state `uid` has in memory, if it cannot. */
+  explainShortage(uid: string, engine: EngineName, usage: Usage): string | undefined {
+    const account = this.#accounts.get(uid)
+    const { memoryLimitBytes } = this.#options
+    const newProcess = engine === 'dedicated' && account === undefined
+    const usableBytes = computeUsableBytes(memoryLimitBytes, this.processes + Number(newProcess))
+    const othersBytes = this.totalBytes - (account?.costBytes ?? 0)
+    const costBytes = usage.memoryBytes * COPIES[engine]
+    const remedy = `Raise the manager's memory limit, which is ${formatBytes(memoryLimitBytes)}, or pause or delete other virtual clusters`
+    if (newProcess && !hasRoomForProcess(usableBytes, othersBytes))
+      return `the manager has no memory left for another dedicated control plane. ${remedy}`
+    const freeBytes = computeLoadableBytes(usableBytes, othersBytes)
+    if (costBytes <= Math.max(freeBytes, account?.costBytes ?? 0)) return undefined
+    return `the data of the virtual cluster needs ${formatBytes(costBytes)} of memory, and the manager has ${formatBytes(freeBytes)} left for it. ${remedy}`
+  }
+
+  /**
+   * Opens or updates the account of a cluster that is about to be loaded. If the cluster does not fit, `onChange` is called
+   * as soon as it does.
+   * @throws Undecided with the reason InsufficientMemory
+   */
+  admit(cluster: Applicant, engine: EngineName, usage: Usage): Account {
+    const { uid, namespace, name } = cluster
+    const shortage = this.explainShortage(uid, engine, usage)
+    if (shortage !== undefined) {
+      this.#waiting.set(uid, { cluster: { uid, namespace, name }, engine, usage })
+      throw new Undecided('InsufficientMemory', `${shortage}. The data is kept, and the virtual cluster starts as soon as it fits`) // prettier-ignore
+    }
+    this.#waiting.delete(uid)
+    let account = this.#accounts.get(uid)
+    if (account === undefined) {
+      this.#accounts.set(uid, (account = new Account(this, cluster, engine)))
+      if (engine === 'dedicated') this.processes++
+    }
+    account.limitBytes = this.resolveLimitBytes(cluster)
+    account.report(usage)
+    return account
+  }
+
+  /** Opens an account for a stopped cluster whose data is loaded into the manager for a backup. @throws Undecided */
+  admitBackup(cluster: Applicant, usage: Usage): void {
+    const shortage = this.explainShortage(cluster.uid, 'packed', usage)
+    if (shortage !== undefined) throw new Undecided('InsufficientMemory', shortage)
+    this.admit(cluster, 'packed', usage)
+  }
+
+  /** Applies a changed `spec.storeLimit`. */
+  setLimit(cluster: Applicant): void {
+    const account = this.#accounts.get(cluster.uid)
+    const limitBytes = this.resolveLimitBytes(cluster)
+    if (account === undefined || account.limitBytes === limitBytes) return
+    account.limitBytes = limitBytes
+    this.noteChange()
+  }
+
+  /** Closes the account of a cluster whose data has left memory. The cluster also stops waiting. */
+  release(uid: string): void {
+    this.#waiting.delete(uid)
+    const account = this.#accounts.get(uid)
+    if (account === undefined) return
+    account.report(NO_USAGE)
+    this.#accounts.delete(uid)
+    if (account.engine === 'dedicated') this.processes--
+    if (this.#waiting.size > 0) this.noteChange()
+  }
+
+  /** Calls `listener` at once whenever the shares of the accounts have changed noticeably. */
+  onSharesChange(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => void this.#listeners.delete(listener)
+  }
+
+  /** For accounts: the totals have changed noticeably. */
+  noteChange(): void {
+    for (const listener of this.#listeners) listener()
+    if (!this.#closed) this.#cancelReview ??= this.#options.clock.after(REVIEW_DELAY_MS, () => this.#review())
+  }
+
+  close(): void {
+    this.#closed = true
+    this.#cancelReview?.()
+  }
+
+  #review(): void {
+    this.#cancelReview = undefined
+    for (const account of this.#accounts.values()) if (account.isStatusStale) this.#options.onChange(account)
+    for (const [uid, { cluster, engine, usage }] of this.#waiting) {
+      if (this.explainShortage(uid, engine, usage) !== undefined) continue
+      this.#waiting.delete(uid)
+      this.#options.onChange(cluster)
+    }
+  }
+}
+
+/** The share of one virtual cluster in the budget. */
+export class Account implements StoreLimits, Applicant {
+  readonly #budget: MemoryBudget
+  readonly uid: string
+  readonly namespace: string
+  readonly name: string
+  readonly engine: EngineName
+  limitBytes = 0
+  storedBytes = 0
+  /** What the cluster's data costs in all processes. */
+  costBytes = 0
+  #reviewedBytes = 0
+  /** The digest of the status that was last handed out, if the cluster runs. */
+  #published: string | undefined
+
+  constructor(budget: MemoryBudget, { uid, namespace, name }: Applicant, engine: EngineName) {
+    this.#budget = budget
+    this.uid = uid
+    this.namespace = namespace
+    this.name = name
+    this.engine = engine
+  }
+
+  get budgetBytes(): number {
+    return this.#budget.budgetBytes
+  }
+
+  get maxMemoryBytes(): number {
+    const { usableBytes, totalBytes, isShort } = this.#budget
+    const compute = isShort ? computeSmallBytes : computeWritableBytes
+    return compute(usableBytes, totalBytes - this.costBytes) / COPIES[this.engine]
+  }
+
+  /** Records the cluster's current size. A report to a closed account is ignored. */
+  report({ storedBytes, memoryBytes }: Usage): void {
+    const budget = this.#budget
+    if (budget.accounts.get(this.uid) !== this) return
+    const costBytes = memoryBytes * COPIES[this.engine]
+    budget.totalBytes += costBytes - this.costBytes
+    if (this.engine === 'dedicated') budget.dedicatedBytes += (costBytes - this.costBytes) / COPIES.dedicated
+    this.costBytes = costBytes
+    this.storedBytes = storedBytes
+    if (Math.abs(costBytes - this.#reviewedBytes) < Math.min(REVIEW_BYTES, this.limitBytes / 64)) return
+    this.#reviewedBytes = costBytes
+    budget.noteChange()
+  }
+
+  /** Returns the status to be written on the VirtualCluster. */
+  publishStatus(): StoreStatus {
+    const status = this.#describe()
+    this.#published = digest(status)
+    return status
+  }
+
+  get isStatusStale(): boolean {
+    return this.#published !== undefined && this.#published !== digest(this.#describe())
+  }
+
+  #describe(): StoreStatus {
+    const { usableBytes, totalBytes, budgetBytes, isShort } = this.#budget
+    const budgetShare = isShort ? 1 : totalBytes / Math.max(1, budgetBytes)
+    // A small cluster is bounded by its own size, not by the budget.
+    const smallShare = this.costBytes / computeSmallBytes(usableBytes, totalBytes - this.costBytes)
+    // The last write that fits may leave a large object's worth of room.
+    const isFull = this.maxMemoryBytes - this.costBytes / COPIES[this.engine] < 1.5 * 2 ** 20 && smallShare > 0.8
+    return describeStore({
+      storedBytes: this.storedBytes,
+      limitBytes: this.limitBytes,
+      budgetShare: isFull ? 1 : Math.min(budgetShare, smallShare, 0.9),
+    })
+  }
+}
+
+const digest = ({ store, findings }: StoreStatus): string => `${store.used} ${store.limit} ${findings[0]?.[2] ?? ''}`

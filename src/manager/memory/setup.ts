@@ -1,0 +1,25 @@
+/** Creates the memory budget of a manager and connects it to the process: its limit, its monitor and its metrics. */
+import { totalmem } from 'node:os'
+import type { Runtime } from '../../cluster/runtime.ts'
+import { memoryPressure } from '../../store/pressure.ts'
+import { budgetMetrics } from '../metrics.ts'
+import { MemoryBudget, type BudgetOptions } from './budget.ts'
+import { DEFAULT_STORE_LIMIT, parseBytes } from './store-limit.ts'
+
+export function createBudget(
+  runtime: Runtime,
+  limits: { readonly storeLimitBytes: number | undefined; readonly memoryLimitBytes: number | undefined },
+  onChange: BudgetOptions['onChange'],
+): MemoryBudget {
+  const budget = new MemoryBudget({
+    // Without a cgroup limit, Node answers 0 or the largest number.
+    memoryLimitBytes: limits.memoryLimitBytes ?? Math.min(process.constrainedMemory() || Infinity, totalmem()),
+    storeLimitBytes: limits.storeLimitBytes ?? parseBytes(DEFAULT_STORE_LIMIT)!,
+    clock: runtime.clock,
+    isShort: () => memoryPressure.isHigh,
+    onChange,
+  })
+  runtime.monitorMemory(() => budget.thresholdBytes)
+  budgetMetrics(runtime.registry, () => budget)
+  return budget
+}

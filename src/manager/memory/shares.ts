@@ -1,0 +1,81 @@
+/**
+ * The arithmetic of the manager's memory budget. All sizes are bytes of `Usage.memoryBytes`.
+ *
+ * Any virtual cluster may grow until all together reach the budget. Past it, a cluster may grow while it is small compared
+ * with the room that is left, so each cluster that fills up leaves room for smaller ones. More may be loaded than may be
+ * written, so everything that was accepted opens again after a restart, in any order.
+ */
+
+const MIB = 1 << 20
+/** What the manager needs without any tenant: the program, its threads and the host's caches. */
+const MANAGER_BYTES = 192 * MIB
+/** The private memory of an idle dedicated control plane. */
+const PROCESS_BYTES = 32 * MIB
+/** Any virtual cluster may hold this much. A new one holds less. */
+const MIN_CLUSTER_BYTES = 256 << 10
+
+/** Shares of the usable memory. The rest is for requests, caches, copies of synced objects and garbage. */
+export const BUDGET_SHARE = 0.4
+const LOAD_SHARE = 0.65
+const RESERVE_SHARE = 0.75
+
+/** Returns the memory that is left for tenants under a limit, with a number of dedicated control planes. */
+export function computeUsableBytes(limitBytes: number, processes: number): number {
+  return Math.max(limitBytes - MANAGER_BYTES, limitBytes / 4) - processes * PROCESS_BYTES
+}
+
+/** Returns the size up to which a cluster counts as small, when all other clusters hold `othersBytes`. */
+export function computeSmallBytes(usableBytes: number, othersBytes: number): number {
+  return Math.max(
+    (usableBytes * LOAD_SHARE - othersBytes) / 16,
+    (usableBytes * RESERVE_SHARE - othersBytes) / 64,
+    MIN_CLUSTER_BYTES,
+  )
+}
+
+/** Returns the size up to which a cluster may grow. */
+export function computeWritableBytes(usableBytes: number, othersBytes: number): number {
+  return Math.max(usableBytes * BUDGET_SHARE - othersBytes, computeSmallBytes(usableBytes, othersBytes))
+}
+
+/** Returns the size up to which a cluster may be loaded. */
+export function computeLoadableBytes(usableBytes: number, othersBytes: number): number {
+  return Math.max(usableBytes * LOAD_SHARE - othersBytes, computeSmallBytes(usableBytes, othersBytes))
+}
+
+/** Whether the data of all clusters still fits after another dedicated control plane has reduced the usable memory. */
+export function hasRoomForProcess(usableBytes: number, totalBytes: number): boolean {
+  return totalBytes + PROCESS_BYTES <= usableBytes * RESERVE_SHARE
+}
+
+/** The heap of a process that holds nothing yet. It is part of MANAGER_BYTES and PROCESS_BYTES. */
+const BASE_HEAP_BYTES = { manager: 48 * MIB, dedicated: 24 * MIB }
+/** Measured memory may reach this share of the usable memory. */
+const MEASURED_SHARE = 0.8
+
+export interface Totals {
+  readonly usableBytes: number
+  /** Of all clusters. */
+  readonly totalBytes: number
+  readonly processes: number
+  /** What the dedicated control planes hold in their own processes. */
+  readonly dedicatedBytes: number
+}
+
+/** Returns the memory that each dedicated control plane may use for requests and caches, in addition to its data. */
+export function computeWorkingBytes({ usableBytes, totalBytes, processes }: Totals): number {
+  return BASE_HEAP_BYTES.dedicated + Math.max(24 * MIB, (usableBytes * RESERVE_SHARE - totalBytes) / (processes + 1))
+}
+
+/** Returns the heap and buffers above which the manager's own process is short of memory. */
+export function computeThresholdBytes(totals: Totals): number {
+  const { usableBytes, processes, dedicatedBytes } = totals
+  // A control plane with little data does not fill its working memory.
+  const workingBytes = Math.min(
+    processes * (computeWorkingBytes(totals) - BASE_HEAP_BYTES.dedicated),
+    4 * dedicatedBytes,
+  )
+  return (
+    BASE_HEAP_BYTES.manager + Math.max(usableBytes / 4, usableBytes * MEASURED_SHARE - dedicatedBytes - workingBytes)
+  )
+}
