@@ -1,4 +1,4 @@
-/** A command that goes on behind the one that was typed. */
+/** Runs a command in the background. */
 import { spawn } from 'node:child_process'
 import { closeSync, copyFileSync, mkdirSync, openSync, readFileSync, statSync, truncateSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -6,14 +6,14 @@ import { every, type Clock } from '../client/clock.ts'
 import { CliError } from './errors.ts'
 
 /**
- * Runs this program again with other words, in a session of its own. Resolves with the message by which it says that it runs.
- * @param log gets what it writes
- * @throws CliError with its last line when it ends before
+ * Runs this program again with other arguments, in a new session. Resolves with the child's readiness message.
+ * @param log receives the child's output
+ * @throws CliError with the child's error message if it exits before it is ready
  */
 export async function goOnBehind(words: readonly string[], log: string): Promise<string> {
   mkdirSync(dirname(log), { recursive: true, mode: 0o700 })
   closeSync(openSync(log, 'w', 0o600))
-  // All who write there go on at its end, wherever that is: see `keepShort`.
+  // Append mode keeps writes at the end of the file after `keepShort` has truncated it.
   const output = openSync(log, 'a')
   const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...words], {
     detached: true,
@@ -37,17 +37,17 @@ export async function goOnBehind(words: readonly string[], log: string): Promise
   return said
 }
 
-/** Tells whoever waits for this process behind another one. */
+/** Sends the readiness message to the process that started this one in the background, if any. */
 export function announce(message: string): void {
   process.send?.(message)
 }
 
-/** Bytes of a log that is turned over. */
+/** The size in bytes above which a log is rotated. */
 const LARGEST = 8 << 20
-/** Milliseconds between looks at it. */
+/** Milliseconds between size checks. */
 const LOOK = 60_000
 
-/** Turns a log over that processes have open: what was in it is in `.1` beside it then. The returned function ends that. */
+/** Rotates an open log by copying it to `LOG.1` and truncating it. The returned function stops the rotation. */
 export function keepShort(log: string, clock: Clock): () => void {
   return every(clock, LOOK, () => {
     if ((statSync(log, { throwIfNoEntry: false })?.size ?? 0) <= LARGEST) return

@@ -1,6 +1,6 @@
-/** What somebody may have meant who mistyped a word. */
+/** Finds "did you mean" suggestions. */
 
-/** Letters that are missing, too many, others, or swapped. */
+/** The edit distance, counting insertions, deletions, substitutions and transpositions. */
 function distance(a: string, b: string): number {
   let before: number[] = []
   let last = Array.from({ length: b.length + 1 }, (_, j) => j)
@@ -18,7 +18,7 @@ function distance(a: string, b: string): number {
   return last[b.length]!
 }
 
-/** The most similar of some words; undefined when none is: a third of its letters may be wrong. */
+/** Returns the closest candidate, or undefined if more than a third of the letters differ for all of them. */
 export function similar(word: string, words: readonly string[]): string | undefined {
   const near = words
     .map((one) => ({ one, far: one.startsWith(word) && word.length > 1 ? 0 : distance(word, one) }))

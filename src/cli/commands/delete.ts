@@ -1,5 +1,6 @@
 import { kubeconfigPaths } from '../../client/kubeconfig.ts'
 import { resources } from '../../client/resources.ts'
+import { runForEach } from '../batch.ts'
 import { hostOptions, seconds, type Command } from '../command.ts'
 import { removeContextsOf } from '../connect/contexts.ts'
 import { CliError, exitCodes, explain } from '../errors.ts'
@@ -44,21 +45,12 @@ export const command: Command = {
     const silence = wait && names.length > 0 ? await silenceOn(host.client) : undefined
     if (silence !== undefined) say(silence)
     const takeBack = lastWords(() => `${names.join(', ')}: deletion continues in the background`)
-    const results = await Promise.allSettled(
-      names.map((name) => deleteOne(host, { namespace, name, seconds: timeout, wait })),
-    )
-    takeBack()
-    const errors = results
-      .map((result, i) =>
-        result.status === 'rejected'
-          ? explain(result.reason, `cannot delete virtual cluster "${names[i]!}"`)
-          : undefined,
-      )
-      .filter((error) => error !== undefined)
-      .filter(({ code }) => !(ignoreNotFound && code === exitCodes.notFound))
-    const last = errors.pop()
-    for (const { message } of errors) say(`tenantry: ${message}`)
-    if (last !== undefined) throw last
+    await runForEach(names, (name) =>
+      deleteOne(host, { namespace, name, seconds: timeout, wait }).catch((error: unknown) => {
+        const failure = explain(error, `cannot delete virtual cluster "${name}"`)
+        if (!ignoreNotFound || failure.code !== exitCodes.notFound) throw failure
+      }),
+    ).finally(takeBack)
     return exitCodes.ok
   },
 }

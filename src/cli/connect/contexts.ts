@@ -1,6 +1,6 @@
 /**
- * Contexts of virtual clusters in the user's kubeconfig. What is there of others stays as it is: only contexts that carry
- * our mark, or that an earlier version made, are replaced and removed.
+ * Adds and removes the contexts of virtual clusters in the user's kubeconfig. Only contexts that carry Tenantry's mark, or
+ * that an earlier version created, are replaced or removed. All other entries are left unchanged.
  */
 import { randomBytes, X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -21,28 +21,28 @@ import { subjectOf } from '../../machinery/pki/certificate.ts'
 import { CliError, exitCodes } from '../errors.ts'
 import { updateYamlText } from './yaml-edit.ts'
 
-/** Which virtual cluster a context leads to. */
+/** The virtual cluster that a context points to. */
 export interface Leads {
   /** `namespace/name` */
   readonly cluster: string
   readonly uid: string
-  /** How its host is found again, from wherever. */
+  /** The kubeconfig and context of its host, with absolute paths. */
   readonly host: ContextSource
 }
 
-/** What a context of ours says of itself. */
+/** The data that Tenantry stores in the contexts that it creates. */
 export interface Mark extends Partial<Leads> {
-  /** The context that was the current one before. */
+  /** The context that was current before this one was added. */
   readonly previous?: string
 }
 
 export interface Found {
   readonly server: string | undefined
-  /** Undefined: an earlier version made it. */
+  /** Undefined for a context that an earlier version created. */
   readonly mark: Mark | undefined
 }
 
-/** A name that belongs to somebody else. */
+/** The name is in use by an entry that Tenantry did not create. */
 export class ContextTaken extends CliError {
   constructor(file: string, name: string) {
     const message = `${file} already has a context, cluster or user "${name}" that Tenantry did not create`
@@ -52,7 +52,7 @@ export class ContextTaken extends CliError {
 
 /** The extension of a context that holds its {@link Mark}. */
 const OWN = 'tenantry.dev'
-/** How names of contexts begin, unless the user chooses them. */
+/** The prefix of default context names. */
 const USUAL = 'tenantry-'
 
 type Fields = Readonly<Record<string, unknown>>
@@ -62,13 +62,13 @@ function fieldsOf(list: Named[] | null | undefined, name: string, part: string):
   return found === undefined ? undefined : ((found[part] ?? {}) as Fields)
 }
 
-/** `context`: its fields. Undefined when it is not ours. */
+/** Returns the mark in a context's fields, or undefined if Tenantry did not create the context. */
 export function markIn(context: Fields | undefined): Mark | undefined {
   const extensions = (context?.['extensions'] ?? []) as { readonly name?: string; readonly extension?: Mark }[]
   return extensions.find((one) => one?.name === OWN)?.extension
 }
 
-/** Earlier versions left no mark. Their authorities have the names of their clusters. */
+/** Earlier versions left no mark. Their contexts are recognized by a CA that is named after the cluster. */
 function isOurs(config: Config, name: string): boolean {
   const mark = markIn(fieldsOf(config.contexts, name, 'context'))
   return (
@@ -76,7 +76,7 @@ function isOurs(config: Config, name: string): boolean {
   )
 }
 
-/** The name of the authority that a cluster's certificate comes from. */
+/** Returns the common name of a cluster's CA. */
 function authorityOf(config: Config, name: string): string | undefined {
   const data = fieldsOf(config.clusters, name, 'cluster')?.['certificate-authority-data']
   try {
@@ -90,7 +90,7 @@ function isThere({ contexts, clusters, users }: Config, name: string): boolean {
   return [contexts, clusters, users].some((list) => list?.some((one) => one?.name === name))
 }
 
-/** Whether the clusters of that name have one authority: each virtual cluster has its own. */
+/** Whether both files have the same CA for the cluster of that name. Each virtual cluster has its own CA. */
 function sameCluster(one: Config, other: Config, name: string): boolean {
   const [a, b] = [one, other].map(
     (config) => fieldsOf(config.clusters, name, 'cluster')?.['certificate-authority-data'],
@@ -104,7 +104,7 @@ function found(config: Config, name: string): Found | undefined {
   return isOurs(config, name) ? { server: typeof server === 'string' ? server : undefined, mark } : undefined
 }
 
-/** A context of ours; undefined when none has this name. */
+/** Returns the context of that name if Tenantry created it. */
 export async function contextIn(file: string, name: string): Promise<Found | undefined> {
   return existsSync(file) ? found(readConfig(await readFile(file), file), name) : undefined
 }
@@ -125,8 +125,8 @@ export async function readCurrentContext(file: string): Promise<{ name: string |
  * Adds the current context of a kubeconfig text to the user's file, under a name, and makes it the current one. Its
  * cluster and user get the same name. The file is replaced at once, with mode 0600, under kubectl's lock.
  *
- * @param leads none: to a cluster that is no virtual one
- * @returns what of ours had the name before
+ * @param leads absent for a cluster that is not a virtual cluster
+ * @returns the context that was replaced, if any
  * @throws ContextTaken, KubeconfigError when either cannot be read, or another program holds the lock
  */
 export async function addContext(
@@ -142,7 +142,7 @@ export async function addContext(
   await change(file, (config) => {
     before = found(config, name)
     const known = before !== undefined || sameCluster(config, fresh, name)
-    // A cluster that was made anew, with other keys.
+    // A recreated cluster has the same name but new keys.
     const same = leads === undefined && authorityOf(config, name) === `${name}-ca`
     if (!known && !same && isThere(config, name)) throw new ContextTaken(file, name)
     const current = config['current-context']
@@ -167,9 +167,9 @@ export async function addContext(
 }
 
 /**
- * Takes a context of ours out of a file, with its cluster and user; the one before it is the current one again.
- * @param server if it still leads there
- * @returns whether it was there
+ * Removes a context that Tenantry created, with its cluster and user, and restores the previous current context.
+ * @param server removes the context only if it still points to this server
+ * @returns whether the context was removed
  */
 export async function removeContext(file: string, name: string, server?: string): Promise<boolean> {
   const there = await contextIn(file, name)
@@ -181,7 +181,7 @@ export async function removeContext(file: string, name: string, server?: string)
     removed = true
     const previous = last.mark?.previous
     const out: Config = { ...config, ...without(config, name) }
-    // Who would go back to this one goes back further.
+    // Contexts that name the removed one as their previous context inherit its previous context.
     out.contexts = out.contexts!.map((one) => {
       const context = (one?.['context'] ?? {}) as Fields
       return markIn(context)?.previous === name ? { ...one, context: withPrevious(context, previous) } : one
@@ -193,7 +193,7 @@ export async function removeContext(file: string, name: string, server?: string)
   return removed
 }
 
-/** Takes out all contexts of a virtual cluster. @returns their names */
+/** Removes all contexts of a virtual cluster. @returns their names */
 export async function removeContextsOf(file: string, uid: string): Promise<string[]> {
   if (!existsSync(file)) return []
   const { contexts } = readConfig(await readFile(file), file)
@@ -234,7 +234,7 @@ async function change(file: string, edit: (config: Config) => Config): Promise<v
   })
 }
 
-/** Runs while holding a lock file, which kubectl makes as well. */
+/** Runs while holding a lock file, the same one that kubectl uses. */
 async function locked(lock: string, run: () => Promise<void>): Promise<void> {
   for (let attempt = 0; ; attempt++) {
     try {

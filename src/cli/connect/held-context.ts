@@ -1,22 +1,22 @@
-/** A context of the user's kubeconfig that leads to a port of this process, and is there as long as it. */
+/** A context in the user's kubeconfig that points to a port of this process and lasts as long as the process. */
 import { addContext, contextIn, removeContext, type Leads } from './contexts.ts'
 
-/** Milliseconds between looks whether the context is still this one's. */
+/** Milliseconds between checks that the context still points to this process. */
 const LOOK = 2000
 
 export interface Held {
-  /** Of the context. */
+  /** The name of the context. */
   readonly name: string
   readonly kubeconfig: string
-  /** In it: a port that this process alone has. */
+  /** The server in the kubeconfig. Its port identifies this process. */
   readonly server: string
   readonly leads: Leads
 }
 
 /**
- * Puts it there, waits, and takes it away again.
- * @param ended the process is to end
- * @returns `taken`: somebody took the context away, or gave it to another process
+ * Adds the context, waits, and removes it.
+ * @param ended resolves when the process is asked to stop
+ * @returns `taken` if another command removed or replaced the context
  */
 export async function holdContext(
   file: string,
@@ -29,7 +29,7 @@ export async function holdContext(
   const look = (): void =>
     void contextIn(file, name).then(
       (now) => now?.server === server || taken.resolve('taken'),
-      // It is being written, or the user is.
+      // The file may be unreadable while the user edits it.
       () => undefined,
     )
   const timer = setInterval(look, LOOK)

@@ -1,4 +1,4 @@
-/** A local port that leads to a virtual cluster over its host's API server, as long as somebody needs it. */
+/** A port-forward to a virtual cluster through the API server of its host. */
 import { isIP } from 'node:net'
 import type { Connection } from '../../client/connection.ts'
 import type { Client } from '../../client/contract.ts'
@@ -13,11 +13,11 @@ import type { Leads } from './contexts.ts'
 import { podBehind, type Service } from './way.ts'
 
 export interface Local extends AsyncDisposable {
-  /** The virtual cluster as this machine reaches it. */
+  /** The connection to the virtual cluster through the local port. */
   readonly connection: Connection
 }
 
-/** @param own how others reach the virtual cluster @throws Error when the port is taken */
+/** @param own the connection in the virtual cluster's kubeconfig @throws Error when the port is in use */
 export async function openPort(
   host: OpenHost,
   service: Service,
@@ -41,7 +41,7 @@ export async function openPort(
 }
 
 export interface Kept {
-  /** Where the context is. */
+  /** The kubeconfig file that gets the context. */
   readonly file: string
   readonly context: string
   readonly kubeconfig: string
@@ -49,7 +49,7 @@ export interface Kept {
   readonly leads: Leads
 }
 
-/** Keeps a context that leads to a port of this process, until it is asked to end or the virtual cluster is gone. */
+/** Keeps a context for the port-forward until this process is stopped or the virtual cluster is deleted. */
 export async function keep(
   host: OpenHost,
   cluster: VirtualCluster,
@@ -69,7 +69,7 @@ export async function keep(
   )
 }
 
-/** Resolves when a virtual cluster is no more. */
+/** Resolves when a virtual cluster has been deleted. */
 function deleted(host: Client, { metadata: { namespace = '', name = '', uid } }: VirtualCluster): Promise<void> {
   const informer = host.informer(resources.virtualclusters, { namespace, fieldSelector: `metadata.name=${name}` })
   return new Promise((resolve) => {

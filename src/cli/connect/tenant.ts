@@ -1,4 +1,4 @@
-/** A virtual cluster as its admin sees it, from wherever its host is reached. */
+/** Opens an admin client of a virtual cluster from any machine that reaches its host. */
 import type { Client } from '../../client/contract.ts'
 import { HttpsClient } from '../../client/https.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
@@ -8,7 +8,7 @@ import { kubeconfigOf } from '../virtual-clusters.ts'
 import { openPort } from './over-host.ts'
 import { reach } from './way.ts'
 
-/** Straight, or over the host. @param ways ended by whoever asks, after the client */
+/** Connects directly or through a port-forward. @param ways the caller disposes of it after closing the client */
 export async function openTenant(host: OpenHost, cluster: VirtualCluster, ways: AsyncDisposableStack): Promise<Client> {
   const own = parseKubeconfig(await kubeconfigOf(host, cluster))
   const { way, connection } = await reach(host.client, cluster, own)

@@ -1,4 +1,4 @@
-/** How this machine gets to the API server of a virtual cluster: straight, or over the host's API server. Decided once. */
+/** Decides whether this machine reaches a virtual cluster directly or needs a port-forward through the host. */
 import { isIP } from 'node:net'
 import { connect, type ConnectionOptions } from 'node:tls'
 import type { Connection } from '../../client/connection.ts'
@@ -11,9 +11,9 @@ import type { VirtualCluster } from '../../manager/virtual-cluster.ts'
 import { DEFAULT_NAMESPACE } from '../virtual-clusters.ts'
 import { hostOf } from '../../client/url-host.ts'
 
-/** Milliseconds for one look whether somebody is there, and for who is there to say who it is. */
+/** Timeouts in milliseconds for the TCP connection and for the TLS handshake. */
 const [LOOK, SPEAK] = [2000, 30_000]
-/** Of pods of an installation. */
+/** The label selector of manager pods. */
 const MANAGER = 'app.kubernetes.io/name=tenantry'
 
 /** A Service of the host. */
@@ -30,17 +30,17 @@ export async function wayTo(
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<'straight' | 'nowhere' | Service> {
   const service = serviceOf(connection.server)
-  // Outside of the host nobody knows such a name, and those who are asked for it need not know it either.
+  // A Service name resolves only inside the host, and a lookup would disclose it to outside resolvers.
   if (service !== undefined && !env['KUBERNETES_SERVICE_HOST']) return service
   if ((await look(connection)) === 'yes') return 'straight'
   if (service !== undefined) return service
   const own = { namespace, name }
-  // Who may not see Services has no way through them.
+  // A user who may not list EndpointSlices cannot port-forward to them.
   const slices = await slicesOf(host, own).catch(() => [])
   return slices.length > 0 ? own : 'nowhere'
 }
 
-/** The way, and the connection that it is for: a manager beside the cluster, in no pod, is reached where its Service leads. */
+/** Returns the route and its connection. A manager outside the cluster is reached at the endpoints of its Service. */
 export async function reach(
   host: Client,
   cluster: VirtualCluster,
@@ -147,7 +147,7 @@ async function podAt(
   return undefined
 }
 
-/** Running pods of installations. Who may not see all namespaces finds them in this one or the usual one. */
+/** Running pods of installations. Without cluster-wide permission, searches `own` and the default namespace. */
 async function* managerPods(host: Client, own = DEFAULT_NAMESPACE): AsyncGenerator<KubeObject> {
   for (const where of new Set(['', own, DEFAULT_NAMESPACE])) {
     const list = host.list(resources.pods, { namespace: where, labelSelector: MANAGER })
