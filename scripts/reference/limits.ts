@@ -6,6 +6,7 @@ import { MAX_BODY } from '../../src/apiserver/http/verbs.ts'
 import { MAX_CONNECTIONS } from '../../src/client/port-forward/listen.ts'
 import { HISTORY } from '../../src/cluster/runtime.ts'
 import { MAX_LENGTH } from '../../src/machinery/schema/pattern.ts'
+import { DEFAULT_DNS_PORT_RANGE } from '../../src/manager/reach/dns-ports.ts'
 import { MAX_NAME } from '../../src/manager/virtual-cluster.ts'
 import { defaultLimits } from '../../src/store/history.ts'
 import { MAX_NAMES } from '../../src/syncer/kinds/network-policy.ts'
@@ -18,6 +19,11 @@ const mebibytes = (value: number): string => `${number(value / 2 ** 20)} MiB`
 /** What is bounded, how much, and what happens beyond. */
 export const limits: readonly (readonly [what: string, most: string, beyond: string])[] = [
   ['name of a virtual cluster', `${number(MAX_NAME)} characters`, 'refused'],
+  [
+    'virtual clusters with pods, for each manager',
+    `${number(DEFAULT_DNS_PORT_RANGE.last - DEFAULT_DNS_PORT_RANGE.first + 1)}, the size of \`--dns-port-range\``,
+    'pods of the next cluster wait; an event names the flag',
+  ],
   ['body of a request', mebibytes(MAX_BODY), '413'],
   ['requests that wait', number(DEFAULTS.queue), '429, with a time to come again'],
   ['time that a request waits', `${number(DEFAULTS.maxWait / 1000)} s`, '429, with a time to come again'],

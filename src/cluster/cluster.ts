@@ -53,7 +53,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
     await prepareResume(range, { since: options.pausedAt, until: runtime.now() }, options.mixed === true)
   const naming = (more: readonly string[]) => ({
     name: options.name,
-    addresses: [...new Set([address, serviceIp, ...more])],
+    addresses: [...new Set([address, options.advertiseAddress ?? address, serviceIp, ...more])],
     now: runtime.now(),
   })
   let named = names

@@ -89,7 +89,7 @@ export class Answerer {
     if (!this.#zone.concerns(query)) return this.#forward(query, now)
     try {
       if (this.#closed) throw new Error('the name server is closed')
-      const view = (this.#view ??= new ClusterView(this.#source.open(), this.#common.now))
+      const view = (this.#view ??= new ClusterView(this.#source.open(), this.#common.now, this.#source.hostNameOf))
       const { revision } = view
       const answer = this.#zone.answer(query, view)
       if (answer === undefined) return this.#forward(query, now)

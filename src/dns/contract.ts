@@ -71,6 +71,8 @@ export interface ZoneView {
   readonly changed: number
   hasNamespace(name: string): boolean
   service(namespace: string, name: string): ZoneService | undefined
+  /** Finds a Service by the `name.namespace` that its copy has on the host. */
+  serviceByHostName(hostName: string): ZoneService | undefined
   slices(namespace: string, service: string): readonly ZoneSlice[]
   /** Those with this address; finished and ending ones have none. */
   podsAt(address: string): readonly ZonePod[]
@@ -87,6 +89,10 @@ export interface ZoneOptions {
   readonly ttl?: number
   /** Where pods reach the name server, for who asks for its address. @default it has a name and no address */
   readonly addresses?: readonly string[]
+  /** The host's cluster domains, under which host-side names of the cluster's Services resolve too. @default `domain` only */
+  readonly hostDomains?: readonly string[]
+  /** Whether `kube-dns.kube-system` resolves to `addresses` even if the cluster has such a Service. @default false */
+  readonly ownsKubeDns?: boolean
 }
 
 /** A virtual cluster whose names are served. */
@@ -99,6 +105,8 @@ export interface ZoneSource {
    */
   open(): Client
   readonly zone?: ZoneOptions
+  /** Returns the `name.namespace` of a Service's copy on the host. @default host-side names do not resolve */
+  readonly hostNameOf?: (namespace: string, service: string) => string
 }
 
 /** Another name server. */

@@ -2,16 +2,18 @@
 import type { Client, Informer } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
-import { NotYet, type ZonePod, type ZoneService, type ZoneSlice, type ZoneView } from './contract.ts'
+import { NotYet, type ZonePod, type ZoneService, type ZoneSlice, type ZoneSource, type ZoneView } from './contract.ts'
 import { canonical } from './reverse.ts'
 
 const SERVICE_NAME = 'kubernetes.io/service-name'
 const ADDRESS = 'address'
 const SERVICE = 'service'
+const HOST_NAME = 'host-name'
 
 export class ClusterView implements ZoneView {
   readonly #client: Client
   readonly #now: () => number
+  readonly #hostNameOf: ZoneSource['hostNameOf']
   readonly #namespaces: Informer
   readonly #services: Informer<ZoneService>
   readonly #slices: Informer<ZoneSlice>
@@ -20,7 +22,8 @@ export class ClusterView implements ZoneView {
   changed = 0
 
   /** @param now milliseconds since the epoch. @throws StatusError when the client may not look */
-  constructor(client: Client, now: () => number) {
+  constructor(client: Client, now: () => number, hostNameOf?: ZoneSource['hostNameOf']) {
+    this.#hostNameOf = hostNameOf
     this.#client = client
     this.#now = now
     this.#namespaces = client.informer(resources.namespaces)
@@ -40,6 +43,14 @@ export class ClusterView implements ZoneView {
 
   service(namespace: string, name: string): ZoneService | undefined {
     return this.#services.get(namespace, name)
+  }
+
+  serviceByHostName(hostName: string): ZoneService | undefined {
+    const hostNameOf = this.#hostNameOf
+    if (hostNameOf === undefined) return undefined
+    need(this.#slices)
+    need(this.#services).addIndex(HOST_NAME, ({ metadata }) => [hostNameOf(metadata.namespace!, metadata.name!)])
+    return this.#services.byIndex(HOST_NAME, hostName)[0]
   }
 
   slices(namespace: string, service: string): readonly ZoneSlice[] {

@@ -53,15 +53,24 @@ type Found = readonly Place[] | { readonly alias: string } | undefined
 
 const EMPTY: readonly Place[] = []
 
+const KUBE_DNS_PORTS: readonly ZonePort[] = [
+  { name: 'dns', port: 53, protocol: 'UDP' },
+  { name: 'dns-tcp', port: 53, protocol: 'TCP' },
+]
+
 export class Zone {
   readonly apex: Name
   readonly #server: Name
   readonly #mailbox: Name
   readonly #ttl: number
   readonly #addresses: readonly string[]
+  /** `svc.<domain>` for the cluster's domain and each of the host's. */
+  readonly #serviceZones: readonly Name[]
+  readonly #ownsKubeDns: boolean
 
   /** @throws Error when the domain is no name */
-  constructor({ domain = 'cluster.local', ttl = 5, addresses = [] }: ZoneOptions = {}) {
+  constructor(options: ZoneOptions = {}) {
+    const { domain = 'cluster.local', ttl = 5, addresses = [], hostDomains = [], ownsKubeDns = false } = options
     const apex = nameOf(domain)
     if (apex === undefined) throw new Error(`the cluster domain ${JSON.stringify(domain)} is no domain name`)
     this.apex = apex
@@ -69,16 +78,19 @@ export class Zone {
     this.#mailbox = labelOf('hostmaster') + apex
     this.#ttl = ttl
     this.#addresses = addresses
+    this.#serviceZones = [domain, ...hostDomains].flatMap((each) => nameOf(`svc.${each}`) ?? [])
+    this.#ownsKubeDns = ownsKubeDns
   }
 
   /** Whether {@link answer} may know it. */
   concerns({ name, type }: Question): boolean {
-    return type === TYPE.PTR || isWithin(name, this.apex)
+    return type === TYPE.PTR || isWithin(name, this.apex) || this.#serviceZones.some((zone) => isWithin(name, zone))
   }
 
   /** `undefined`: another server's name. */
   answer({ name, type }: Question, view: ZoneView): Answer | undefined {
-    if (!isWithin(name, this.apex)) return type === TYPE.PTR ? this.#reverse(name, view) : undefined
+    if (!isWithin(name, this.apex) && this.#findByHostName(name, view) === undefined)
+      return type === TYPE.PTR ? this.#reverse(name, view) : undefined
     if (type === TYPE.A || type === TYPE.AAAA) return this.#follow(name, type, view)
     if (name === this.apex && type === TYPE.SOA) return { code: CODE.OK, answers: [this.#start(view)] }
     if (name === this.apex && type === TYPE.NS) return this.#servers()
@@ -122,6 +134,30 @@ export class Zone {
   }
 
   #find(name: Name, view: ZoneView): Found {
+    return (isWithin(name, this.apex) ? this.#findOwn(name, view) : undefined) ?? this.#findByHostName(name, view)
+  }
+
+  /**
+   * The host's kubelet writes a pod's host-side name into /etc/hosts, so `hostname -f` and `hostname -d` return it. Members of a
+   * StatefulSet announce that name to their peers. Only the cluster's own Services are found this way.
+   */
+  #findByHostName(name: Name, view: ZoneView): Found {
+    const zone = this.#serviceZones.find((each) => isWithin(name, each))
+    if (zone === undefined) return undefined
+    const labels = labelsOf(name, zone)
+    const service = labels.length < 2 ? undefined : view.serviceByHostName(labels.splice(-2).join('.'))
+    return service && this.#service(service.metadata.namespace!, service.metadata.name!, labels, view)
+  }
+
+  /** `kube-dns.kube-system` resolves to this server while the cluster has no such Service. */
+  #findService(namespace: string, name: string, view: ZoneView): ZoneService | undefined {
+    const service = view.service(namespace, name)
+    const isKubeDns = name === 'kube-dns' && namespace === 'kube-system' && this.#addresses.length > 0
+    if (!isKubeDns || (service !== undefined && !this.#ownsKubeDns)) return service
+    return { metadata: { namespace, name }, spec: { clusterIPs: this.#addresses, ports: KUBE_DNS_PORTS } }
+  }
+
+  #findOwn(name: Name, view: ZoneView): Found {
     const labels = labelsOf(name, this.apex)
     const host = () => name
     const kind = labels.pop()
@@ -146,7 +182,7 @@ export class Zone {
 
   /** @param below labels in front of the Service's: none, an endpoint's, or `_port._protocol` */
   #service(namespace: string, name: string, below: readonly string[], view: ZoneView): Found {
-    const service = view.service(namespace, name)
+    const service = this.#findService(namespace, name, view)
     if (service === undefined || below.length > 2) return undefined
     const { type, externalName = '', ports = [] } = service.spec ?? {}
     if (type === 'ExternalName')

@@ -126,6 +126,14 @@ export const OPTIONS = {
     pattern: BYTES_PATTERN,
     like: 'an amount such as 256Mi',
   },
+  dnsPortRange: {
+    type: 'text',
+    default: '',
+    about:
+      'UDP and TCP ports for the DNS servers of virtual clusters. Firewalls between nodes must allow them. Empty: 11000-19999.',
+    pattern: '^([0-9]{4,5}-[0-9]{4,5})?$',
+    like: 'a range of ports, such as 11000-19999',
+  },
   fsGroup: {
     type: 'integer',
     default: 65_532,

@@ -96,6 +96,7 @@ const container: Members = {
     '--store-limit',
     option('storeLimit'),
     when(not(given('escalationPolicy.enabled')), '--no-escalation-policy'),
+    when(given('dnsPortRange'), text('--dns-port-range=', option('dnsPortRange'))),
     each('extraArgs'),
   ],
   env: [

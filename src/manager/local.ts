@@ -63,7 +63,7 @@ export async function startHost(
 }
 
 export interface ManagerSetup
-  extends StoreChoice, Pick<ManagerOptions, 'namespace' | 'pod' | 'leaseSeconds' | 'onLost' | 'escalationPolicy'> {
+  extends StoreChoice, Pick<ManagerOptions, 'namespace' | 'pod' | 'dnsPortRange' | 'leaseSeconds' | 'onLost' | 'escalationPolicy'> {
   readonly host: Client
   /** The same API server, for connections into pods. */
   readonly connection: Connection
@@ -106,6 +106,7 @@ export function createManager({
   advertised = address === undefined ? [] : [address],
   namespace,
   pod,
+  dnsPortRange,
   leaseSeconds,
   onLost,
   escalationPolicy = true,
@@ -140,6 +141,7 @@ export function createManager({
     escalationPolicy,
     ...(storeLimitBytes !== undefined && { storeLimitBytes }),
     advertised,
+    dnsPortRange,
     ...(address !== undefined && { address }),
     ...(rules !== undefined && { rules }),
     ...(isolation !== undefined && { isolation }),

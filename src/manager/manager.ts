@@ -18,6 +18,7 @@ import type { ControlPlane, Engine } from './contract.ts'
 import { installDefinition, installedIn } from './definition.ts'
 import { preparePolicy, reconcilePolicy, type EscalationOptions } from './escalation/host.ts'
 import { FencedClient } from './tenure/fenced.ts'
+import type { PortRange } from './reach/dns-ports.ts'
 import { Fronts } from './reach/front.ts'
 import type { IsolationDefaults } from './walls/isolation.ts'
 import { followKubeconfigs } from './kubeconfig-secret.ts'
@@ -79,6 +80,8 @@ export interface ManagerOptions extends EscalationOptions {
   readonly advertised?: readonly string[]
   /** Where name servers of virtual clusters listen. @default '127.0.0.1' */
   readonly address?: string
+  /** Ports for DNS servers. @default see NamesOptions */
+  readonly dnsPortRange?: PortRange | undefined
   /** VirtualClusters worked on at once: what they write goes into the same commits. @default 64 */
   readonly workers?: number
   /** See SyncerOptions. */
@@ -150,9 +153,10 @@ export class Manager {
       },
     })
     this.#references = new References(this.#host, (uid) => this.#again(uid))
-    this.#fronts = new Fronts(this.#host, options.advertised)
+    this.#fronts = new Fronts(this.#host, options.advertised, { pod: options.pod, clock: options.clock })
     this.#names = new Names({
       fronts: this.#fronts,
+      portRange: options.dnsPortRange,
       log: options.log,
       now,
       ...(options.address !== undefined && { address: options.address }),

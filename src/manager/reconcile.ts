@@ -230,11 +230,17 @@ export class Reconciler {
     const front = await fronts.ensure(owner, 'api').catch((error: unknown) => {
       throw error instanceof FrontTaken ? new Unacceptable(error.message) : error
     })
+    // The control plane and the sync session read their addresses when they start.
+    if (this.#reportMoves(object, owner) && running !== undefined) {
+      this.lost(uid)
+      await this.#options.engines[engine].stop(uid)
+      running = undefined
+    }
     const exposure = await this.#expose(object, front)
     const spec = {
       uid,
       ...owner,
-      names: [...front.names, ...front.addresses, ...(exposure?.names ?? [])],
+      names: [...front.names, ...front.addresses, ...fronts.endpoints, ...(exposure?.names ?? [])],
       serviceIp: front.addresses[0],
       storeLimit: object.spec.storeLimit,
       ...((own || mixed) && { ownNodes: await addressOf(exposure?.endpoint), mixed }),
@@ -274,13 +280,15 @@ export class Reconciler {
     ])
     // It begins meanwhile; a failure is looked at below.
     handedOut.catch(() => undefined)
-    const named = { uid, ...owner, newClient: plane.newClient }
+    const place = placement({ mode: object.spec.placement, uid, ...owner })
+    const named = { uid, ...owner, placement: place, mixed, newClient: plane.newClient }
     // Pods that run already have its address.
     if (names.has(named)) await names.ensure(named)
+    const dnsMoved = this.#reportMoves(object, owner)
     const anew = running === undefined
     // Amounts are for its API server.
     const behind = JSON.stringify({ ...walls, quota: walls.quota !== undefined, limits: undefined })
-    if (running?.behind !== behind) {
+    if (running?.behind !== behind || dnsMoved) {
       const synced = { plane, fixed, weight, configured, behind }
       // As long as nobody uses it, there is nothing to sync.
       const sync = async (use: Use) => {
@@ -290,16 +298,18 @@ export class Reconciler {
             uid,
             ...owner,
             client: plane.client,
-            placement: placement({ mode: object.spec.placement, uid, namespace: namespace!, name: name! }),
+            placement: place,
             nodeView,
             mixed,
             weight: synced.weight,
             api: { host: front.addresses[0], port: 443 },
             walls,
-            names: () => names.ensure(named),
+            names: () => names.serve(named),
+            searchDomains: names.searchDomains,
           },
           use === 'first',
         )
+        names.publish(named)
         if (use === 'first') await this.#options.syncer.shown(uid)
       }
       if (!own) await (plane.beforeUse?.(sync) ?? sync('now'))
@@ -347,6 +357,13 @@ export class Reconciler {
     ])
     await Promise.all([recorded, told])
     if (first) this.#options.event(object, 'Normal', 'Running', `the API server answers at ${endpoint}`)
+  }
+
+  /** Records an event for each host Service that was recreated at another address. Returns whether there was one. */
+  #reportMoves(object: VirtualCluster, owner: { readonly namespace: string; readonly name: string }): boolean {
+    const moves = this.#options.fronts.takeMoves(owner)
+    for (const message of moves) this.#options.event(object, 'Warning', 'AddressChanged', message)
+    return moves.length > 0
   }
 
   /** @throws Unacceptable for what no virtual cluster can be, or this one not any more */

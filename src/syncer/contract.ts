@@ -56,6 +56,8 @@ export interface Tenant {
    * @default pods ask the host
    */
   names?(): Promise<readonly string[]>
+  /** The node's search domains, which pods get after those of the cluster. @default none */
+  readonly searchDomains?: readonly string[]
 }
 
 /** What a translation may look up in the tenant's caches. Never the host's. */

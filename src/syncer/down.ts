@@ -29,6 +29,7 @@ import {
 } from './pending/blocker.ts'
 import { decideAboutService, findMissingServices } from './pending/service-order.ts'
 import type { Outcome, Pending } from './pending/tracker.ts'
+import { findStaleAddress } from './kinds/pod/stale-addresses.ts'
 import type { Session } from './session/session.ts'
 
 /** Tells the tenant, as an event on its object, why something is not on the host. */
@@ -268,6 +269,8 @@ export class Down {
       }
       const told = session.outdatedPods.look(object, host, session.walls, session.rules)
       if (told !== undefined) this.#complain(session, object, 'Outdated', told)
+      const stale = findStaleAddress(object, host, session)
+      if (stale !== undefined) this.#complain(session, object, 'Outdated', stale)
     }
     const translation = this.#translate(place, host)
     const { object: desired } = translation

@@ -13,6 +13,7 @@ import { openHost, type OpenHost } from '../host.ts'
 import type { ManagerSetup } from '../../manager/local.ts'
 import { say } from '../output.ts'
 import { defaultDataDir, makeDataDir } from '../paths.ts'
+import { dnsOptions, readDnsPortRange } from '../serving/dns.ts'
 import { memoryOptions, readMemoryFlags } from '../serving/memory.ts'
 import { serveGuardedMetrics, serveLocalMetrics } from '../serving/metrics.ts'
 import { ownPod, POD_DATA_DIR, POD_LOCAL_METRICS_PORT, POD_METRICS_PORT, POD_PROBE_PORT } from '../serving/pod.ts'
@@ -59,6 +60,7 @@ export const command: Command = {
       default: 'all namespaces',
       multiple: true,
     },
+    ...dnsOptions,
     ...reachOptions,
     ...rulesOptions,
     ...memoryOptions,
@@ -92,6 +94,7 @@ export const command: Command = {
     const pod = ownPod()
     const dataDir = resolve(text(input, 'data-dir') ?? (pod === undefined ? defaultDataDir() : POD_DATA_DIR))
     const probePort = integer(input, 'probe-port', 1, 65_535) ?? (pod === undefined ? undefined : POD_PROBE_PORT)
+    const dnsPortRange = readDnsPortRange(input)
     const rules = await rulesOf(input)
     const memory = readMemoryFlags(input)
     const store = (text(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
@@ -131,6 +134,7 @@ export const command: Command = {
       log,
       dataDir,
       store,
+      dnsPortRange,
       reach: reachOf(input),
       escalationPolicy: input.options['no-escalation-policy'] !== true,
       ...rules,

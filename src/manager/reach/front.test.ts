@@ -67,6 +67,36 @@ suite('Services in front of a virtual cluster', () => {
     assert.match((await fronts.ensure({ namespace, name: '2026.ci' }, 'api')).name, /^vc-2026-ci-[0-9a-f]{6}$/)
   })
 
+  test('Fronts waits for the address of a deleted Service, also if its slices are gone', async () => {
+    const owner = { namespace, name: 'deleted' }
+    let pauses = 0
+    // The host releases the address during the second pause.
+    const pause = (_: number, run: () => void) => {
+      if (++pauses === 2) void host.client.delete(resources.services, 'holder', where).then(run)
+      else run()
+      return () => {}
+    }
+    const fronts = new Fronts(host.client, ['10.244.0.5'], { clock: { after: pause } })
+    await fronts.ready()
+    const { addresses } = await fronts.ensure(owner, 'api')
+    await host.client.delete(resources.services, 'deleted', where)
+    const holder = { metadata: { name: 'holder' }, spec: { clusterIP: addresses[0], ports: [{ port: 80 }] } }
+    await host.client.create(resources.services, holder, where)
+    assert.deepEqual((await fronts.ensure(owner, 'api')).addresses, addresses)
+    assert.equal(pauses, 2)
+    assert.deepEqual(fronts.takeMoves(owner), [])
+  })
+
+  test("Fronts refers to the manager's pod in endpoints", async () => {
+    const owner = { namespace, name: 'targeted' }
+    const pod = { namespace: 'tenantry', name: 'tenantry-0' }
+    const fronts = new Fronts(host.client, ['10.244.0.5'], { pod })
+    await fronts.ready()
+    await fronts.lead(owner, await fronts.ensure(owner, 'api'), 'api', { https: 40_001 })
+    const slice = await host.client.get(resources.endpointslices, 'targeted-ipv4', where)
+    assert.deepEqual(slice['endpoints'][0].targetRef, { kind: 'Pod', ...pod })
+  })
+
   test('without an address that pods can dial they lead nowhere', async () => {
     const fronts = await start('127.0.0.1')
     assert.equal(fronts.reachable, false)

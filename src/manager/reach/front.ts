@@ -11,12 +11,15 @@
  */
 import { createHash } from 'node:crypto'
 import { isIP } from 'node:net'
+import { systemClock, type Clock } from '../../client/clock.ts'
 import type { Client, Informer } from '../../client/contract.ts'
+import { ifThere } from '../../client/failure.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import { ADDRESSES, ANSWERS, type Owner } from '../../syncer/network/servers.ts'
+import type { PublishedPorts } from './dns-ports.ts'
 
 /** What is answered: the API server, or names. */
 export type Answers = 'api' | 'dns'
@@ -30,12 +33,24 @@ interface Port {
   readonly port: number
 }
 
+export const DNS_PORTS: readonly Port[] = [
+  { name: 'dns', protocol: 'UDP', port: 53 },
+  { name: 'dns-tcp', protocol: 'TCP', port: 53 },
+]
+
 const PORTS: Readonly<Record<Answers, readonly Port[]>> = {
   api: [{ name: 'https', protocol: 'TCP', port: 443 }],
-  dns: [
-    { name: 'dns', protocol: 'UDP', port: 53 },
-    { name: 'dns-tcp', protocol: 'TCP', port: 53 },
-  ],
+  dns: DNS_PORTS,
+}
+
+/** Pauses between attempts to get a deleted Service's cluster IPs again. An API server releases them after the deletion. */
+const RECLAIM_DELAYS_MS = [20, 50, 100, 200, 400, 800, 1600, 3200] as const
+
+export interface FrontsOptions {
+  /** The pod that the manager runs in. @default none */
+  readonly pod?: { readonly namespace: string; readonly name: string } | undefined
+  /** @default systemClock */
+  readonly clock?: Pick<Clock, 'after'>
 }
 
 export interface Front {
@@ -57,12 +72,24 @@ export class Fronts {
   readonly #addresses: readonly string[]
   readonly #services: Informer
   readonly #slices: Informer
+  readonly #options: FrontsOptions
+  /** The last cluster IPs of each Service, by `namespace/cluster/service`, in case its EndpointSlices are deleted with it. */
+  readonly #lastAddresses = new Map<string, readonly string[]>()
+  /** Unreported address changes, by `namespace/name` of the VirtualCluster. */
+  readonly #moves = new Map<string, Map<Answers, string>>()
+
+  /** The ports that the EndpointSlices of DNS Services name. */
+  readonly dnsPorts: PublishedPorts = {
+    portOf: (cluster) => this.#slices.byIndex(OWNER, cluster).flatMap(listDnsPorts)[0],
+    clustersAt: (port) => this.#slices.byIndex(DNS_PORT, String(port)).map((slice) => keyOf(ownerOf(slice)!)),
+  }
 
   /**
    * @param addresses where pods reach this process, one of each family; without any the Services lead nowhere, but have
    * their own addresses
    */
-  constructor(host: Client, addresses: readonly string[] = []) {
+  constructor(host: Client, addresses: readonly string[] = [], options: FrontsOptions = {}) {
+    this.#options = options
     this.#host = host
     this.#addresses = addresses.filter(mayBeEndpoint)
     this.#services = host.informer(resources.services, { labelSelector: ANSWERS })
@@ -72,6 +99,19 @@ export class Fronts {
         const owner = ownerOf(object)
         return owner === undefined ? [] : [keyOf(owner)]
       })
+    this.#slices.addIndex(DNS_PORT, (slice) => listDnsPorts(slice).map(String))
+  }
+
+  /** The addresses that the Services forward to. */
+  get endpoints(): readonly string[] {
+    return this.#addresses
+  }
+
+  /** Returns, once, a message for each Service of a virtual cluster that was recreated at another address. */
+  takeMoves(owner: Owner): readonly string[] {
+    const moves = this.#moves.get(keyOf(owner))
+    this.#moves.delete(keyOf(owner))
+    return [...(moves?.values() ?? [])]
   }
 
   /** Whether others than this machine's own programs get through. */
@@ -108,6 +148,7 @@ export class Fronts {
       const service = this.#services.get(owner.namespace, name) ?? (await this.#create(owner, name, answers))
       const addresses = isOf(service, owner, answers) ? clusterIps(service) : undefined
       if (addresses === undefined) continue
+      this.#remember(owner, name, answers, addresses)
       const full = `${name}.${owner.namespace}.svc`
       const names = [full, `${name}.${owner.namespace}`, name, `${full}.cluster.local`]
       return { name, addresses, names, service }
@@ -117,7 +158,18 @@ export class Fronts {
     )
   }
 
-  /** Leads the Service to this process: `ports` by the names in {@link PORTS}. */
+  #remember(owner: Owner, name: string, answers: Answers, addresses: readonly string[]): void {
+    const previous = this.#before(owner, name)?.[0]
+    this.#lastAddresses.set(`${keyOf(owner)}/${name}`, addresses)
+    if (previous === undefined || previous === addresses[0]) return
+    const message =
+      `the Service ${owner.namespace}/${name} was deleted and its address ${previous} is no longer available; ` +
+      `the ${answers === 'api' ? 'API server' : 'DNS server'} is now at ${addresses[0]}. Running pods keep the old address: delete them so that their replacements get the new one`
+    const moves = this.#moves.get(keyOf(owner)) ?? new Map<Answers, string>()
+    this.#moves.set(keyOf(owner), moves.set(answers, message))
+  }
+
+  /** Points the Service's EndpointSlices at this process. `ports` is keyed by the names in {@link PORTS}. */
   async lead(owner: Owner, front: Front, answers: Answers, ports: Readonly<Record<string, number>>): Promise<void> {
     for (const address of this.#addresses) await this.#lead(owner, front, answers, ports, address)
   }
@@ -132,6 +184,9 @@ export class Fronts {
     const addressType = address.includes(':') ? 'IPv6' : 'IPv4'
     const { annotations, ...metadata } = marks(owner, answers, `${name}-${addressType.toLowerCase()}`)
     const known = { ...annotations, [ADDRESSES]: addresses.join() }
+    const { pod } = this.#options
+    // Load balancer controllers that target pod IPs skip endpoints without a reference to a pod.
+    const target = pod && { targetRef: { kind: 'Pod', namespace: pod.namespace, name: pod.name } }
     const slice: KubeObject = {
       apiVersion: 'discovery.k8s.io/v1',
       kind: 'EndpointSlice',
@@ -145,7 +200,7 @@ export class Fronts {
         },
       },
       addressType,
-      endpoints: [{ addresses: [address], conditions: { ready: true, serving: true, terminating: false } }],
+      endpoints: [{ addresses: [address], conditions: { ready: true, serving: true, terminating: false }, ...target }],
       ports: PORTS[answers].map((port) => ({ name: port.name, protocol: port.protocol, port: ports[port.name]! })),
     }
     const there = this.#slices.get(owner.namespace, slice.metadata.name!)
@@ -169,6 +224,9 @@ export class Fronts {
 
   /** Takes away all that was made for a virtual cluster, and nothing else. */
   async remove(owner: Owner): Promise<void> {
+    this.#moves.delete(keyOf(owner))
+    for (const name of [...serviceNames(owner.name, 'api'), ...serviceNames(owner.name, 'dns')])
+      this.#lastAddresses.delete(`${keyOf(owner)}/${name}`)
     const where = { namespace: owner.namespace }
     for (const [resource, informer] of [
       [resources.endpointslices, this.#slices],
@@ -185,8 +243,10 @@ export class Fronts {
     }
   }
 
-  /** The cluster IPs that a Service had which is gone. */
+  /** Returns the cluster IPs that a Service had when it was last seen. */
   #before(owner: Owner, name: string): readonly string[] | undefined {
+    const remembered = this.#lastAddresses.get(`${keyOf(owner)}/${name}`)
+    if (remembered !== undefined) return remembered
     const slice = ['ipv4', 'ipv6']
       .map((family) => this.#slices.get(owner.namespace, `${name}-${family}`))
       .find((found) => found !== undefined && ownerOf(found)?.name === owner.name)
@@ -204,20 +264,37 @@ export class Fronts {
     })
     try {
       const clusterIPs = this.#before(owner, name)
-      if (clusterIPs !== undefined) {
-        try {
-          return await this.#host.create(resources.services, service({ clusterIP: clusterIPs[0], clusterIPs }), where)
-        } catch (error) {
-          // They are somebody else's by now.
-          if (!isReason(error, 'Invalid')) throw error
-        }
-      }
-      return await this.#host.create(resources.services, service({}), where)
+      const reclaimed = clusterIPs && (await this.#reclaim(service({ clusterIP: clusterIPs[0], clusterIPs })))
+      return reclaimed ?? (await this.#host.create(resources.services, service({}), where))
     } catch (error) {
       if (!isReason(error, 'AlreadyExists')) throw error
       return this.#host.get(resources.services, name, where)
     }
   }
+
+  /** Creates a Service at its previous cluster IPs. Returns undefined if they stay unavailable. */
+  async #reclaim(service: KubeObject): Promise<KubeObject | undefined> {
+    const { clock = systemClock } = this.#options
+    const where = { namespace: service.metadata.namespace! }
+    for (let attempt = 0; ; attempt++) {
+      try {
+        return await this.#host.create(resources.services, service, where)
+      } catch (error) {
+        if (!isReason(error, 'Invalid')) throw error
+      }
+      // The Service itself holds the addresses if the cache has not seen its creation yet.
+      const existing = await ifThere(this.#host.get(resources.services, service.metadata.name!, where))
+      const delay = RECLAIM_DELAYS_MS[attempt]
+      if (existing !== undefined || delay === undefined) return existing
+      await new Promise<void>((resolve) => clock.after(delay, resolve))
+    }
+  }
+}
+
+/** Returns the port of a DNS EndpointSlice as a list of at most one. */
+function listDnsPorts(slice: KubeObject): number[] {
+  const port = slice['ports']?.[0]?.port as number | undefined
+  return slice.metadata.labels?.[ANSWERS] === 'dns' && port !== undefined && ownerOf(slice) !== undefined ? [port] : []
 }
 
 function marks({ namespace, name }: Owner, answers: Answers, own: string): KubeObject['metadata'] {
@@ -233,6 +310,8 @@ function marks({ namespace, name }: Owner, answers: Answers, own: string): KubeO
 
 /** An index of them by virtual cluster. */
 const OWNER = 'owner'
+/** An index of DNS EndpointSlices by port. */
+const DNS_PORT = 'dns-port'
 const keyOf = ({ namespace, name }: Owner): string => `${namespace}/${name}`
 
 function ownerOf({ metadata }: KubeObject): Owner | undefined {

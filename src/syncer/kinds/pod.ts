@@ -89,7 +89,7 @@ export const pods: Descriptor = {
     projectTrust(pod, spec, view)
     projectCertificates(pod, spec, view)
     const unset = setVariables(spec, namespace, view)
-    const unnamed = useNames(spec, namespace, view.nameServers)
+    const unnamed = useNames(spec, namespace, view.nameServers, view.tenant.searchDomains)
     const annotations = translateDownwardApi(pod, spec, view)
     const unseen = chooseByOwnLabels(spec, view.labelledNodes)
     const unsaid = restrictAffinity(spec, view, pod)

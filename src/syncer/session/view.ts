@@ -1,4 +1,5 @@
 /** What the syncer knows of one tenant, and of the host for it. */
+import { isClusterDnsService } from '../../apiserver/registry/services/cluster-dns.ts'
 import { newestDefault } from '../../apiserver/admission/defaults/class.ts'
 import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -127,7 +128,7 @@ export class View implements TenantView {
   wanted(kind: SyncedKind, object: KubeObject): boolean {
     const { namespace, name } = object.metadata
     if (kind === 'Pod') return true
-    if (kind === 'Service') return !(namespace === 'default' && name === 'kubernetes')
+    if (kind === 'Service') return !(namespace === 'default' && name === 'kubernetes') && !isClusterDnsService(object)
     if (kind === 'PodDisruptionBudget') return isInForce(object)
     if (!REFERRED.has(kind)) return this.kinds.of(kind).wanted?.(object) ?? true
     return this.usage.has(`${kind}/${namespace!}/${name!}`)

@@ -31,6 +31,17 @@ const ISSUED = 'tenantry.dev/token-issued'
 const NODE = 'tenantry.dev/token-node'
 /** Milliseconds after which a token is renewed at the latest. */
 const DAY = 24 * 60 * 60_000
+/**
+ * Tokens with at most this lifetime are renewed at half of it. A new token reaches the container up to 150 s after it is due
+ * (60 s until the next scan, 90 s until the kubelet refreshes the volume), and a fifth of the shortest lifetime is only 120 s.
+ */
+const SHORT_LIFETIME_MS = 60 * 60_000
+
+/** Returns when a token is due for renewal. All times are milliseconds since the epoch. */
+export function computeRenewalTime(issued: number, expires: number): number {
+  const lifetime = expires - issued
+  return issued + Math.min(lifetime * (lifetime <= SHORT_LIFETIME_MS ? 0.5 : 0.8), DAY)
+}
 
 /** What a Secret holds, and until when. */
 interface Issued {
@@ -59,7 +70,7 @@ export class Tokens {
     }
   }
 
-  /** Token Secrets of a session that want new tokens: four fifths of their time are over. */
+  /** Returns the uses whose token Secrets are due for renewal. */
   due(session: Session): TokenUse[] {
     const out: TokenUse[] = []
     for (const secret of this.#host.ofTenant('Secret', session.tenant.uid)) {
@@ -72,7 +83,7 @@ export class Tokens {
   #stale({ metadata }: KubeObject): boolean {
     const issued = Number(metadata.annotations?.[ISSUED])
     const expires = Number(metadata.annotations?.[EXPIRES])
-    return !(this.#now() < issued + Math.min((expires - issued) * 0.8, DAY))
+    return !(this.#now() < computeRenewalTime(issued, expires))
   }
 
   async sync(session: Session, use: TokenUse, ensureNamespace: (namespace: string) => Promise<unknown>): Promise<void> {

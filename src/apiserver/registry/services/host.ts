@@ -16,6 +16,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import { warn } from '../core.ts'
 import type { ServiceAllocator } from './allocator.ts'
+import { isClusterDnsService } from './cluster-dns.ts'
 import type { Reservation } from './draft.ts'
 import type { ServiceSpec } from './spec.ts'
 import { hasIps, ipsOf, isHeadless, nodePortsOf, specOf, usesHealthPort, usesPorts } from './spec.ts'
@@ -64,7 +65,7 @@ export function hostedServices(host: ServiceHost, first: string): ServiceAllocat
         if (hasIps(spec) && ipsOf(spec).length === 0) Object.assign(spec, { clusterIP: first, clusterIPs: [first] })
         return NOTHING
       }
-      return spec.type === 'ExternalName' ? NOTHING : new Asking(host, { service, dryRun })
+      return spec.type === 'ExternalName' || isClusterDnsService(service) ? NOTHING : new Asking(host, { service, dryRun })
     },
     update(service, old, { trusted, dryRun }) {
       const [spec, before] = [specOf(service), specOf(old)]

@@ -56,3 +56,9 @@ test('search lists stay within what Kubernetes takes', () => {
   assert.ok(spec.dnsConfig.searches.length <= 32)
   assert.deepEqual(spec.dnsConfig.searches.slice(0, 3), SEARCHES)
 })
+
+test("useNames puts the node's search domains between the cluster's and the pod's", () => {
+  const spec: KubeObject['spec'] = { dnsConfig: { searches: ['own.example', 'corp.example'] } }
+  useNames(spec, 'shop', ['10.96.0.7'], ['corp.example', 'lab.example'])
+  assert.deepEqual(spec.dnsConfig.searches, [...SEARCHES, 'corp.example', 'lab.example', 'own.example'])
+})
