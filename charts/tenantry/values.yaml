@@ -34,6 +34,8 @@ resources:
     memory: 2Gi
 # How much data a virtual cluster without spec.storeLimit may store.
 storeLimit: 256Mi
+# UDP and TCP ports for the DNS servers of virtual clusters. Firewalls between nodes must allow them. Empty: 11000-19999.
+dnsPortRange: ''
 # Group that the volume is given to, so that the manager may write whatever user it runs as. 0: none. Left out on OpenShift, which has its own.
 fsGroup: 65532
 # Seconds that the manager has to stop.

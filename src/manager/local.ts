@@ -63,7 +63,9 @@ export async function startHost(
 }
 
 export interface ManagerSetup
-  extends StoreChoice, Pick<ManagerOptions, 'namespace' | 'pod' | 'dnsPortRange' | 'leaseSeconds' | 'onLost' | 'escalationPolicy'> {
+  extends
+    StoreChoice,
+    Pick<ManagerOptions, 'namespace' | 'pod' | 'dnsPortRange' | 'leaseSeconds' | 'onLost' | 'escalationPolicy'> {
   readonly host: Client
   /** The same API server, for connections into pods. */
   readonly connection: Connection
@@ -142,6 +144,7 @@ export function createManager({
     ...(storeLimitBytes !== undefined && { storeLimitBytes }),
     advertised,
     dnsPortRange,
+    reach,
     ...(address !== undefined && { address }),
     ...(rules !== undefined && { rules }),
     ...(isolation !== undefined && { isolation }),

@@ -1,4 +1,5 @@
 /** The manager: VirtualCluster objects of a host become running virtual clusters. */
+import type { ReachOptions } from '../apiserver/dial/reach.ts'
 import { every, type Clock } from '../client/clock.ts'
 import type { Client, Informer } from '../client/contract.ts'
 import { createEventRecorder } from '../client/events.ts'
@@ -22,8 +23,9 @@ import type { PortRange } from './reach/dns-ports.ts'
 import { Fronts } from './reach/front.ts'
 import type { IsolationDefaults } from './walls/isolation.ts'
 import { followKubeconfigs } from './kubeconfig-secret.ts'
-import { hostDomains, Names } from './reach/names.ts'
 import type { MemoryBudget } from './memory/budget.ts'
+import { Names } from './reach/names.ts'
+import { readHostDomains } from './reach/resolv-conf.ts'
 import { Reconciler } from './reconcile.ts'
 import { keyOf, States, STATES } from './state/states.ts'
 import { References } from './references.ts'
@@ -80,6 +82,8 @@ export interface ManagerOptions extends EscalationOptions {
   readonly advertised?: readonly string[]
   /** Where name servers of virtual clusters listen. @default '127.0.0.1' */
   readonly address?: string
+  /** Addresses at which the manager may check external endpoints. @default see ReachOptions */
+  readonly reach?: ReachOptions | undefined
   /** Ports for DNS servers. @default see NamesOptions */
   readonly dnsPortRange?: PortRange | undefined
   /** VirtualClusters worked on at once: what they write goes into the same commits. @default 64 */
@@ -137,7 +141,7 @@ export class Manager {
       newQueue: () => options.newQueue(),
       clock: options.clock,
       onError: (message, fields) => options.log.warn(message, fields),
-      rules: { clusterDomain: hostDomains()[0] ?? 'cluster.local', ...options.rules },
+      rules: { clusterDomain: readHostDomains().cluster[0] ?? 'cluster.local', ...options.rules },
       ...(options.turn !== undefined && { turn: options.turn }),
       onWait: (direction, tenant, milliseconds) => {
         if (direction === 'down') this.#waits.add(tenant.uid, milliseconds)
@@ -292,6 +296,8 @@ export class Manager {
       onError: (error) => log.debug('an event was not written', { error: String(error) }),
     })
     return new Reconciler({
+      clock,
+      reach: this.#options.reach,
       fronts: this.#fronts,
       ...(this.#options.isolation !== undefined && { isolation: this.#options.isolation }),
       names: this.#names,

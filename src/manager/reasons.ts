@@ -21,6 +21,8 @@ export const REASONS = {
   },
   Exposed: {
     Reachable: 'it is reached from outside at `status.endpoint`',
+    Unverified: '`status.endpoint` is set, but the manager has not completed a TLS handshake with it',
+    WrongCertificate: "`status.endpoint` presents another certificate than the virtual cluster's",
     Waiting: 'the host has not given it an address yet',
     NamesOnly: 'its certificate has more names, but nothing leads to it',
     Refused: 'it cannot be reached as asked; the message says why',

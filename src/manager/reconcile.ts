@@ -16,6 +16,7 @@ import type { ControlPlane, ControlPlaneSpec, Engine } from './contract.ts'
 import { choices, decisionOf, demandState, isLost, Undecided } from './state/decision.ts'
 import { addressOf } from './reach/address.ts'
 import { expose, ExposeError, type Exposure } from './reach/exposure.ts'
+import { ExposureMonitor, type ExposureMonitorOptions } from './reach/exposure-monitor.ts'
 import { FrontTaken, type Front, type Fronts } from './reach/front.ts'
 import type { Names } from './reach/names.ts'
 import type { Identified } from './state/identify.ts'
@@ -39,7 +40,7 @@ import {
   type VirtualClusterSpec,
 } from './virtual-cluster.ts'
 
-export interface ReconcilerOptions {
+export interface ReconcilerOptions extends Pick<ExposureMonitorOptions, 'clock' | 'reach'> {
   readonly host: Client
   readonly engines: Readonly<Record<VirtualClusterSpec['engine'], Engine>>
   readonly syncer: Syncer
@@ -76,6 +77,7 @@ interface Running {
 export class Reconciler {
   readonly #options: ReconcilerOptions
   readonly #notes: Notes
+  readonly #exposures: ExposureMonitor
   /** What runs here by the ids of states, with the immutable part of the spec it was started with. */
   readonly #running = new Map<string, Running>()
   /** Ids of states by `namespace/name`, with the uid of the VirtualCluster that was seen last. */
@@ -88,6 +90,7 @@ export class Reconciler {
   constructor(options: ReconcilerOptions) {
     this.#options = options
     this.#notes = options.notes
+    this.#exposures = new ExposureMonitor(options)
     this.#rules = chosenRules(options.syncer.rules)
   }
 
@@ -186,6 +189,7 @@ export class Reconciler {
   lost(id: string): void {
     this.#options.syncer.remove(id)
     void this.#options.names.close(id)
+    this.#exposures.forget(id)
     this.#running.delete(id)
   }
 
@@ -240,10 +244,16 @@ export class Reconciler {
     const spec = {
       uid,
       ...owner,
-      names: [...front.names, ...front.addresses, ...fronts.endpoints, ...(exposure?.names ?? [])],
+      names: [
+        ...front.names,
+        ...front.addresses,
+        ...fronts.endpoints,
+        ...(exposure?.names ?? []),
+        ...this.#exposures.listAddresses(uid),
+      ],
       serviceIp: front.addresses[0],
       storeLimit: object.spec.storeLimit,
-      ...((own || mixed) && { ownNodes: await addressOf(exposure?.endpoint), mixed }),
+      ...((own || mixed) && { ownNodes: addressOf(exposure?.endpoint), mixed }),
       pods: {
         walls,
         rules: this.#options.syncer.rules,
@@ -276,6 +286,8 @@ export class Reconciler {
     const handedOut = Promise.all([
       writeKubeconfig(this.#options.host, object, kubeconfig, this.#options.now()),
       fronts.lead(owner, front, 'api', { https: plane.endpoint.port }),
+      exposure?.service &&
+        fronts.lead(owner, { ...front, name: exposure.service }, 'api', { https: plane.endpoint.port }),
       plane.kept,
     ])
     // It begins meanwhile; a failure is looked at below.
@@ -351,7 +363,7 @@ export class Reconciler {
         ? ['Synced', 'True', 'OwnNodes', 'its pods run on nodes of its own, which join with "tenantry node-token"']
         : ['Synced', 'True', 'Syncing', 'pods are carried to the host cluster'],
       ...findings,
-      ...(exposure === undefined ? [] : [conditionOf(exposure)]),
+      ...this.#exposures.observe(uid, this.#notes.latest(object), exposure, plane),
       ...(secret.copiesEnd === undefined ? [] : [renewal(secret.name, secret.copiesEnd)]),
       ...(confined === undefined ? [] : [['Limited', 'True', 'NamedNamespaces', confined.means] as const]),
     ])
@@ -523,6 +535,7 @@ export class Reconciler {
     syncer.remove(id)
     await syncer.purge(id, signal)
     await names.close(id)
+    this.#exposures.forget(id)
     await engines[engine].remove(id)
     // Somebody may have used it for the first time meanwhile.
     syncer.remove(id)
@@ -535,8 +548,4 @@ export class Reconciler {
 function renewal(secret: string, end: string): Finding {
   const message = `certificates were renewed: copies of the kubeconfig from before end at ${end}; take them from the Secret ${secret} again`
   return ['Renewed', 'True', 'CopiesEnd', message]
-}
-
-function conditionOf({ endpoint, message, reason }: Exposure): Finding {
-  return ['Exposed', endpoint === undefined ? 'False' : 'True', reason, message]
 }

@@ -166,6 +166,7 @@ const expose = {
         annotations,
         sourceRanges: { type: 'array', items: { type: 'string' }, description: 'Who may come, as in a Service.' },
         host: host('A name that leads to it, instead of the address that it gets.'),
+        port: port('The port of the load balancer, if not 443. Another port uses a second Service, NAME-lb.'),
       },
     },
     nodePort: {

@@ -49,6 +49,8 @@ export interface VirtualClusterSpec {
       readonly class?: string
       readonly annotations?: StringMap
       readonly sourceRanges?: readonly string[]
+      /** @default 443 */
+      readonly port?: number
       /** A name that leads to it. @default the address that it gets */
       readonly host?: string
     }

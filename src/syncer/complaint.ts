@@ -8,7 +8,8 @@ export const COMPLAINTS = {
   ChangedByHost: 'of type Normal: admission or a controller of the host has replaced the values that the message names',
   NotSynced: 'the object is not on the host; the message says what keeps it back, and what to do',
   NotCarried: 'the object is on the host without the part that the message names',
-  Outdated: 'the pod keeps running, but the host administrator has tightened the rules since it started, or its API server or DNS server has a new address',
+  Outdated:
+    'the pod keeps running, but the host administrator has tightened the rules since it started, or its API server or DNS server has a new address',
   SyncDelayed:
     'the object, or its latest change, has waited for the host for more than 3 seconds; the message says for what',
   SyncError: 'the host refuses it, or has something else in its place; it is tried again',

@@ -342,6 +342,12 @@ spec:
                           minLength: 1
                           maxLength: 253
                           description: A name that leads to it, instead of the address that it gets.
+                        port:
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 65535
+                          description: The port of the load balancer, if not 443. Another port uses a second Service, NAME-lb.
                     nodePort:
                       type: object
                       description: Its Service becomes one of type NodePort.

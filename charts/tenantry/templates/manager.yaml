@@ -225,6 +225,9 @@ spec:
             {{- if not .Values.escalationPolicy.enabled }}
             - --no-escalation-policy
             {{- end }}
+            {{- if .Values.dnsPortRange }}
+            - {{ printf "--dns-port-range=%s" .Values.dnsPortRange | toJson }}
+            {{- end }}
             {{- with .Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

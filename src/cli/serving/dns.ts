@@ -1,5 +1,10 @@
 /** The flags of a manager's DNS servers. */
-import { DEFAULT_DNS_PORT_RANGE, formatPortRange, parsePortRange, type PortRange } from '../../manager/reach/dns-ports.ts'
+import {
+  DEFAULT_DNS_PORT_RANGE,
+  formatPortRange,
+  parsePortRange,
+  type PortRange,
+} from '../../manager/reach/dns-ports.ts'
 import { text, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
 

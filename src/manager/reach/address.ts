@@ -1,21 +1,15 @@
-/** Where nodes of a tenant's own reach its API server. */
-import { lookup } from 'node:dns/promises'
-import { isIP } from 'node:net'
+/** Where the nodes of a virtual cluster with `nodes: own` or `mixed` reach its API server. */
 import type { ControlPlaneSpec } from '../contract.ts'
 import { hostOf } from '../../client/url-host.ts'
 
 /**
- * The endpoint of the Service `kubernetes` is an address: that of a name is looked up.
+ * A control plane that is given a DNS name leaves the endpoints of the Service `kubernetes` to endpoint-publisher.ts, so it
+ * neither restarts when the name's addresses change nor fails to start when the name does not resolve.
  *
- * @param endpoint as `status.endpoint` has it; undefined: it is not exposed
+ * @param endpoint `status.endpoint`, or undefined if the cluster is not exposed
  */
-export async function addressOf(endpoint: string | undefined): Promise<NonNullable<ControlPlaneSpec['ownNodes']>> {
-  if (endpoint === undefined) return 'here'
-  const { host, port } = partsOf(endpoint)
-  if (isIP(host) !== 0) return { host, port }
-  // The same one each time, however they are told.
-  const [first] = (await lookup(host, { all: true, order: 'ipv4first' })).map(({ address }) => address).toSorted()
-  return { host: first!, port }
+export function addressOf(endpoint: string | undefined): NonNullable<ControlPlaneSpec['ownNodes']> {
+  return endpoint === undefined ? 'here' : partsOf(endpoint)
 }
 
 /** `https://[2001:db8::1]:6443` is `2001:db8::1` and 6443. */

@@ -85,6 +85,67 @@ suite('ways to a virtual cluster from outside', () => {
     await assert.rejects(host.client.get(resources.ingresses, 'ing', at), /not found/)
   })
 
+  test('expose gives a load balancer on another port its own Service, and removes it again', async () => {
+    const asked = { loadBalancer: { port: 6443 } }
+    await ask('k3s', { loadBalancer: {} })
+    await settled('k3s')
+    const waiting = await ask('k3s', asked)
+    assert.equal(waiting?.service, 'k3s-lb')
+    assert.match(waiting.message, /port 6443 is taken, set spec\.expose\.loadBalancer\.port/)
+    const summarize = async (name: string) => {
+      const { spec } = await service(name)
+      return [spec.type, ...spec.ports.map(({ port }: { port: number }) => port)]
+    }
+    assert.deepEqual(await summarize('k3s'), ['ClusterIP', 443])
+    assert.deepEqual(await summarize('k3s-lb'), ['LoadBalancer', 6443])
+    const body = { status: { loadBalancer: { ingress: [{ ip: '198.51.100.8' }] } } }
+    await host.client.patch(resources.services, 'k3s-lb', { type: 'merge', body }, { ...at, subresource: 'status' })
+    await settled('k3s')
+    assert.equal((await ask('k3s', asked))?.endpoint, 'https://198.51.100.8:6443')
+    await ask('k3s')
+    await assert.rejects(service('k3s-lb'), /not found/)
+  })
+
+  test('expose uses the load balancer class that the host assigns on creation only', async () => {
+    const admit = (resource: string, kind: string, spec: object) =>
+      host.client.create(
+        { group: 'admissionregistration.k8s.io', version: 'v1', resource, kind, namespaced: false },
+        { metadata: { name: 'default-class' }, spec },
+      )
+    await admit('mutatingadmissionpolicies', 'MutatingAdmissionPolicy', {
+      reinvocationPolicy: 'Never',
+      matchConstraints: { resourceRules: [{ apiGroups: [''], apiVersions: ['v1'], resources: ['services'], operations: ['CREATE'] }] }, // prettier-ignore
+      matchConditions: [{ name: 'balancers', expression: "object.spec.type == 'LoadBalancer'" }],
+      mutations: [{ patchType: 'JSONPatch', jsonPatch: { expression: "[JSONPatch{op: 'add', path: '/spec/loadBalancerClass', value: 'example.com/nlb'}]" } }], // prettier-ignore
+    })
+    await admit('mutatingadmissionpolicybindings', 'MutatingAdmissionPolicyBinding', { policyName: 'default-class' })
+    await eventually('the policy is in force', async () => {
+      const trial = { metadata: { name: 'trial' }, spec: { type: 'LoadBalancer', ports: [{ port: 80 }] } }
+      return (await host.client.create(resources.services, trial, { ...at, dryRun: true }))['spec'].loadBalancerClass
+    })
+    for (const loadBalancer of [{}, { sourceRanges: ['192.0.2.0/24'] }]) {
+      await ask('aws', { loadBalancer })
+      assert.equal((await service('aws'))['spec'].loadBalancerClass, 'example.com/nlb')
+      await settled('aws')
+    }
+    await ask('aws')
+    assert.equal((await service('aws'))['spec'].type, 'ClusterIP')
+  })
+
+  test('expose writes an Ingress from which OpenShift creates a passthrough Route', async () => {
+    const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }]
+    await host.client.create(resources.customresourcedefinitions, {
+      metadata: { name: 'routes.route.openshift.io' },
+      spec: { group: 'route.openshift.io', scope: 'Namespaced', names: { plural: 'routes', kind: 'Route' }, versions },
+    })
+    await eventually('the host serves routes', () => host.client.raw('GET', '/apis/route.openshift.io'))
+    await ask('ocp', { ingress: { host: 'ocp.example' } })
+    const { metadata, spec } = await host.client.get(resources.ingresses, 'ocp', at)
+    assert.equal(metadata.annotations!['route.openshift.io/termination'], 'passthrough')
+    const [{ path, pathType }] = spec.rules[0].http.paths
+    assert.deepEqual([path, pathType, spec.tls], [undefined, 'ImplementationSpecific', undefined])
+  })
+
   test("somebody else's Ingress stays", async () => {
     const theirs = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'web' }, spec: { defaultBackend: { service: { name: 'web', port: { number: 80 } } } } } // prettier-ignore
     await host.client.create(resources.ingresses, theirs, at)

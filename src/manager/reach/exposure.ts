@@ -4,19 +4,23 @@ import { ifThere } from '../../client/failure.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import type { Owner } from '../../syncer/network/servers.ts'
+import { ANSWERS, type Owner } from '../../syncer/network/servers.ts'
 import { CLUSTER, type Front } from './front.ts'
 import type { VirtualClusterSpec } from '../virtual-cluster.ts'
 import type { Reason } from '../reasons.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 export type Expose = NonNullable<VirtualClusterSpec['expose']>
+type LoadBalancer = NonNullable<Expose['loadBalancer']>
 
 export interface Exposure {
   /** `https://team-a.example:443`; undefined: nowhere yet. */
   readonly endpoint?: string
   /** What the server's certificate has to be good for. */
   readonly names: readonly string[]
+  /** A second Service that needs the API server's endpoints. @default none */
+  readonly service?: string
+  /** `Reachable` means that an address exists; exposure-monitor.ts checks where it leads. */
   readonly reason: Reason<'Exposed'>
   /** A sentence: where it leads, what it is still waiting for, or why not. */
   readonly message: string
@@ -31,6 +35,9 @@ export interface Exposed extends Owner {
 const WAY = 'tenantry.dev/exposed'
 const MANAGER = 'tenantry-expose'
 const GATEWAY = 'gateway.networking.k8s.io'
+const HTTPS = { name: 'https', protocol: 'TCP', port: 443 } as const
+/** Part of {@link WAY}. Raising it updates the Ingresses that earlier versions wrote. */
+const INGRESS_REVISION = 2
 
 /** The host cannot do what is asked for. */
 export class ExposeError extends Error {}
@@ -44,27 +51,44 @@ export async function expose(
 ): Promise<Exposure | undefined> {
   const way = wayOf(asked)
   const before = service.metadata.annotations?.[WAY]
-  const text = way === undefined ? undefined : `${way} ${JSON.stringify(asked![way])}`
+  const revision = way === 'ingress' ? ` ${INGRESS_REVISION}` : ''
+  const text = way === undefined ? undefined : `${way} ${JSON.stringify(asked![way])}${revision}`
+  const balancerName = `${name}-lb`
+  const balancer =
+    asked?.loadBalancer !== undefined && needsOwnService(asked.loadBalancer)
+      ? await ensureLoadBalancer(host, owner, balancerName, asked.loadBalancer, before !== text)
+      : undefined
   let now = service
   if (before !== text) {
+    if (balancer === undefined && before?.startsWith('loadBalancer ') === true)
+      await deleteLoadBalancer(host, owner, balancerName)
     for (const other of ['ingress', 'gateway'] as const)
       if (way !== other && before?.startsWith(`${other} `) === true) await unroute(host, owner, other, name)
     if (way === 'ingress') await applyIngress(host, owner, name, asked!.ingress!)
     if (way === 'gateway') await applyRoute(host, owner, name, asked!.gateway!)
     // Last: a way that was not finished is made again.
-    now = await applyService(host, owner, name, asked, text)
+    now = await applyService(host, service, asked, text)
   }
   if (asked === undefined) return undefined
-  const reached = await addressOf(host, now, asked)
+  const reached = await addressOf(host, balancer ?? now, asked)
+  const second = balancer && { service: balancerName }
   const names = [...(asked.names ?? []), ...(reached === undefined ? [] : [reached.host])]
   if (reached === undefined) {
     return way === undefined
       ? { names, reason: 'NamesOnly', message: 'its certificate is good for more names; nothing leads to it' }
-      : { names, reason: 'Waiting', message: 'the host has not given it an address yet' }
+      : { names, ...second, reason: 'Waiting', message: describeWaiting(asked) }
   }
   const authority = reached.host.includes(':') ? `[${reached.host}]` : reached.host
   const endpoint = `https://${authority}:${reached.port}`
-  return { endpoint, names, reason: 'Reachable', message: `reached at ${endpoint}` }
+  return { endpoint, names, ...second, reason: 'Reachable', message: `reached at ${endpoint}` }
+}
+
+function describeWaiting({ loadBalancer }: Expose): string {
+  if (loadBalancer === undefined) return 'no ready node of the host has an address; set spec.expose.nodePort.host'
+  return (
+    "the host has not assigned the load balancer an address yet. If load balancers use the nodes' ports, as on k3s, " +
+    `and port ${loadBalancer.port ?? HTTPS.port} is taken, set spec.expose.loadBalancer.port to a free one`
+  )
 }
 
 type Way = 'loadBalancer' | 'nodePort' | 'ingress' | 'gateway'
@@ -75,26 +99,86 @@ function wayOf(asked: Expose | undefined): Way | undefined {
   return ways[0]
 }
 
+/** Applies the type and settings that `spec.expose` asks for to the Service that pods use. */
 async function applyService(
   host: Client,
-  { namespace }: Owner,
-  name: string,
+  service: KubeObject,
   { loadBalancer, nodePort }: Expose = {},
   text: string | undefined,
 ): Promise<KubeObject> {
-  const port = { name: 'https', protocol: 'TCP', port: 443, ...(nodePort?.port && { nodePort: nodePort.port }) }
-  const body = {
+  const { name, namespace } = service.metadata as { name: string; namespace: string }
+  const metadata = { name, namespace, annotations: { ...(text !== undefined && { [WAY]: text }) } }
+  if (loadBalancer === undefined || needsOwnService(loadBalancer)) {
+    const port = { ...HTTPS, ...(nodePort?.port && { nodePort: nodePort.port }) }
+    const spec = { type: nodePort === undefined ? 'ClusterIP' : 'NodePort', ports: [port] }
+    return apply(host, resources.services, { apiVersion: 'v1', kind: 'Service', metadata, spec })
+  }
+  const desired = buildLoadBalancer(metadata, loadBalancer)
+  // The class of an existing load balancer is immutable.
+  const loadBalancerClass =
+    loadBalancer.class ??
+    (service['spec'].type === 'LoadBalancer'
+      ? (service['spec'].loadBalancerClass as string | undefined)
+      : await findDefaultClass(host, desired))
+  if (loadBalancerClass !== undefined) desired['spec'].loadBalancerClass = loadBalancerClass
+  return apply(host, resources.services, desired)
+}
+
+function buildLoadBalancer(metadata: KubeObject['metadata'], asked: LoadBalancer): KubeObject {
+  return {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: { name, namespace, annotations: { ...loadBalancer?.annotations, ...(text !== undefined && { [WAY]: text }) } }, // prettier-ignore
+    metadata: { ...metadata, annotations: { ...asked.annotations, ...metadata.annotations } },
     spec: {
-      type: loadBalancer !== undefined ? 'LoadBalancer' : nodePort !== undefined ? 'NodePort' : 'ClusterIP',
-      ...(loadBalancer?.class !== undefined && { loadBalancerClass: loadBalancer.class }),
-      ...(loadBalancer?.sourceRanges !== undefined && { loadBalancerSourceRanges: loadBalancer.sourceRanges }),
-      ports: [port],
+      type: 'LoadBalancer',
+      ...(asked.class !== undefined && { loadBalancerClass: asked.class }),
+      ...(asked.sourceRanges !== undefined && { loadBalancerSourceRanges: asked.sourceRanges }),
+      ports: [{ ...HTTPS, port: asked.port ?? HTTPS.port }],
     },
   }
-  return apply(host, resources.services, body)
+}
+
+/**
+ * Returns the class that the host's admission gives a new load balancer. The AWS Load Balancer Controller claims Services only
+ * when they are created, and this Service exists already: its cluster IP must not change when a cluster is exposed.
+ */
+async function findDefaultClass(host: Client, desired: KubeObject): Promise<string | undefined> {
+  const { name, namespace, ...metadata } = desired.metadata
+  const trial = { ...desired, metadata: { ...metadata, generateName: `${name!}-` } }
+  try {
+    const admitted = await host.create(resources.services, trial, { namespace: namespace!, dryRun: true })
+    return admitted['spec'].loadBalancerClass as string | undefined
+  } catch (error) {
+    // The real write reports what the host has against the Service.
+    if (isReason(error, 'Invalid') || isReason(error, 'Forbidden') || isReason(error, 'BadRequest')) return undefined
+    throw error
+  }
+}
+
+/** Pods need port 443 on their Service, and a load balancer listens on every port of a Service. */
+const needsOwnService = ({ port = HTTPS.port }: LoadBalancer): boolean => port !== HTTPS.port
+
+/** Applies the separate Service of a load balancer if it is missing or `changed` is set. */
+async function ensureLoadBalancer(
+  host: Client,
+  owner: Exposed,
+  name: string,
+  asked: LoadBalancer,
+  changed: boolean,
+): Promise<KubeObject> {
+  const existing = await free(host, resources.services, owner, name)
+  if (existing !== undefined && !changed) return existing
+  const { namespace } = owner
+  const annotations = { [CLUSTER]: `${namespace}/${owner.name}` }
+  // With this label, Fronts watches the Service and deletes it with the virtual cluster.
+  const desired = buildLoadBalancer({ name, namespace, annotations, labels: { [ANSWERS]: 'api' } }, asked)
+  desired['spec'].ipFamilyPolicy = 'PreferDualStack'
+  return apply(host, resources.services, desired)
+}
+
+async function deleteLoadBalancer(host: Client, owner: Exposed, name: string): Promise<void> {
+  await deleteOwned(host, resources.services, owner, name)
+  for (const family of ['ipv4', 'ipv6']) await deleteOwned(host, resources.endpointslices, owner, `${name}-${family}`)
 }
 
 async function apply(host: Client, resource: Resource, body: KubeObject): Promise<KubeObject> {
@@ -125,6 +209,7 @@ const PASSTHROUGH: StringMap = {
   'nginx.ingress.kubernetes.io/backend-protocol': 'HTTPS',
   'haproxy.org/ssl-passthrough': 'true',
   'ingress.kubernetes.io/ssl-passthrough': 'true',
+  'route.openshift.io/termination': 'passthrough',
 }
 
 async function applyIngress(
@@ -135,14 +220,17 @@ async function applyIngress(
 ): Promise<void> {
   const backend = { service: { name, port: { name: 'https' } } }
   await free(host, resources.ingresses, owner, name)
+  // OpenShift creates no passthrough Route from a rule with a path, or from a TLS entry that names a host but no Secret.
+  const isOpenShift = (await ifThere(host.raw('GET', '/apis/route.openshift.io'))) !== undefined
+  const path = isOpenShift ? { pathType: 'ImplementationSpecific' } : { path: '/', pathType: 'Prefix' }
   await apply(host, resources.ingresses, {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'Ingress',
     metadata: owned(owner, name, { ...PASSTHROUGH, ...annotations }),
     spec: {
       ...(className !== undefined && { ingressClassName: className }),
-      rules: [{ host: hostname, http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } }],
-      tls: [{ hosts: [hostname] }],
+      rules: [{ host: hostname, http: { paths: [{ ...path, backend }] } }],
+      ...(!isOpenShift && { tls: [{ hosts: [hostname] }] }),
     },
   })
 }
@@ -190,18 +278,23 @@ async function tlsRoutes(host: Client): Promise<Resource | undefined> {
   return undefined
 }
 
-/** @throws ExposeError when somebody else's object has the name */
-async function free(host: Client, resource: Resource, owner: Exposed, name: string): Promise<void> {
+/** Returns the virtual cluster's object of this name, if it exists. @throws ExposeError if another object has the name */
+async function free(host: Client, resource: Resource, owner: Exposed, name: string): Promise<KubeObject | undefined> {
   const there = await find(host, resource, owner, name)
   if (there !== undefined && !isOf(there, owner))
     throw new ExposeError(`spec.expose: the ${resource.kind} ${owner.namespace}/${name} is not this virtual cluster's`)
+  return there
 }
 
 async function unroute(host: Client, owner: Exposed, way: 'ingress' | 'gateway', name: string): Promise<void> {
   const resource = way === 'ingress' ? resources.ingresses : await tlsRoutes(host)
-  const there = resource && (await find(host, resource, owner, name))
+  if (resource !== undefined) await deleteOwned(host, resource, owner, name)
+}
+
+async function deleteOwned(host: Client, resource: Resource, owner: Exposed, name: string): Promise<void> {
+  const there = await find(host, resource, owner, name)
   if (there === undefined || !isOf(there, owner)) return
-  await host.delete(resource!, name, { namespace: owner.namespace, preconditions: { uid: there.metadata.uid! } })
+  await host.delete(resource, name, { namespace: owner.namespace, preconditions: { uid: there.metadata.uid! } })
 }
 
 async function find(
@@ -229,7 +322,9 @@ async function addressOf(host: Client, service: KubeObject, asked: Expose): Prom
   if (loadBalancer !== undefined) {
     const [first] = (service['status']?.loadBalancer?.ingress ?? []) as { ip?: string; hostname?: string }[]
     const found = loadBalancer.host ?? first?.hostname ?? first?.ip
-    return first === undefined || found === undefined ? undefined : { host: found, port: 443 }
+    return first === undefined || found === undefined
+      ? undefined
+      : { host: found, port: loadBalancer.port ?? HTTPS.port }
   }
   if (nodePort === undefined) return undefined
   const port = service['spec'].ports[0].nodePort as number

@@ -11,7 +11,14 @@ export interface HostDomains {
 
 export function parseHostDomains(text: string): HostDomains {
   const line = [...text.matchAll(/^[ \t]*search[ \t]+([^#;\n]*)/gm)].at(-1)?.[1] ?? ''
-  const domains = [...new Set(line.toLowerCase().split(/\s+/).map((domain) => domain.replace(/\.$/, '')))]
+  const domains = [
+    ...new Set(
+      line
+        .toLowerCase()
+        .split(/\s+/)
+        .map((domain) => domain.replace(/\.$/, '')),
+    ),
+  ]
     // Older hosts reject a pod whose search list has any other name.
     .filter((domain) => isDns1123Subdomain(domain).length === 0)
   // A kubelet writes `<namespace>.svc.<domain> svc.<domain> <domain>` first.

@@ -65,7 +65,9 @@ export function hostedServices(host: ServiceHost, first: string): ServiceAllocat
         if (hasIps(spec) && ipsOf(spec).length === 0) Object.assign(spec, { clusterIP: first, clusterIPs: [first] })
         return NOTHING
       }
-      return spec.type === 'ExternalName' || isClusterDnsService(service) ? NOTHING : new Asking(host, { service, dryRun })
+      return spec.type === 'ExternalName' || isClusterDnsService(service)
+        ? NOTHING
+        : new Asking(host, { service, dryRun })
     },
     update(service, old, { trusted, dryRun }) {
       const [spec, before] = [specOf(service), specOf(old)]

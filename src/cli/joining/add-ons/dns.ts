@@ -1,7 +1,9 @@
 /** Names of Services: CoreDNS. */
+import { isIP } from 'node:net'
 import { NODES } from '../../../apiserver/home.ts'
 import { resources } from '../../../client/resources.ts'
-import { joined, type AddOn, type AddOnFacts } from './contract.ts'
+import { hostOf } from '../../../client/url-host.ts'
+import { joined, serverAddress, type AddOn, type AddOnFacts } from './contract.ts'
 import { account, configuration, NAMESPACE, watcher } from './objects.ts'
 
 const NAME = 'coredns'
@@ -75,6 +77,9 @@ export const dns: AddOn = {
 
 function podSpec(labels: object, facts: AddOnFacts): object {
   const ports = { dns: 53, 'dns-tcp': 53, metrics: 9153, health: 8080, ready: 8181 }
+  // An Ingress or Gateway routes by server name, which a client of the cluster IP does not send.
+  const host = hostOf(new URL(facts.server))
+  const hasExternalName = isIP(host) === 0 && !host.endsWith('.svc')
   return {
     serviceAccountName: NAME,
     priorityClassName: 'system-cluster-critical',
@@ -101,6 +106,7 @@ function podSpec(labels: object, facts: AddOnFacts): object {
         name: NAME,
         image: IMAGE,
         args: ['-conf', '/etc/coredns/Corefile'],
+        ...(hasExternalName && { env: serverAddress(facts) }),
         ports: Object.entries(ports).map(([name, containerPort]) => ({
           name,
           containerPort,

@@ -22,14 +22,25 @@ const DOMAIN = 'cluster.local'
  * @param nodeSearches the node's search domains, which come between the cluster's and the pod's
  * @returns event messages about entries that do not fit
  */
-export function useNames(spec: Spec, namespace: string, servers: readonly string[], nodeSearches: readonly string[] = []): readonly string[] {
+export function useNames(
+  spec: Spec,
+  namespace: string,
+  servers: readonly string[],
+  nodeSearches: readonly string[] = [],
+): readonly string[] {
   const policy = spec.dnsPolicy ?? 'ClusterFirst'
   const asksCluster = policy === 'ClusterFirstWithHostNet' || (policy === 'ClusterFirst' && spec.hostNetwork !== true)
   if (!asksCluster || servers.length === 0) return []
   const own = spec.dnsConfig ?? {}
   const nameservers = [...new Set([...servers, ...((own.nameservers ?? []) as string[])])]
   const searches = [
-    ...new Set([`${namespace}.svc.${DOMAIN}`, `svc.${DOMAIN}`, DOMAIN, ...nodeSearches, ...((own.searches ?? []) as string[])]),
+    ...new Set([
+      `${namespace}.svc.${DOMAIN}`,
+      `svc.${DOMAIN}`,
+      DOMAIN,
+      ...nodeSearches,
+      ...((own.searches ?? []) as string[]),
+    ]),
   ]
   const options = new Map<string, Option>([['ndots', { name: 'ndots', value: '5' }]])
   for (const option of (own.options ?? []) as Option[]) options.set(option.name ?? '', option)

@@ -1,0 +1,98 @@
+/**
+ * Checks with a TLS handshake that an external endpoint leads to its virtual cluster. An Ingress, a route or a load balancer can
+ * exist while no controller serves it, or while the controller terminates TLS itself.
+ */
+import { isIP } from 'node:net'
+import { createSecureContext } from 'node:tls'
+import type { Lookup } from '../../apiserver/dial/lookup.ts'
+import type { Reach } from '../../apiserver/dial/reach.ts'
+import { connectSecurely, outOfReach } from '../../apiserver/dial/secure.ts'
+import type { Clock } from '../../client/clock.ts'
+
+export interface ProbeFailure {
+  /** `WrongCertificate`: another server answered. `Unverified`: the handshake did not complete. */
+  readonly reason: 'WrongCertificate' | 'Unverified'
+  readonly cause: string
+}
+
+export interface EndpointProbeOptions {
+  readonly host: string
+  readonly port: number
+  /** PEM of the virtual cluster's CA. */
+  readonly ca: string
+  /** The author of a VirtualCluster chooses the host, so the probe obeys the same egress policy as webhook calls. */
+  readonly reach: Reach
+  readonly lookup: Lookup
+  readonly clock: Pick<Clock, 'after' | 'now'>
+  /** Called after {@link EndpointProbe.result} has changed. */
+  onChange(): void
+  /** Called once, when a failure has lasted longer than controllers usually need. */
+  onFailure(failure: ProbeFailure): void
+}
+
+const HANDSHAKE_TIMEOUT_MS = 10_000
+const FIRST_RETRY_MS = 1000
+const MAX_RETRY_MS = 60_000
+/** The sixth attempt starts about 30 s after the first. */
+const ATTEMPTS_BEFORE_WARNING = 6
+
+/** Retries until one handshake succeeds, and then holds no timer. */
+export class EndpointProbe {
+  result: 'pending' | 'verified' | ProbeFailure = 'pending'
+  readonly #options: EndpointProbeOptions
+  readonly #stopped = new AbortController()
+  #cancelTimer: (() => void) | undefined
+
+  constructor(options: EndpointProbeOptions) {
+    this.#options = options
+    void this.#attempt(1)
+  }
+
+  stop(): void {
+    this.#stopped.abort()
+    this.#cancelTimer?.()
+  }
+
+  async #attempt(attempt: number): Promise<void> {
+    const failure = await this.#shakeHands().then(() => undefined, describeFailure)
+    if (this.#stopped.signal.aborted) return
+    const previous = this.result
+    // The cause may name a different address each time; only a new reason is worth a status update.
+    if (typeof previous === 'string' || previous.reason !== failure?.reason) {
+      this.result = failure ?? 'verified'
+      this.#options.onChange()
+    }
+    if (failure === undefined) return
+    if (attempt === ATTEMPTS_BEFORE_WARNING) this.#options.onFailure(failure)
+    const delay = Math.min(FIRST_RETRY_MS * 2 ** (attempt - 1), MAX_RETRY_MS)
+    this.#cancelTimer = this.#options.clock.after(delay, () => void this.#attempt(attempt + 1))
+  }
+
+  async #shakeHands(): Promise<void> {
+    const { host, port, ca, reach, lookup, clock } = this.#options
+    const addresses = isIP(host) === 0 ? await lookup(host, reach.asks) : [host]
+    const targets = addresses
+      .filter((address) => reach.way(address) !== 'no')
+      .map((address) => ({ address, home: reach.way(address) === 'home' }))
+    if (targets.length === 0) throw outOfReach(host, port)
+    const socket = await connectSecurely({
+      targets,
+      port,
+      serverName: host,
+      context: createSecureContext({ ca }),
+      insecure: false,
+      signal: AbortSignal.any([this.#stopped.signal, AbortSignal.timeout(HANDSHAKE_TIMEOUT_MS)]),
+      now: () => clock.now(),
+    })
+    socket.on('error', () => undefined).destroy()
+  }
+}
+
+function describeFailure(error: unknown): ProbeFailure {
+  const { name, message } = error as Error
+  if (name === 'TimeoutError')
+    return { reason: 'Unverified', cause: `no handshake within ${HANDSHAKE_TIMEOUT_MS / 1000} s` }
+  // The message can quote the names in a foreign certificate.
+  const cause = message.slice(0, 300)
+  return { reason: message.startsWith('tls: failed to verify certificate') ? 'WrongCertificate' : 'Unverified', cause }
+}
