@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
-import { createCluster, createVirtualCluster, resources, type HostCluster, type KubeObject, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore
+import { createCluster, createVirtualCluster, defaultRules, resources, type HostCluster, type KubeObject, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore
 import { eventually } from '../support/eventually.ts'
 
 const at = { namespace: 'default' }
@@ -28,7 +28,7 @@ suite('Kata', () => {
   let host: HostCluster
   let tenant: TestVirtualCluster
   before(async () => {
-    host = await createCluster({ nodes: 2, rules: { annotations: [MEMORY] } })
+    host = await createCluster({ nodes: 2, rules: { annotations: [...defaultRules.annotations, MEMORY] } })
     for (const [shim, [memory, cpu]] of Object.entries(SHIMS)) {
       const name = `kata-${shim}`
       const rest = { handler: name, overhead: { podFixed: { memory, cpu } }, scheduling: { nodeSelector: NODES } }
@@ -97,5 +97,23 @@ suite('Kata', () => {
     const twin = await onHost('tuned')
     const there = Object.entries(twin.metadata.annotations!).filter(([key]) => key.startsWith('io.katacontainers.'))
     assert.deepEqual(there, [[MEMORY, '512']])
+  })
+})
+
+test('with default rules a sandboxed pod cannot configure Kata, and its tenant is warned', async () => {
+  await using host = await createCluster({ nodes: 1 })
+  await host.client.create(resources.runtimeclasses, { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: 'kata' }, handler: 'kata' }) // prettier-ignore
+  await using tenant = await createVirtualCluster({ host, name: 'boxed', isolation: { profile: 'sandboxed', runtimeClass: 'kata' } })
+  const metadata = { name: 'tuned', annotations: { [MEMORY]: '65536', ...DANGEROUS } }
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [{ name: 'c', image: 'i' }] } }
+  await eventually('the pod is accepted', () => tenant.client.create(resources.pods, pod, at))
+  const hostPod = await eventually('the pod is on the host', async () => {
+    const { items } = await host.client.list(resources.pods, { labelSelector: 'tenantry.dev/managed-by=tenantry' })
+    return items[0]
+  })
+  assert.deepEqual(Object.keys(hostPod.metadata.annotations!).filter((key) => key.startsWith('io.katacontainers.')), [])
+  await eventually('an event names the annotation', async () => {
+    const { items } = await tenant.client.list(resources.events, at)
+    return items.some((event) => event['reason'] === 'NotCarried' && event['message'].includes(MEMORY))
   })
 })

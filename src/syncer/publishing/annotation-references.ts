@@ -230,6 +230,7 @@ export function translateAnnotationReferences(view: TenantView, object: KubeObje
   const { placement } = view.tenant
   const { namespace = '' } = object.metadata
   const uses: string[] = []
+  let namespaces: ReadonlySet<string> | undefined
   const resolver: Resolver = {
     service: (name) => view.hostName('Service', namespace, name) ?? placement.sealed(namespace, name, 63),
     dnsName: (name) => translateDnsName(view, name, namespace),
@@ -247,7 +248,10 @@ export function translateAnnotationReferences(view: TenantView, object: KubeObje
       if (!/^[a-z0-9.-]+$/.test(name)) throw new UntranslatableError('may only name objects in its own namespace')
       return placement.name(namespace, name)
     },
-    traefik: (resource, reference) => translateTraefikReference(view, namespace, `${resource}.traefik.io`, reference),
+    traefik(resource, reference) {
+      namespaces ??= new Set(view.namespacesWith({}))
+      return translateTraefikReference(view, `${resource}.traefik.io`, reference, namespace, namespaces)
+    },
   }
   return { ...rewriteAll(object, resolver, (key) => isAllowedAnnotation(view.rules, key)), uses }
 }
@@ -258,20 +262,21 @@ function notSynced(definition: string): UntranslatableError {
   )
 }
 
+const MAX_NAMESPACE_LENGTH = 63
 const TRAEFIK_PROVIDER = '@kubernetescrd'
 
 /**
  * Traefik joins namespace and name with a hyphen. A reference that starts with one of the tenant's namespaces means the
  * tenant's object. Any other means one of the operator, who allowed the annotation, but never one of another tenant.
  */
-function translateTraefikReference(view: TenantView, own: string, definition: string, reference: string): string {
+function translateTraefikReference(view: TenantView, definition: string, reference: string, own: string, namespaces: ReadonlySet<string>): string {
   if (!reference.endsWith(TRAEFIK_PROVIDER)) return reference
   const { placement } = view.tenant
   const joined = reference.slice(0, -TRAEFIK_PROVIDER.length)
   const rule = view.rules.customResources[definition]
   if (matches(rule?.shared ?? [], joined)) return reference
-  const longestFirst = view.namespacesWith({}).toSorted((a, b) => b.length - a.length)
-  const namespace = [own, ...longestFirst].find((one) => joined.startsWith(`${one}-`))
+  const prefixes = [...joined.slice(0, MAX_NAMESPACE_LENGTH + 1).matchAll(/-/g)].map(({ index }) => joined.slice(0, index))
+  const namespace = prefixes.includes(own) ? own : prefixes.findLast((prefix) => namespaces.has(prefix))
   if (namespace === undefined) {
     if (!/^\W*tc\W|\Wx\W/.test(joined)) return reference
     throw new UntranslatableError(`names ${joined}, which is in no namespace of this virtual cluster: correct the name`)
