@@ -30,6 +30,7 @@ import {
 import { decideAboutService, findMissingServices } from './pending/service-order.ts'
 import type { Outcome, Pending } from './pending/tracker.ts'
 import { findStaleAddress } from './kinds/pod/stale-addresses.ts'
+import { lacksRestriction } from './publishing/annotations.ts'
 import type { Session } from './session/session.ts'
 
 /** Tells the tenant, as an event on its object, why something is not on the host. */
@@ -284,6 +285,11 @@ export class Down {
     try {
       await this.#write(place, descriptor, desired, host)
       return undefined
+    } catch (error) {
+      // The host rejects the new access control, so the open version of the route must not stay published.
+      const isRejected = error instanceof StatusError && [400, 403, 422].includes(error.code)
+      if (isRejected && lacksRestriction(desired, host)) await this.#remove(kind, host)
+      throw error
     } finally {
       // Trouble with the spec is none of the status.
       const status = descriptor.statusChange?.(object, host)

@@ -103,7 +103,11 @@ suite('Kata', () => {
 test('with default rules a sandboxed pod cannot configure Kata, and its tenant is warned', async () => {
   await using host = await createCluster({ nodes: 1 })
   await host.client.create(resources.runtimeclasses, { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: 'kata' }, handler: 'kata' }) // prettier-ignore
-  await using tenant = await createVirtualCluster({ host, name: 'boxed', isolation: { profile: 'sandboxed', runtimeClass: 'kata' } })
+  await using tenant = await createVirtualCluster({
+    host,
+    name: 'boxed',
+    isolation: { profile: 'sandboxed', runtimeClass: 'kata' },
+  })
   const metadata = { name: 'tuned', annotations: { [MEMORY]: '65536', ...DANGEROUS } }
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [{ name: 'c', image: 'i' }] } }
   await eventually('the pod is accepted', () => tenant.client.create(resources.pods, pod, at))
@@ -111,7 +115,10 @@ test('with default rules a sandboxed pod cannot configure Kata, and its tenant i
     const { items } = await host.client.list(resources.pods, { labelSelector: 'tenantry.dev/managed-by=tenantry' })
     return items[0]
   })
-  assert.deepEqual(Object.keys(hostPod.metadata.annotations!).filter((key) => key.startsWith('io.katacontainers.')), [])
+  assert.deepEqual(
+    Object.keys(hostPod.metadata.annotations!).filter((key) => key.startsWith('io.katacontainers.')),
+    [],
+  )
   await eventually('an event names the annotation', async () => {
     const { items } = await tenant.client.list(resources.events, at)
     return items.some((event) => event['reason'] === 'NotCarried' && event['message'].includes(MEMORY))

@@ -11,7 +11,14 @@ import { ManagedHost, type RunningManager } from '../support/managers.ts'
 
 const at = { namespace: 'default' }
 const routes = gatewayResource('HTTPRoute')
-const rules = { ingressClasses: ['web'], gatewayClasses: ['web'], gateways: ['edge/shared'], exclusiveHosts: true }
+const DENY_LIST = 'haproxy.org/deny-list'
+const rules = {
+  annotations: ['*', DENY_LIST],
+  ingressClasses: ['web'],
+  gatewayClasses: ['web'],
+  gateways: ['edge/shared'],
+  exclusiveHosts: true,
+}
 const TAKEN = "is somebody else's on the host cluster"
 const ALLOW_LIST = 'nginx.ingress.kubernetes.io/whitelist-source-range'
 
@@ -69,7 +76,8 @@ suite('publishing', () => {
     return items.find(({ metadata }) => metadata.annotations?.['tenantry.dev/name'] === name)
   }
   const synced = (resource: Resource, name: string) => eventually(`${name} is on the host`, () => find(resource, name))
-  const hostsOn = async (name: string) => (await find(resources.ingresses, name))?.['spec'].rules.map((rule: KubeObject) => rule['host'])
+  const hostsOn = async (name: string) =>
+    (await find(resources.ingresses, name))?.['spec'].rules.map((rule: KubeObject) => rule['host'])
   /** Resolves when the syncer has translated an Ingress once more and kept its host object. */
   async function assertKept(client: Client, name: string, uid: string | undefined): Promise<void> {
     const note = crypto.randomUUID()
@@ -100,7 +108,10 @@ suite('publishing', () => {
 
     // A route at the tenant's own Gateway may have any name, but cannot take the name to the shared Gateway.
     await patch(second, routes, 'private', { spec: { hostnames: ['shop.test'] } })
-    await eventually('the route has the name', async () => (await find(routes, 'private'))?.['spec'].hostnames[0] === 'shop.test')
+    await eventually(
+      'the route has the name',
+      async () => (await find(routes, 'private'))?.['spec'].hostnames[0] === 'shop.test',
+    )
     await assertKept(first, 'holder', uid)
     await patch(second, routes, 'private', { spec: routeSpec('shop.test') })
     await warned(second, 'private', `shop.test ${TAKEN}`)
@@ -127,7 +138,9 @@ suite('publishing', () => {
     })
     const names = Array.from({ length: 10 }, (_, i) => `race-${i}`)
     await Promise.all(
-      names.flatMap((name) => [first, second].map((client) => create(client, resources.ingresses, name, ingressSpec(`${name}.test`)))),
+      names.flatMap((name) =>
+        [first, second].map((client) => create(client, resources.ingresses, name, ingressSpec(`${name}.test`))),
+      ),
     )
     await eventually('each name has a holder and a rejected claim', async () => {
       const lists = await Promise.all([first, second].map((client) => client.list(resources.events, at)))
@@ -135,7 +148,10 @@ suite('publishing', () => {
       return names.every((name) => owners.has(`${name}.test`) && messages.includes(`${name}.test ${TAKEN}`))
     })
     stop()
-    assert.deepEqual([...owners].filter(([, namespaces]) => namespaces.size > 1), [])
+    assert.deepEqual(
+      [...owners].filter(([, namespaces]) => namespaces.size > 1),
+      [],
+    )
   })
 
   test('wildcards and empty lists of routes follow the Gateway API', async () => {
@@ -146,7 +162,11 @@ suite('publishing', () => {
     await create(second, routes, 'wider', routeSpec('*.example'))
     await create(second, routes, 'empty', routeSpec())
     await create(second, routes, 'beyond', routeSpec('www.eu.flat.example'))
-    await Promise.all([warned(second, 'deep', TAKEN), warned(second, 'wider', TAKEN), warned(second, 'empty', 'spec.hostnames')])
+    await Promise.all([
+      warned(second, 'deep', TAKEN),
+      warned(second, 'wider', TAKEN),
+      warned(second, 'empty', 'spec.hostnames'),
+    ])
     await synced(routes, 'beyond')
     for (const name of ['deep', 'wider', 'empty']) assert.equal(await find(routes, name), undefined, name)
   })
@@ -163,13 +183,29 @@ suite('publishing', () => {
     await synced(resources.ingresses, 'admin')
   })
 
+  test('an Ingress leaves the host when the host rejects its new restriction', async () => {
+    const admission = (kind: string, resource: string): Resource => ({ group: 'admissionregistration.k8s.io', version: 'v1', kind, resource, namespaced: false }) // prettier-ignore
+    await create(host.client, admission('ValidatingAdmissionPolicy', 'validatingadmissionpolicies'), 'lists', {
+      matchConstraints: { resourceRules: [{ apiGroups: ['networking.k8s.io'], apiVersions: ['*'], operations: ['CREATE', 'UPDATE'], resources: ['ingresses'] }] }, // prettier-ignore
+      validations: [{ expression: `!has(object.metadata.annotations) || !('${DENY_LIST}' in object.metadata.annotations)`, message: 'no lists here' }], // prettier-ignore
+    })
+    await create(host.client, admission('ValidatingAdmissionPolicyBinding', 'validatingadmissionpolicybindings'), 'lists', { policyName: 'lists', validationActions: ['Deny'] }) // prettier-ignore
+    await create(first, resources.ingresses, 'listed', ingressSpec('listed.test'))
+    await synced(resources.ingresses, 'listed')
+    await patch(first, resources.ingresses, 'listed', { metadata: { annotations: { [DENY_LIST]: '198.51.100.0/24' } } })
+    await warned(first, 'listed', 'no lists here')
+    await eventually('it has left', async () => (await find(resources.ingresses, 'listed')) === undefined)
+  })
+
   test('an Ingress leaves the host when its backend gets a restriction that is not allowed', async () => {
     await create(first, resources.services, 'guarded', { ports: [{ port: 80 }] })
     const [rule] = rulesFor('guarded.test')
     rule!.http.paths[0]!.backend.service.name = 'guarded'
     await create(first, resources.ingresses, 'front', { ingressClassName: 'web', rules: [rule] })
     await synced(resources.ingresses, 'front')
-    await patch(first, resources.services, 'guarded', { metadata: { annotations: { 'haproxy.org/allow-list': '198.51.100.0/24' } } })
+    await patch(first, resources.services, 'guarded', {
+      metadata: { annotations: { 'haproxy.org/allow-list': '198.51.100.0/24' } },
+    })
     await warned(first, 'front', 'Service default/guarded')
     await eventually('it has left', async () => (await find(resources.ingresses, 'front')) === undefined)
     assert.ok(await find(resources.services, 'guarded'))
@@ -179,18 +215,27 @@ suite('publishing', () => {
     const key = 'service.beta.kubernetes.io/aws-load-balancer-security-groups'
     const spec = { type: 'LoadBalancer', ports: [{ port: 80 }] }
     const annotations = { [key]: 'sg-1' }
-    await assert.rejects(create(first, resources.services, 'closed', spec, { annotations }), /not published.*security-groups/)
+    await assert.rejects(
+      create(first, resources.services, 'closed', spec, { annotations }),
+      /not published.*security-groups/,
+    )
     await create(first, resources.services, 'open', spec)
     const ranges = { 'service.beta.kubernetes.io/load-balancer-source-ranges': '198.51.100.0/24' }
     await patch(first, resources.services, 'open', { metadata: { annotations: ranges } })
-    await eventually('it has the ranges', async () => (await find(resources.services, 'open'))?.['spec'].loadBalancerSourceRanges)
+    await eventually(
+      'it has the ranges',
+      async () => (await find(resources.services, 'open'))?.['spec'].loadBalancerSourceRanges,
+    )
     await patch(first, resources.services, 'open', { metadata: { annotations } })
     await warned(first, 'open', key)
     await eventually('it has left', async () => (await find(resources.services, 'open')) === undefined)
   })
 
   test('an ExternalName follows the Service that it names to the host', async () => {
-    await create(second, resources.services, 'alias', { type: 'ExternalName', externalName: 'db.default.svc.cluster.local' })
+    await create(second, resources.services, 'alias', {
+      type: 'ExternalName',
+      externalName: 'db.default.svc.cluster.local',
+    })
     assert.match((await synced(resources.services, 'alias'))['spec'].externalName, /\.tenantry\.svc\./)
     await create(second, resources.services, 'db', { ports: [{ port: 5432 }] })
     const { name, namespace } = (await synced(resources.services, 'db')).metadata
@@ -204,7 +249,9 @@ suite('publishing', () => {
     const RENAMED = 'app.kubernetes.io.label.tenantry.dev/instance'
     const labels = { [INSTANCE]: 'redis' }
     const kinds = [resources.pods, resources.services, resources.networkpolicies]
-    await eventually('the pod is accepted', () => create(first, resources.pods, 'redis', { containers: [{ name: 'c', image: 'i' }] }, { labels }))
+    await eventually('the pod is accepted', () =>
+      create(first, resources.pods, 'redis', { containers: [{ name: 'c', image: 'i' }] }, { labels }),
+    )
     await create(first, resources.services, 'redis', { selector: labels, ports: [{ port: 80 }] }, { labels })
     await create(first, resources.networkpolicies, 'redis', { podSelector: { matchLabels: labels } }, { labels })
     const objects = await Promise.all(kinds.map((kind) => synced(kind, 'redis')))
@@ -212,14 +259,25 @@ suite('publishing', () => {
 
     // Earlier releases wrote the label under its own key, and recorded it so.
     const plain = { [INSTANCE]: 'redis', [RENAMED]: null }
-    const specs = [{}, { selector: { ...plain, 'tenantry.dev/cluster-uid': null } }, { podSelector: { matchLabels: plain } }]
+    const specs = [
+      {},
+      { selector: { ...plain, 'tenantry.dev/cluster-uid': null } },
+      { podSelector: { matchLabels: plain } },
+    ]
     for (const [i, { metadata }] of objects.entries()) {
       const { [`labels/${RENAMED}`]: digest, ...parts } = JSON.parse(metadata.annotations!['tenantry.dev/parts']!)
       const annotations = {
         'tenantry.dev/parts': JSON.stringify({ ...parts, [`labels/${INSTANCE}`]: digest }),
         'tenantry.dev/applied': 'earlier',
+        'tenantry.dev/fields': null,
       }
-      objects[i] = await patch(host.client, kinds[i]!, 'redis', { metadata: { labels: plain, annotations }, spec: specs[i] }, metadata.namespace)
+      objects[i] = await patch(
+        host.client,
+        kinds[i]!,
+        'redis',
+        { metadata: { labels: plain, annotations }, spec: specs[i] },
+        metadata.namespace,
+      )
     }
     const { uid } = objects[0]!.metadata
 
@@ -230,7 +288,9 @@ suite('publishing', () => {
       informer.onEvent(({ object }) => void (object.metadata.name === 'redis' && writes.push({ index, object }))),
     )
     await start()
-    await eventually('only the pod still has the original label', () =>
+    await eventually(
+      'only the pod still has the original label',
+      () =>
       [1, 2].every((i) => writes.some(({ index, object }) => index === i && object.metadata.labels![RENAMED] && object.metadata.labels![INSTANCE] !== 'redis' && Number(object.metadata.resourceVersion) > Number(objects[i]!.metadata.resourceVersion))), // prettier-ignore
     )
     for (const stop of stops) stop()
@@ -243,6 +303,9 @@ suite('publishing', () => {
       for (const selector of [{ matchLabels: service['spec'].selector }, policy['spec'].podSelector])
         assert.ok(matchesLabels(labelSelectorOf(selector), pod.metadata.labels), JSON.stringify(selector))
     }
+    // New pods have only the renamed label.
+    for (const selector of [objects[1]!['spec'].selector, objects[2]!['spec'].podSelector.matchLabels])
+      assert.deepEqual([selector[INSTANCE], selector[RENAMED]], [undefined, 'redis'])
     const { metadata } = (await find(resources.pods, 'redis'))!
     assert.deepEqual([metadata.uid, metadata.labels![INSTANCE], metadata.labels![RENAMED]], [uid, 'redis', 'redis'])
   })

@@ -13,7 +13,8 @@ const nodeWith = (annotations = {}, status = {}): KubeObject => ({
   spec: { podCIDRs: ['10.244.7.0/24'] },
   status,
 })
-const openedBy = (node: KubeObject, pods: string[] = []) => hostAddresses({ nodes: [node], services: [], servers: [], pods }).nodes
+const openedBy = (node: KubeObject, pods: string[] = []) =>
+  hostAddresses({ nodes: [node], services: [], servers: [], pods }).nodes
 
 test("hostAddresses opens Calico's tunnel addresses instead of the start of a node's range", () => {
   const calico = { 'projectcalico.org/IPv4VXLANTunnelAddr': '10.244.130.64' }

@@ -81,11 +81,17 @@ const HARMLESS: Record<string, string> = {
 }
 
 test('restrictsAccess recognises the access control of common controllers and clouds', () => {
-  assert.deepEqual(Object.keys(RESTRICTING).filter((key) => !restrictsAccess(key, RESTRICTING[key]!)), [])
+  assert.deepEqual(
+    Object.keys(RESTRICTING).filter((key) => !restrictsAccess(key, RESTRICTING[key]!)),
+    [],
+  )
 })
 
 test('restrictsAccess passes annotations that restrict nothing', () => {
-  assert.deepEqual(Object.keys(HARMLESS).filter((key) => restrictsAccess(key, HARMLESS[key]!)), [])
+  assert.deepEqual(
+    Object.keys(HARMLESS).filter((key) => restrictsAccess(key, HARMLESS[key]!)),
+    [],
+  )
 })
 
 const objectOf = (kind: string, spec: object, annotations = {}) => ({
@@ -134,7 +140,8 @@ test('routes and custom resources stay off the host without their restrictions',
   const kinds = kindsOf(view.rules)
   const spec = { parentRefs: [{ namespace: 'edge', name: 'shared' }] }
   for (const descriptor of [httpRoutes, kinds.of(kinds.custom[0]!)]) {
-    const translate = (annotations: object) => reasonOf(descriptor.toHost(objectOf(descriptor.kind, spec, annotations), view))
+    const translate = (annotations: object) =>
+      reasonOf(descriptor.toHost(objectOf(descriptor.kind, spec, annotations), view))
     assert.equal(translate({}), 'synced')
     assert.match(translate({ 'haproxy.router.openshift.io/ip_whitelist': OFFICE }), /ip_whitelist/)
   }
@@ -157,7 +164,10 @@ test('a custom resource that may hold data is not deleted from the host over an 
 test('a load balancer gets the source ranges of its annotation, unless the field is set', () => {
   const annotations = { [`${SERVICE}/load-balancer-source-ranges`]: ` ${OFFICE}, 203.0.113.0/24` }
   const rangesOf = (spec: object) => {
-    const translation = services.toHost(objectOf('Service', { type: 'LoadBalancer', ...spec }, annotations), tenantView())
+    const translation = services.toHost(
+      objectOf('Service', { type: 'LoadBalancer', ...spec }, annotations),
+      tenantView(),
+    )
     return 'object' in translation && translation.object['spec'].loadBalancerSourceRanges
   }
   assert.deepEqual(rangesOf({}), [OFFICE, '203.0.113.0/24'])
@@ -173,7 +183,9 @@ test('a load balancer is not created without the source ranges or the class that
 })
 
 const gatewayWith = (spec: object, rules = {}): string =>
-  reasonOf(gateways.toHost(objectOf('Gateway', { gatewayClassName: 'public', ...spec }), tenantView({ classes, rules })))
+  reasonOf(
+    gateways.toHost(objectOf('Gateway', { gatewayClassName: 'public', ...spec }), tenantView({ classes, rules })),
+  )
 
 test('a Gateway stays off the host when dropped infrastructure or TLS options restrict access', () => {
   const annotations = { [`${SERVICE}/aws-load-balancer-scheme`]: 'internal' }
@@ -188,7 +200,10 @@ test('a Gateway gets only addresses that the operator offers', () => {
   const offered = { addresses: ['203.0.113.0/24'] }
   assert.match(gatewayWith({ addresses: [{ value: '203.0.113.7' }] }), /^spec\.addresses\[0\].*offered: none/)
   assert.equal(gatewayWith({ addresses: [{ value: '203.0.113.7' }] }, offered), 'synced')
-  assert.match(gatewayWith({ addresses: [{ value: '203.0.113.7' }, { value: '192.0.2.7' }] }, offered), /addresses\[1\]/)
+  assert.match(
+    gatewayWith({ addresses: [{ value: '203.0.113.7' }, { value: '192.0.2.7' }] }, offered),
+    /addresses\[1\]/,
+  )
   for (const type of ['Hostname', 'NamedAddress'])
     assert.match(gatewayWith({ addresses: [{ type, value: 'edge.example' }] }, offered), /names an address of the host/)
   assert.equal(gatewayWith({ addresses: [{ type: 'IPAddress' }] }), 'synced')
@@ -196,7 +211,12 @@ test('a Gateway gets only addresses that the operator offers', () => {
 
 test("a load balancer gets neither an address of the host's own nor one outside the offered ranges", () => {
   const request = (loadBalancerIP: string, addresses: string[] = []) =>
-    reasonOf(services.toHost(objectOf('Service', { type: 'LoadBalancer', loadBalancerIP }), tenantView({ rules: { addresses } })))
+    reasonOf(
+      services.toHost(
+        objectOf('Service', { type: 'LoadBalancer', loadBalancerIP }),
+        tenantView({ rules: { addresses } }),
+      ),
+    )
   assert.match(request('10.96.0.1'), /^spec\.loadBalancerIP .*belongs to the host cluster/)
   assert.equal(request('192.0.2.7'), 'synced')
   assert.match(request('192.0.2.7', ['203.0.113.0/24']), /offered: 203\.0\.113\.0\/24/)

@@ -55,10 +55,16 @@ for (const mode of ['namespaces', 'single'] as const) {
     assert.equal(translate(`${NGINX}/default-backend`, 'web'), web)
     assert.equal(translate('nginx.org/grpc-services', 'web, web'), `${web},${web}`)
     assert.equal(translate('nginx.org/rewrites', 'serviceName=web rewrite=/'), `serviceName=${web} rewrite=/`)
-    assert.equal(translate(`${NGINX}/auth-url`, 'http://web.shop.svc:4180/a?b=$host'), `http://${webName}:4180/a?b=$host`)
+    assert.equal(
+      translate(`${NGINX}/auth-url`, 'http://web.shop.svc:4180/a?b=$host'),
+      `http://${webName}:4180/a?b=$host`,
+    )
     assert.equal(translate(`${NGINX}/mirror-target`, 'http://web.shop$request_uri'), `http://${webName}$request_uri`)
     assert.equal(translate(`${NGINX}/auth-url`, 'https://$host/oauth2/auth'), 'https://$host/oauth2/auth')
-    const ingress = ingressOf({ [`${NGINX}/custom-headers`]: 'default/headers', [`${ALB}/auth-idp-oidc`]: '{"secretName":"oidc"}' })
+    const ingress = ingressOf({
+      [`${NGINX}/custom-headers`]: 'default/headers',
+      [`${ALB}/auth-idp-oidc`]: '{"secretName":"oidc"}',
+    })
     assert.deepEqual(translateAnnotationReferences(view, ingress).annotations, {
       [`${NGINX}/custom-headers`]: `${placement.namespace('default')}/${placement.sealed('default', 'headers')}`,
       [`${ALB}/auth-idp-oidc`]: JSON.stringify({ secretName: placement.sealed('shop', 'oidc') }),
@@ -70,12 +76,17 @@ for (const mode of ['namespaces', 'single'] as const) {
     assert.match(translate(`${NGINX}/auth-url`, 'http://login.$namespace.svc/'), /auth-url has no fixed host name/)
     assert.match(translate(`${NGINX}/auth-secret`, 'file:///users'), /auth-secret does not name a Secret/)
     assert.match(translate(`${ALB}/actions.split`, '{'), /actions\.split is not valid JSON/)
-    assert.match(translate('konghq.com/plugins', 'login'), /kongplugins\.configuration\.konghq\.com, which is not synced/)
+    assert.match(
+      translate('konghq.com/plugins', 'login'),
+      /kongplugins\.configuration\.konghq\.com, which is not synced/,
+    )
     assert.match(translate('projectcontour.io/tls-cert-namespace', 'default'), /names a namespace of the host/)
   })
 
   test(`a Traefik middleware is the tenant's or the operator's, never another tenant's (${mode})`, () => {
-    const offered = viewWith({ customResources: { 'middlewares.traefik.io': { kind: 'Middleware', version: 'v1alpha1' } } })
+    const offered = viewWith({
+      customResources: { 'middlewares.traefik.io': { kind: 'Middleware', version: 'v1alpha1' } },
+    })
     assert.equal(
       translate(MIDDLEWARES, 'default-login@kubernetescrd,edge-gzip@kubernetescrd', offered),
       `${placement.namespace('default')}-${placement.name('default', 'login')}@kubernetescrd,edge-gzip@kubernetescrd`,
@@ -91,11 +102,17 @@ for (const mode of ['namespaces', 'single'] as const) {
       { name: 'web', port: { number: 80 } },
     ]
     const spec = { rules: [{ http: { paths: backends.map((service) => ({ backend: { service } })) } }] }
-    const annotations = { [`${ALB}/actions.split`]: '{"targetGroups":[{"ServiceName":"web"}]}', [`${ALB}/conditions.web`]: '[1]' }
+    const annotations = {
+      [`${ALB}/actions.split`]: '{"targetGroups":[{"ServiceName":"web"}]}',
+      [`${ALB}/conditions.web`]: '[1]',
+    }
     const translation = ingresses.toHost(ingressOf(annotations, spec), view)
     assert.ok('object' in translation)
     const paths: { backend: { service: { name: string } } }[] = translation.object['spec'].rules[0].http.paths
-    assert.deepEqual(paths.map(({ backend }) => backend.service.name), ['split', web])
+    assert.deepEqual(
+      paths.map(({ backend }) => backend.service.name),
+      ['split', web],
+    )
     assert.deepEqual(translation.annotations, {
       [`${ALB}/actions.split`]: `{"targetGroups":[{"ServiceName":"${web}"}]}`,
       [`${ALB}/conditions.${web}`]: '[1]',

@@ -269,13 +269,21 @@ const TRAEFIK_PROVIDER = '@kubernetescrd'
  * Traefik joins namespace and name with a hyphen. A reference that starts with one of the tenant's namespaces means the
  * tenant's object. Any other means one of the operator, who allowed the annotation, but never one of another tenant.
  */
-function translateTraefikReference(view: TenantView, definition: string, reference: string, own: string, namespaces: ReadonlySet<string>): string {
+function translateTraefikReference(
+  view: TenantView,
+  definition: string,
+  reference: string,
+  own: string,
+  namespaces: ReadonlySet<string>,
+): string {
   if (!reference.endsWith(TRAEFIK_PROVIDER)) return reference
   const { placement } = view.tenant
   const joined = reference.slice(0, -TRAEFIK_PROVIDER.length)
   const rule = view.rules.customResources[definition]
   if (matches(rule?.shared ?? [], joined)) return reference
-  const prefixes = [...joined.slice(0, MAX_NAMESPACE_LENGTH + 1).matchAll(/-/g)].map(({ index }) => joined.slice(0, index))
+  const prefixes = [...joined.slice(0, MAX_NAMESPACE_LENGTH + 1).matchAll(/-/g)].map(({ index }) =>
+    joined.slice(0, index),
+  )
   const namespace = prefixes.includes(own) ? own : prefixes.findLast((prefix) => namespaces.has(prefix))
   if (namespace === undefined) {
     if (!/^\W*tc\W|\Wx\W/.test(joined)) return reference

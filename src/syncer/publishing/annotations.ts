@@ -10,7 +10,7 @@ const BACKEND_KEY = /ingress|nginx|haproxy|traefik|konghq|apisix|contour|ambassa
 export const isBackendKey = (key: string): boolean => BACKEND_KEY.test(key) && !/load-?balancer/.test(key)
 
 interface BackendVerdict {
-  readonly view: TenantView
+  readonly rules: TenantView['rules']
   readonly dropped: readonly string[]
   readonly problem: string | undefined
 }
@@ -30,9 +30,9 @@ function checkBackends(view: TenantView, kind: string, backends: readonly string
     const service = target === 'Service' ? view.service(namespace, name) : undefined
     if (service === undefined) continue
     let known = verdicts.get(service)
-    if (known?.view !== view) {
+    if (known?.rules !== view.rules) {
       const [problem] = translateAnnotationReferences(view, service).problems.values()
-      known = { view, dropped: findDroppedRestrictions(view, service).filter(isBackendKey), problem }
+      known = { rules: view.rules, dropped: findDroppedRestrictions(view, service).filter(isBackendKey), problem }
       verdicts.set(service, known)
     }
     const backend = `its backend, Service ${namespace}/${name}`

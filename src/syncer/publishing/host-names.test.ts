@@ -25,7 +25,11 @@ test('lookupKeys finds every overlapping name in an index, however long the name
     .tuple(fc.boolean(), fc.array(label, { minLength: 1, maxLength: 8 }), fc.boolean())
     .map(([wild, labels, deep]) => ({ name: [...(wild ? ['*'] : []), ...labels].join('.'), deep }))
   fc.assert(
-    fc.property(pattern, pattern, (a, b) => !overlaps(a, b) || lookupKeys(a.name).some((key) => indexKeys(b.name).includes(key))),
+    fc.property(
+      pattern,
+      pattern,
+      (a, b) => !overlaps(a, b) || lookupKeys(a.name).some((key) => indexKeys(b.name).includes(key)),
+    ),
     { seed: 1, numRuns: 3000 },
   )
 })

@@ -35,6 +35,10 @@ test('no kind reaches the host with a label by which a GitOps tool prunes', () =
     for (const kind of ['Pod', 'Service', 'PersistentVolumeClaim', 'Secret', 'ConfigMap']) {
       // The operator's own list replaces the default one, and must not bring these labels back.
       const labels = carriedLabels(tenantView({ mode, rules: { reservedLabels: [] } }), kind, object)
-      assert.deepEqual(keys.filter((key) => labels[key] === 'redis'), [], `${kind} in ${mode}`)
+      assert.deepEqual(
+        keys.filter((key) => labels[key] === 'redis'),
+        [],
+        `${kind} in ${mode}`,
+      )
     }
 })
