@@ -39,7 +39,7 @@ let past = 0
 export function keepDecoded(entry: Entry): void {
   if (kept.has(entry)) return
   if (count === ring.length) makeRoom()
-  const weight = weigh(entry.bytes)
+  const weight = weighDecoded(entry.bytes)
   kept.set(entry, weight)
   ring[(first + count) % ring.length] = entry
   count++
@@ -54,9 +54,18 @@ const MEMBER_WEIGHT = 8
 /** Below this size the fixed cost of an entry matters more than the shape of its value. */
 const WEIGH_FROM_BYTES = 1024
 
+/** Whether a large value consists of long strings, which a search passes much faster than a loop. */
+function isSparse(json: Buffer): boolean {
+  if (json.length < 64 << 10) return false
+  let left = json.length >> 10
+  for (const sign of [0x2c, 0x5b, 0x7b])
+    for (let at = json.indexOf(sign); at >= 0; at = json.indexOf(sign, at + 1)) if (--left < 0) return false
+  return true
+}
+
 /** Returns the size of a value, or more if it is dense: `[{},{},…]` takes twenty times its size when it is decoded. */
-function weigh(json: Buffer): number {
-  if (json.length < WEIGH_FROM_BYTES) return json.length
+export function weighDecoded(json: Buffer): number {
+  if (json.length < WEIGH_FROM_BYTES || isSparse(json)) return json.length
   let weight = 0
   for (let i = 0; i < json.length; i++) {
     const byte = json[i]!

@@ -6,6 +6,7 @@
  * collects garbage, then has its listeners drop what can be rebuilt. If memory is still short, `isHigh` is true until a
  * later measurement finds room.
  */
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { getHeapStatistics } from 'node:v8'
 
 export interface PressureOptions {
@@ -72,12 +73,13 @@ export class MemoryPressure {
     if (this.#scheduled || this.#options === undefined) return
     this.#scheduled = true
     queueMicrotask(() => {
-      this.#scheduled = false
-      if (this.#options !== undefined) this.#check(this.#options)
+      if (this.#options === undefined) this.#scheduled = false
+      else void this.#check(this.#options).finally(() => (this.#scheduled = false))
     })
   }
 
-  #check({ thresholdBytes, collect, measure = measureProcess, now = () => performance.now() }: PressureOptions): void {
+  async #check(options: PressureOptions): Promise<void> {
+    const { thresholdBytes, collect, measure = measureProcess, now = () => performance.now() } = options
     const read = (): number => measure(thresholdBytes())
     const share = read()
     if (share <= (this.#short === undefined ? 1 : RELIEVED)) return void (this.#short = undefined)
@@ -85,10 +87,13 @@ export class MemoryPressure {
     collect()
     if (read() > RELIEVED) {
       for (const shed of this.#listeners) shed()
+      // Aborted responses let go of their buffers when their sockets have closed.
+      await nextTurn()
+      await nextTurn()
       collect()
     }
     const left = read()
-    this.#short = left > RELIEVED ? { share: left, time: now() } : undefined
+    this.#short = left > RELIEVED && this.#options === options ? { share: left, time: now() } : undefined
   }
 }
 

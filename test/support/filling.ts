@@ -44,7 +44,9 @@ export async function fill(
       try {
         await client.create(resources.secrets, buildSecret(`${prefix}-${next++}`, bytes), { namespace })
       } catch (error) {
-        if (!(error instanceof StatusError) || error.code !== 403) throw error
+        if (!(error instanceof StatusError) || ![403, 429, 504].includes(error.code)) throw error
+        // On a busy machine a request may wait too long for its turn.
+        if (error.code !== 403) continue
         return void (message = error.message)
       }
       assert.ok(++count <= most, `more than ${most} Secrets were accepted`)

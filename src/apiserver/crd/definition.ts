@@ -5,6 +5,7 @@ import { compareVersions, compileSchema } from '../../machinery/schema/index.ts'
 import type { CompiledSchema } from '../../machinery/schema/index.ts'
 import type { FieldError } from '../../machinery/field.ts'
 import type { ResourceInfo, SubresourceInfo } from '../../machinery/types/table.ts'
+import { memoryPressure } from '../../store/pressure.ts'
 import type { Conversion, CustomResource, ServedResource, Validating } from '../contract.ts'
 import { drive } from '../registry/steps.ts'
 import { scaleErrors } from './scale.ts'
@@ -168,6 +169,12 @@ function deprecation({ group, names: { kind }, versions }: Definition['spec'], v
 
 const OPEN: SchemaProps = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
 
+/** Compiled schemas, with their CEL rules, can be many times the size of their text. They are dropped when memory is short. */
+let compiled = new WeakMap<CustomVersion, CompiledSchema>()
+memoryPressure.onShortage(() => (compiled = new WeakMap()))
+/** A guess at the size of one, which only decides when memory is measured next. */
+const COMPILED_BYTES = 2 << 20
+
 /** One version. Its schema is compiled when the first object needs it. */
 class CustomVersion implements CustomResource {
   readonly storageVersion: string
@@ -183,7 +190,6 @@ class CustomVersion implements CustomResource {
   readonly deprecationWarning?: string
   readonly #props: SchemaProps
   readonly #since: number
-  #compiled: CompiledSchema | undefined
   readonly #definition: Definition
   #edition: string | undefined
   #text: string | undefined
@@ -223,7 +229,12 @@ class CustomVersion implements CustomResource {
   }
 
   get #schema(): CompiledSchema {
-    return (this.#compiled ??= compileSchema(this.#props))
+    let schema = compiled.get(this)
+    if (schema === undefined) {
+      compiled.set(this, (schema = compileSchema(this.#props)))
+      memoryPressure.allocated(COMPILED_BYTES)
+    }
+    return schema
   }
 
   get edition(): string {

@@ -37,6 +37,7 @@ async function bodyOf(reply: Reply, limit: number): Promise<Buffer> {
   reply.received = bytes.length
   if (bytes.length >= LARGE) {
     reply.large = true
+    await reply.holdBody(bytes.length)
     const turn = reply.seat?.turn()
     if (turn !== undefined) await turn
   }

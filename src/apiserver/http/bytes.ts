@@ -74,11 +74,16 @@ const CLOSING = Buffer.from('}\n')
 const RECENT = 64
 const recent: { entry: Entry; type: EventType; line: Buffer }[] = []
 let at = 0
+/** Of lines longer than this only the last one is kept. */
+const LONG_LINE_BYTES = 64 * 1024
+let recentLong: (typeof recent)[number] | undefined
 
 /** The line of a watch event. The same buffer for all watchers that ask while it is recent. */
 export function eventLine(type: EventType, entry: Entry): Buffer {
   for (const known of recent) if (known.entry === entry && known.type === type) return known.line
+  if (recentLong?.entry === entry && recentLong.type === type) return recentLong.line
   const line = Buffer.concat([openings[type], entry.bytes, CLOSING])
+  if (line.length > LONG_LINE_BYTES) return (recentLong = { entry, type, line }).line
   recent[at] = { entry, type, line }
   at = (at + 1) % RECENT
   return line

@@ -28,6 +28,7 @@ export const prettyItem = (item: object): string => JSON.stringify(item, null, 2
 export interface ListForm {
   readonly head: object
   readonly field: 'items' | 'rows'
+  /** Can be iterated more than once. */
   readonly items: Iterable<Item>
   /** What stands for no items at all. @default '[]' */
   readonly nothing?: 'null'
@@ -64,7 +65,7 @@ export function listForm(resource: ServedResource, listed: Listed, seat: Seat | 
     }
   }
   const head = { kind: info.listKind, apiVersion: apiVersionOf(info), metadata: listMetadata(listed) }
-  return { head, field: 'items', items: items(), shared }
+  return { head, field: 'items', items: { [Symbol.iterator]: items }, shared }
 }
 
 /** Pieces of compact JSON. */

@@ -7,6 +7,7 @@ import { StatusError, errors } from '../../machinery/status.ts'
 import { StoreError } from '../../store/error.ts'
 import { attempted, triedBy } from '../audit/auditor.ts'
 import { isUrgent } from '../flowcontrol/classifier.ts'
+import { SYNCER_USER } from '../authn/engine.ts'
 import { impersonate } from '../authn/impersonation.ts'
 import type { Attributes, UserInfo } from '../contract.ts'
 import type { Exchange, Handler } from '../exchange.ts'
@@ -161,6 +162,8 @@ async function answer(
     const asked = seat(options, info, exchange, seats, flow !== undefined && isUrgent(flow))
     const held = asked instanceof Promise ? await inTurn(options, info, reply, asked, seats, flowing) : asked
     reply.seat = held
+    // The syncer has bounds of its own, and would only start over if its watch were aborted.
+    if (user !== SYNCER_USER) reply.cluster = options.fairShare?.cluster
     flowing?.begin(seats, reply.waited === 0 ? undefined : reply.waited / 1000)
     // A long-running request has its seat while it starts, which one turn of the loop is enough for.
     if (long) {
@@ -187,6 +190,7 @@ async function answer(
       } else if (info.resource === undefined) await answerPath(options, info, query, user, reply)
       else await answerResource({ options, info, asked: info.resource, query, user, reply, deadline })
     } finally {
+      reply.releaseBody()
       if (!long) held?.release()
     }
   } finally {

@@ -7,7 +7,7 @@ import { WireType, WireWriter } from '../../machinery/codec/wire.ts'
 import { parseApiVersion } from '../../machinery/object.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import type { TypeInfo } from '../../machinery/types/table.ts'
-import type { ListForm, Piece } from './form.ts'
+import type { Item, ListForm, Piece } from './form.ts'
 import { ManyItem } from './many.ts'
 
 interface Typed {
@@ -43,6 +43,8 @@ export function messageOf(of: Typed, object: object): Buffer {
 const kept = new WeakMap<object, Buffer>()
 /** After so many items that were kept others may come between. */
 const BETWEEN = 64
+/** A list holds this many bytes of encoded items until its size is known. Later items are encoded a second time. */
+const HELD_LIST_BYTES = 4 << 20
 
 /**
  * A list in its envelope. Items are encoded one by one, with an empty piece for each, so that whoever sends them can
@@ -52,27 +54,38 @@ export function* protobufPieces({ head, items, shared = false }: ListForm): Gene
   const type = typeOf(head)
   const itemType = typeOf({ ...head, kind: ((head as Typed).kind ?? '').replace(/List$/, '') })
   if (type === undefined || itemType === undefined) throw new Error('a list without a protobuf message')
+  const encode = (item: Item): Piece => {
+    if (item instanceof ManyItem) return item.render('protobuf').then(fieldOf)
+    const field = (shared ? kept.get(item) : undefined) ?? encodeField(ITEMS, item as never, itemType)
+    if (shared) kept.set(item, field)
+    return field
+  }
   const encoded: Buffer[] = []
+  let count = 0
   let size = 0
   const add = (piece: Buffer): Buffer => {
-    encoded.push(piece)
+    count++
     size += piece.length
+    if (size <= HELD_LIST_BYTES) encoded.push(piece)
     return NOTHING
   }
   for (const item of items) {
-    if (item instanceof ManyItem) {
-      yield item.render('protobuf').then((message) => add(fieldOf(message)))
-      continue
-    }
     const known = shared ? kept.get(item) : undefined
-    const field = known ?? encodeField(ITEMS, item as never, itemType)
-    if (shared && known === undefined) kept.set(item, field)
-    add(field)
-    if (known === undefined || encoded.length % BETWEEN === 0) yield NOTHING
+    const field = known ?? encode(item)
+    if (field instanceof Promise) yield field.then(add)
+    else add(field)
+    if (known === undefined || count % BETWEEN === 0) yield NOTHING
+  }
+  function* fields(): Generator<Piece> {
+    const held = encoded.length
+    yield* encoded.splice(0)
+    if (held === count) return
+    let index = 0
+    for (const item of items) if (index++ >= held) yield encode(item)
   }
   // The envelope of the list without items says where its message begins: it is put together anew around all of them.
   const message = encodeMessage({ ...head, items: [] } as never, type)
-  yield* envelope(head, message, encoded, size)
+  yield* envelope(head, message, fields(), size)
 }
 
 /** A message as an item of a list. */
@@ -85,7 +98,7 @@ function fieldOf(message: Buffer): Buffer {
 
 const MAGIC = Buffer.from('k8s\0')
 
-function* envelope(of: Typed, message: Buffer, items: readonly Buffer[], size: number): Generator<Buffer> {
+function* envelope(of: Typed, message: Buffer, items: Iterable<Piece>, size: number): Generator<Piece> {
   const meta = new WireWriter()
   for (const [number, text] of [
     [1, of.apiVersion ?? ''],

@@ -7,6 +7,7 @@ import type { Emptied } from '../../machinery/codec/normalize.ts'
 import { writeYaml } from '../../machinery/codec/yaml/write.ts'
 import { StatusError, errors } from '../../machinery/status.ts'
 import type { Status } from '../../machinery/status.ts'
+import { memoryPressure } from '../../store/pressure.ts'
 import type { Seat } from '../contract.ts'
 import type { AuditRecord } from '../audit/record.ts'
 import type { Flowing } from '../metrics/flow.ts'
@@ -15,8 +16,10 @@ import type { AnswerStream, Exchange } from '../exchange.ts'
 import { PROTOBUF, acceptsGzip, negotiateError } from './negotiation.ts'
 import type { Encoding } from './negotiation.ts'
 import { CHUNK, Chunks, cut, type Chunk } from './chunks.ts'
+import { largeBodies } from './large-bodies.ts'
 import { renderedObject } from './many.ts'
 import { protobufOf } from './protobuf.ts'
+import { slowClients } from './slow-clients.ts'
 import { warningHeader } from './warnings.ts'
 
 const NEWLINE = Buffer.from('\n')
@@ -33,6 +36,8 @@ const LARGE = 128 * 1024
 const BETWEEN = 4
 /** A packed answer whose client has more waiting is waited for. */
 const AHEAD = CHUNK
+/** A guess at what a list holds while it is sent: its current item, and for protobuf its first items. */
+const LIST_BYTES = 2 << 20
 
 /** One answer under way: what all answers share, and what was sent. */
 export class Reply {
@@ -47,6 +52,9 @@ export class Reply {
   emptied: readonly Emptied[] | undefined
   /** What the request holds; absent where nobody shares. */
   seat: Seat | undefined
+  /** The cluster that is charged for the memory of the request; absent if none is. */
+  cluster: string | undefined
+  #releaseBody: (() => void) | undefined
   /** Absent where no audit policy asks for the request. */
   audit: AuditRecord | undefined
   /** Where the request is counted, once it is let through to what answers it. */
@@ -95,12 +103,24 @@ export class Reply {
     for (const [key, value] of this.#noted ?? []) record?.annotate(key, value)
   }
 
+  /** Waits until a large body may be worked on: see large-bodies.ts. @throws StatusError 429 */
+  async holdBody(bytes: number): Promise<void> {
+    if (this.cluster !== undefined) this.#releaseBody = await largeBodies.admit(this.cluster, bytes)
+  }
+
+  /** The body is no longer needed. Calling this again does nothing. */
+  releaseBody(): void {
+    this.#releaseBody?.()
+    this.#releaseBody = undefined
+  }
+
   get started(): boolean {
     return this.code !== 0
   }
 
   #head(code: number, type: string, extra?: Record<string, string>): Record<string, string> {
     this.code = code
+    this.releaseBody()
     this.#begun(code)
     const warning = warningHeader(this.warnings)
     return {
@@ -149,18 +169,19 @@ export class Reply {
   async bytes(code: number, body: Buffer, extra?: Record<string, string>, encoding: Encoding = 'json'): Promise<void> {
     if (this.started) return
     if (encoding === 'json') this.audit?.responseBytes(body)
-    if (body.length >= LARGE && this.#packs()) {
-      const head = this.#head(code, MEDIA[encoding], { ...extra, 'content-encoding': 'gzip', vary: varied(extra) })
-      const pack = (): Promise<Buffer> => gzipAsync(body, { level: 1 })
-      const packed = await (this.seat === undefined ? pack() : this.seat.pack(pack))
-      this.sent += packed.length
-      this.exchange.respond(code, head, this.exchange.method === 'HEAD' ? '' : packed)
-      return
-    }
+    if (body.length < LARGE || !this.#packs()) return this.#send(code, body, extra, encoding)
+    const pack = (): Promise<Buffer> => gzipAsync(body, { level: 1 })
+    const packed = await (this.seat === undefined ? pack() : this.seat.pack(pack))
+    return this.#send(code, packed, { ...extra, 'content-encoding': 'gzip', vary: varied(extra) }, encoding)
+  }
+
+  #send(code: number, body: Buffer, extra: Record<string, string> | undefined, encoding: Encoding): Promise<void> | void {
+    memoryPressure.allocated(body.length)
+    if (this.started) return
     if (body.length < LARGE || this.exchange.method === 'HEAD') return this.raw(code, MEDIA[encoding], body, extra)
     const stream = this.stream(code, MEDIA[encoding], { ...extra, 'content-length': String(body.length) })
     const sink = plainSink(stream, this.seat)
-    await endedBy(stream, async () => {
+    return this.#sendAll(stream, body.length, async () => {
       for (const chunk of cut(body)) {
         const turn = this.seat?.turn()
         if (turn !== undefined) await turn
@@ -180,7 +201,7 @@ export class Reply {
   ): Promise<void> {
     if (this.started) return
     this.audit?.responseObject(object)
-    if (encoding === 'yaml') this.raw(code, MEDIA.yaml, writeYaml(object), extra)
+    if (encoding === 'yaml') await this.#send(code, Buffer.from(writeYaml(object)), extra, 'yaml')
     else if (encoding === 'protobuf') await this.bytes(code, protobufOf(object), extra, 'protobuf')
     else
       await this.bytes(
@@ -237,7 +258,7 @@ export class Reply {
     const stream = this.stream(code, MEDIA[encoding], extra)
     const sink = compress ? gzipSink(stream, seat) : plainSink(stream, seat)
     const chunks = new Chunks()
-    await endedBy(stream, async () => {
+    await this.#sendAll(stream, LIST_BYTES, async () => {
       for (const piece of gathered) for (const chunk of chunks.add(piece)) await this.#write(sink, chunk)
       gathered = []
       for (; next.done !== true; next = iterator.next()) {
@@ -256,12 +277,32 @@ export class Reply {
     })
   }
 
+  /** Runs `send` to its end; after a failure the client sees a broken response. `heldBytes`: see slow-clients.ts. */
+  async #sendAll(stream: AnswerStream, heldBytes: number, send: () => Promise<void>): Promise<void> {
+    const caughtUp = this.trackBacklog(stream, () => heldBytes, () => stream.abort())
+    try {
+      await send()
+    } catch (error) {
+      stream.abort()
+      throw error
+    } finally {
+      caughtUp?.()
+    }
+  }
+
+  /** Lets the response be aborted when memory is short, until the returned function is called: see slow-clients.ts. */
+  trackBacklog(stream: AnswerStream, countBytes: () => number, abort: () => void): (() => void) | undefined {
+    const { cluster } = this
+    return cluster === undefined ? undefined : slowClients.add({ cluster, countBytes, isBlocked: () => stream.buffered > 0, abort })
+  }
+
   #packs(): boolean {
     return this.#compresses && acceptsGzip(this.exchange.headers['accept-encoding'])
   }
 
   async #write(sink: Sink, { bytes, done }: Chunk): Promise<void> {
     this.sent += bytes.length
+    memoryPressure.allocated(bytes.length)
     await sink.write(bytes, done)
   }
 
@@ -334,16 +375,6 @@ interface Sink {
   /** @param done called when the piece's memory may be used again */
   write(piece: Buffer, done?: () => void): Promise<void>
   end(): Promise<void>
-}
-
-/** Sends a body to its end. Who waits for the rest of it learns of a failure. */
-async function endedBy(stream: AnswerStream, send: () => Promise<void>): Promise<void> {
-  try {
-    await send()
-  } catch (error) {
-    stream.abort()
-    throw error
-  }
 }
 
 function plainSink(stream: AnswerStream, seat: Seat | undefined): Sink {

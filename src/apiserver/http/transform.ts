@@ -116,13 +116,13 @@ export function transformedForm(
   if (as.as === 'Table') {
     const definition = tableOf(resource)
     const head = { kind: 'Table', apiVersion, metadata, columnDefinitions: definition.columns }
-    const form: ListForm = { head, field: 'rows', items: rows(definition, listed, options, seat) }
+    const form: ListForm = { head, field: 'rows', items: { [Symbol.iterator]: () => rows(definition, listed, options, seat) } }
     return definition.nullable === true ? { ...form, nothing: 'null' } : form
   }
   return {
     head: { kind: 'PartialObjectMetadataList', apiVersion, metadata },
     field: 'items',
-    items: metas(resource, listed, as, seat),
+    items: { [Symbol.iterator]: () => metas(resource, listed, as, seat) },
     nothing: 'null',
   }
 }

@@ -4,6 +4,7 @@
  */
 import { apiVersionOf } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
+import { memoryPressure } from '../../store/pressure.ts'
 import { offeredProtocols } from '../authn/websocket-token.ts'
 import type { Api, ApiWatchEvent, Call, Seat, Target, WatchCall } from '../contract.ts'
 import { objectOf } from '../contract.ts'
@@ -44,7 +45,7 @@ const MIN_SECONDS = 1800
 
 /** Answers a watch until the client, the deadline or the server ends it. @throws StatusError before the head is sent */
 export async function answerWatch(request: WatchRequest, reply: Reply): Promise<void> {
-  const feed = new Feed(request)
+  const feed = new Feed(request, reply)
   const { signal } = reply.exchange
   const stop = request.api.watch(
     request.call,
@@ -65,6 +66,7 @@ export async function answerWatch(request: WatchRequest, reply: Reply): Promise<
     signal.removeEventListener('abort', gone)
     cancel()
     stop()
+    feed.untrack()
   }
 }
 
@@ -95,8 +97,19 @@ class Feed {
   /** What the server ends the watch with. */
   #error: unknown
 
-  constructor(request: WatchRequest) {
+  readonly #reply: Reply
+  /** Set while the client is behind. */
+  #untrack: (() => void) | undefined
+
+  constructor(request: WatchRequest, reply: Reply) {
     this.#request = request
+    this.#reply = reply
+  }
+
+  /** The client has caught up, or the watch has ended. */
+  untrack(): void {
+    this.#untrack?.()
+    this.#untrack = undefined
   }
 
   push(event: ApiWatchEvent): void {
@@ -157,6 +170,7 @@ class Feed {
         continue
       }
       this.#initial = false
+      this.untrack()
       if (this.#state === 'finishing') {
         if (this.#error !== undefined) stream.write(plainLine('ERROR', JSON.stringify(statusOf(this.#error))))
         return stream.end()
@@ -167,6 +181,7 @@ class Feed {
 
   /** Until the client has taken what is in flight, or nothing is to be sent any more. */
   async #drained(stream: AnswerStream): Promise<void> {
+    this.#untrack ??= this.#reply.trackBacklog(stream, () => stream.buffered, () => this.cut())
     await new Promise<void>((resolve) => {
       this.#giveUp = resolve
       void stream.drained().then(resolve, resolve)
@@ -208,6 +223,7 @@ class Feed {
       }
     }
     write()
+    memoryPressure.allocated(bytes)
     if (taken > 0) this.#request.count?.sent(taken, bytes)
     this.#queue = taken === queue.length ? [] : queue.slice(taken)
     if (!this.#initial || this.#queue.length > 0) return ok

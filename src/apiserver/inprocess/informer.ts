@@ -102,7 +102,11 @@ export class RangeInformer implements Informer {
     const own: Handler = (event) => handler(event)
     this.#handlers = withOne(this.#handlers, own)
     this.#listen()
-    for (const object of this.list()) if (hasOne(this.#handlers, own)) own({ type: 'add', object })
+    // One object at a time: all of them decoded at once may not fit into memory.
+    for (const entry of this.#range.list(this.#prefix).entries) {
+      const object = hasOne(this.#handlers, own) ? this.#object(entry) : undefined
+      if (object !== undefined) own({ type: 'add', object })
+    }
     return () => {
       this.#handlers = withoutOne(this.#handlers, own)
       if (this.#handlers !== undefined || this.#indexes !== undefined) return

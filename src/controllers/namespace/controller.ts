@@ -18,6 +18,8 @@ const FINALIZER = 'kubernetes'
 const SAME_EVENTS = 'events.k8s.io'
 /** Milliseconds that finalizers of objects are expected to take. */
 const FINALIZERS_TAKE = 15_000
+/** Objects of one page of a list. Each may have more than a megabyte. */
+const PAGE_SIZE = 16
 
 /** Keys are namespaces. */
 export function namespaceController(context: ControllerContext): Controller {
@@ -162,10 +164,20 @@ class Deletion {
     }
   }
 
+  /** Returns only names and finalizers, read by pages: the objects of a full namespace may not fit into memory at once. */
   async #list(resource: DiscoveredResource): Promise<KubeList['items']> {
     if (!resource.verbs.includes('list')) return []
     try {
-      return (await this.#context.client.list(resource, { namespace: this.#name })).items
+      const items: KubeList['items'] = []
+      let next = ''
+      do {
+        const query = { namespace: this.#name, limit: PAGE_SIZE, ...(next !== '' && { continue: next }) }
+        const page = await this.#context.client.list(resource, query)
+        for (const { metadata } of page.items)
+          items.push({ metadata: { name: metadata.name!, finalizers: metadata.finalizers ?? [] } })
+        next = page.metadata.continue ?? ''
+      } while (next !== '')
+      return items
     } catch (error) {
       if (isGone(error)) return []
       throw error

@@ -1,7 +1,6 @@
 /** Validation by a structural schema, in the words of upstream's validator (go-openapi's, mapped to field errors). */
 import { goFloat } from '../cel/gotext.ts'
 import { equalJson } from '../equality.ts'
-import type { RE2JS } from 're2js'
 import type { FieldError } from '../field.ts'
 import { invalid, notSupported, required, tooLong, tooMany, typeInvalid } from '../field.ts'
 import { correlation, unchanged } from './correlate.ts'
@@ -82,8 +81,6 @@ function stringCheck(schema: SchemaProps): Part {
   const formatted = textual ? known : undefined
   const patterned = pattern !== undefined && pattern !== ''
   if (minLength === undefined && maxLength === undefined && !patterned && formatted === undefined) return undefined
-  // Compiled when the first value is there: a schema may have thousands.
-  let expression: RE2JS | undefined
   return (value, old, path, errors) => {
     const text = value as string
     const field = trim(path)
@@ -93,7 +90,7 @@ function stringCheck(schema: SchemaProps): Part {
       errors.push(invalid(field, text, body(path, `should be at least ${minLength} chars long`)))
     } else if (patterned) {
       const wrong = (): FieldError => invalid(field, text, body(path, `should match '${pattern}'`))
-      errors.match((expression ??= compilePattern(pattern)), text, field, text === old, wrong)
+      errors.match(compilePattern(pattern), text, field, text === old, wrong)
     }
     if (formatted !== undefined && !formatted(text)) {
       errors.push(typeInvalid(field, text, body(path, `must be of type ${format}: ${JSON.stringify(text)}`)))

@@ -16,6 +16,7 @@ import type { LiveCatalog } from '../catalog.ts'
 import { outside } from '../core.ts'
 import { coreEventOf, newEventOf } from './convert-events.ts'
 import { converted, customView, storedForm, viewAtHand } from './custom-views.ts'
+import { deriveEntry } from './derived-entry.ts'
 import { ordered } from '../stored.ts'
 
 type Conversion = (object: KubeObject) => KubeObject
@@ -110,8 +111,7 @@ function versionEntry(entry: Entry, served: ServedResource): Entry {
   if (byVersion === undefined) views.set(entry, (byVersion = new Map<string, Entry>()))
   let view = byVersion.get(version)
   if (view === undefined) {
-    const converted = ordered(convert(objectOf(entry), version), served.info.kind, version)
-    view = { ...entry, bytes: Buffer.from(JSON.stringify(converted), 'utf8'), object: converted }
+    view = deriveEntry(entry, () => ordered(convert(objectOf(entry), version), served.info.kind, version))
     byVersion.set(version, view)
   }
   return view

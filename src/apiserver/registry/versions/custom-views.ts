@@ -14,11 +14,20 @@ import { objectOf } from '../../contract.ts'
 import { decodeJsonBytes } from '../../../machinery/codec/json.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { apiVersionOf } from '../../../machinery/object.ts'
+import { errors } from '../../../machinery/status.ts'
 import type { Entry } from '../../../store/contract.ts'
+import { keepDecoded } from '../../../store/decoded.ts'
+import { memoryPressure } from '../../../store/pressure.ts'
 import { copyJson } from '../json.ts'
 import { ordered } from '../stored.ts'
+import { deriveEntry, encodeContent } from './derived-entry.ts'
 
 const views = new WeakMap<CustomResource, WeakMap<Entry, Entry>>()
+
+/** Bytes that a webhook has converted to a version. These views cannot be computed again, so no cache bounds them. */
+const convertedBytes = new WeakMap<CustomResource, number>()
+/** While memory is short, a version that has converted more than this converts no further lists. */
+const MAX_CONVERTED_BYTES = 4 << 20
 
 function viewsOf(custom: CustomResource): WeakMap<Entry, Entry> {
   let known = views.get(custom)
@@ -74,11 +83,9 @@ function shaped(entry: Entry, custom: CustomResource | undefined): Entry {
   if (known === undefined) shapes.set(custom, (known = new WeakMap<Entry, Entry>()))
   let out = known.get(entry)
   if (out === undefined) {
-    const object = decodeJsonBytes(entry.bytes).value as KubeObject
-    custom.prune(object)
-    custom.defaults(object)
-    const bytes = Buffer.from(JSON.stringify(object), 'utf8')
-    out = bytes.equals(entry.bytes) ? entry : { ...entry, bytes, object }
+    const compute = (): KubeObject => finished(decodeJsonBytes(entry.bytes).value as KubeObject, custom)
+    const content = encodeContent(compute())
+    out = content.bytes.equals(entry.bytes) ? entry : deriveEntry(entry, compute, content)
     known.set(entry, out)
   }
   return out
@@ -93,10 +100,12 @@ function renamed(
 ): Entry {
   const { info } = served
   const alike = from === undefined || custom.sameSchema(from)
-  const before = alike ? objectOf(source) : (decodeJsonBytes(source.bytes).value as KubeObject)
-  const object = ordered(before, info.kind, apiVersionOf(info))
-  if (!alike) custom.prune(object)
-  return { ...source, bytes: Buffer.from(JSON.stringify(object), 'utf8'), object }
+  return deriveEntry(source, () => {
+    const before = alike ? objectOf(source) : (decodeJsonBytes(source.bytes).value as KubeObject)
+    const object = ordered(before, info.kind, apiVersionOf(info))
+    if (!alike) custom.prune(object)
+    return object
+  })
 }
 
 function needsWebhook(entry: Entry, served: ServedResource, custom: CustomResource): boolean {
@@ -160,6 +169,8 @@ async function convertAll(missing: readonly Entry[], served: ServedResource, cus
 }
 
 async function convertPiece(entries: readonly Entry[], served: ServedResource, custom: CustomResource): Promise<void> {
+  if (entries.length > 1 && (convertedBytes.get(custom) ?? 0) > MAX_CONVERTED_BYTES && memoryPressure.isHigh)
+    throw errors.tooManyRequests(`the server is short of memory for converting ${served.info.resource} to ${served.info.version}; request the storage version ${custom.storageVersion}`, 5) // prettier-ignore
   const sources = entries.map((entry) => shaped(entry, custom.family.get(storedVersion(entry))))
   const inputs = sources.map((source): ConversionInput => ({ bytes: source.bytes, object: objectOf(source) }))
   const { info } = served
@@ -168,7 +179,10 @@ async function convertPiece(entries: readonly Entry[], served: ServedResource, c
   for (const [i, entry] of entries.entries()) {
     const object = ordered(objects[i]!, info.kind, apiVersionOf(info))
     custom.prune(object)
-    known.set(entry, { ...entry, bytes: Buffer.from(JSON.stringify(object), 'utf8'), object })
+    const view: Entry = { ...entry, ...encodeContent(object) }
+    keepDecoded(view)
+    known.set(entry, view)
+    convertedBytes.set(custom, (convertedBytes.get(custom) ?? 0) + view.bytes.length)
   }
 }
 

@@ -1,4 +1,5 @@
 /** Regular expressions of RE2: linear time, whatever the pattern, and every step is charged. */
+import { BoundedCache } from '../../bounded-cache.ts'
 import type { Context } from '../context.ts'
 import { RegexFinder } from './find.ts'
 import { readRegex } from './program.ts'
@@ -9,35 +10,61 @@ const MAX_PATTERNS = 1000
 /** Longer patterns are compiled anew: they are rare, and would fill the memory. */
 const MAX_KEPT = 1000
 
+/** Instructions of all compiled programs. A pattern of a few characters can have thousands. */
+const MAX_INSTRUCTIONS = 200_000
+/** What a program costs without any instruction, in instructions. */
+const BASE_INSTRUCTIONS = 20
+/** The labour of compiling one instruction again. */
+const INSTRUCTION_LABOUR = 30
+
+interface Engines {
+  readonly tester: RegexTest
+  readonly finder: RegexFinder
+}
+
+/** Expressions keep their Regex for as long as they live, so the programs are kept here instead. */
+const engines = new BoundedCache<string, Engines>(MAX_INSTRUCTIONS)
+
+/** @throws Error for an invalid pattern */
+function getEngines(pattern: string, c?: Context): Engines {
+  const known = engines.get(pattern)
+  if (known !== undefined) return known
+  const program = readRegex(pattern)
+  const size = Math.max(program.instructions.length, pattern.length)
+  const made = engines.set(pattern, { tester: new RegexTest(program), finder: new RegexFinder(program) }, BASE_INSTRUCTIONS + size) // prettier-ignore
+  c?.labour(size * INSTRUCTION_LABOUR)
+  return made
+}
+
 /** A compiled pattern. Searches hold no state of an evaluation, only what they have learnt of the pattern. */
 export class Regex {
-  readonly #tester: RegexTest
-  readonly #finder: RegexFinder
+  readonly #pattern: string
+
   constructor(pattern: string) {
-    const program = readRegex(pattern)
-    this.#tester = new RegexTest(program)
-    this.#finder = new RegexFinder(program)
+    getEngines(pattern)
+    this.#pattern = pattern
   }
 
   test(c: Context, text: string): boolean {
-    return this.#tester.test(c, text)
+    return getEngines(this.#pattern, c).tester.test(c, text)
   }
 
   /** The first match, empty when there is none. */
   find(c: Context, text: string): string {
-    const found = this.#finder.find(c, text, 0)
+    const found = getEngines(this.#pattern, c).finder.find(c, text, 0)
     return found === undefined ? '' : text.slice(found.start, found.end)
   }
 
   /** The first `limit` matches; all when it is negative. */
   findAll(c: Context, text: string, limit: number): string[] {
+    const { finder } = getEngines(this.#pattern, c)
     const matches: string[] = []
     let at = 0
     let last = -1
     while (at <= text.length && (limit < 0 || matches.length < limit)) {
       // The search begins anew each time, and makes a text.
       c.labour(30)
-      const found = this.#finder.find(c, text, at)
+      const found = finder.find(c, text, at)
       if (found === undefined) break
       const { start, end } = found
       // Go leaves out an empty match right after another match.

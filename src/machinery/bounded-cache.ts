@@ -1,0 +1,33 @@
+/** A cache whose values differ much in size. The oldest values leave when the sum of all weights exceeds the bound. */
+export class BoundedCache<K, V> {
+  readonly #maxWeight: number
+  readonly #entries = new Map<K, { readonly value: V; readonly weight: number }>()
+  #weight = 0
+
+  constructor(maxWeight: number) {
+    this.#maxWeight = maxWeight
+  }
+
+  get(key: K): V | undefined {
+    return this.#entries.get(key)?.value
+  }
+
+  /** Adds a value and returns it. The newest value stays even if it exceeds the bound by itself. */
+  set(key: K, value: V, weight: number): V {
+    this.#delete(key)
+    this.#entries.set(key, { value, weight })
+    this.#weight += weight
+    if (this.#weight <= this.#maxWeight) return value
+    // Evicting a batch keeps the cost constant: each new iteration of a Map passes over its deleted entries.
+    for (const oldest of this.#entries.keys()) {
+      if (this.#weight <= this.#maxWeight * 0.75 || oldest === key) break
+      this.#delete(oldest)
+    }
+    return value
+  }
+
+  #delete(key: K): void {
+    this.#weight -= this.#entries.get(key)?.weight ?? 0
+    this.#entries.delete(key)
+  }
+}
