@@ -12,40 +12,46 @@ const inDefault = { namespace: 'default' }
 const LARGE = 1.25 * MIB
 const ENGINES = { a: 'packed', b: 'packed', c: 'packed', d: 'dedicated', e: 'dedicated', quiet: 'packed' }
 
-test('a manager in 1 GiB survives five tenants that fill up, and its restart', { skip: skipWithoutCgroups() }, async (t) => {
-  await using host = await ManagedHost.start()
-  await using cgroup = new MemoryCgroup(1024 * MIB)
-  await using stack = new AsyncDisposableStack()
-  writeFileSync(host.path('kubeconfig'), host.kubeconfig)
-  const args = ['manager', '--kubeconfig', host.path('kubeconfig'), '--data-dir', host.path('data')]
-  await cgroup.startTenantry(args)
-  const start = async (name: keyof typeof ENGINES) => {
-    await host.create(name, { spec: { engine: ENGINES[name] } })
-    return stack.adopt(await connectTenant(host, name), (client) => client.close())
-  }
-  const [a, b, c, d, e, quiet] = await Promise.all([start('a'), start('b'), start('c'), start('d'), start('e'), start('quiet')]) // prettier-ignore
+test(
+  'a manager in 1 GiB survives five tenants that fill up, and its restart',
+  { skip: skipWithoutCgroups() },
+  async (t) => {
+    await using host = await ManagedHost.start()
+    await using cgroup = new MemoryCgroup(1024 * MIB)
+    await using stack = new AsyncDisposableStack()
+    writeFileSync(host.path('kubeconfig'), host.kubeconfig)
+    const args = ['manager', '--kubeconfig', host.path('kubeconfig'), '--data-dir', host.path('data')]
+    await cgroup.startTenantry(args)
+    const start = async (name: keyof typeof ENGINES) => {
+      await host.create(name, { spec: { engine: ENGINES[name] } })
+      return stack.adopt(await connectTenant(host, name), (client) => client.close())
+    }
+    const [a, b, c, d, e, quiet] = await Promise.all([start('a'), start('b'), start('c'), start('d'), start('e'), start('quiet')]) // prettier-ignore
 
-  // The first tenant meets its own limit, the next four share what is left of the budget.
-  const first = await fill(a, { bytes: LARGE, most: 205, writers: 32 })
-  assert.match(first.message, /exceeded store limit: .* stores 25\d(\.\d)?Mi of its limit of 256Mi/)
-  const others = await Promise.all([b, c, d, e].map((one) => fill(one, { bytes: LARGE, most: 100, writers: 8 })))
-  for (const { message } of others) assert.match(message, /exceeded the manager's memory budget/)
-  await quiet.create(resources.secrets, buildSecret('before', LARGE), inDefault)
-  await waitForPressure(host, 'a', 'LimitReached')
-  await waitForPressure(host, 'b', 'BudgetExhausted')
-  assert.equal(findCondition(await host.get('quiet'), 'StorePressure'), undefined)
+    // The first tenant meets its own limit, the next four share what is left of the budget.
+    const first = await fill(a, { bytes: LARGE, most: 205, writers: 32 })
+    assert.match(first.message, /exceeded store limit: .* stores 25\d(\.\d)?Mi of its limit of 256Mi/)
+    const others = await Promise.all([b, c, d, e].map((one) => fill(one, { bytes: LARGE, most: 100, writers: 8 })))
+    for (const { message } of others) assert.match(message, /exceeded the manager's memory budget/)
+    await quiet.create(resources.secrets, buildSecret('before', LARGE), inDefault)
+    await waitForPressure(host, 'a', 'LimitReached')
+    await waitForPressure(host, 'b', 'BudgetExhausted')
+    assert.equal(findCondition(await host.get('quiet'), 'StorePressure'), undefined)
 
-  await cgroup.killAll()
-  await cgroup.startTenantry(args)
-  for (const [i, client] of [a, b, c, d, e].entries()) {
-    const { metadata } = await eventually('the tenant serves again', () => client.list(resources.secrets, { ...inDefault, limit: 1 })) // prettier-ignore
-    assert.ok(metadata.remainingItemCount! + 1 >= [first, ...others][i]!.count, 'every accepted Secret is there')
-  }
-  await assert.rejects(a.create(resources.secrets, buildSecret('after', LARGE), inDefault), { code: 403 })
-  await eventually('the quiet tenant serves again', () => quiet.get(resources.secrets, 'before', inDefault))
-  await quiet.create(resources.secrets, buildSecret('after', LARGE), inDefault)
+    await cgroup.killAll()
+    await cgroup.startTenantry(args)
+    for (const [i, client] of [a, b, c, d, e].entries()) {
+      const { metadata } = await eventually('the tenant serves again', () => client.list(resources.secrets, { ...inDefault, limit: 1 })) // prettier-ignore
+      assert.ok(metadata.remainingItemCount! + 1 >= [first, ...others][i]!.count, 'every accepted Secret is there')
+    }
+    await assert.rejects(a.create(resources.secrets, buildSecret('after', LARGE), inDefault), { code: 403 })
+    await eventually('the quiet tenant serves again', () => quiet.get(resources.secrets, 'before', inDefault))
+    await quiet.create(resources.secrets, buildSecret('after', LARGE), inDefault)
 
-  await a.delete(resources.secrets, 'fill-0', inDefault)
-  t.diagnostic(`accepted ${[first, ...others].map(({ count }) => count).join(', ')} Secrets; peak ${cgroup.peakBytes >> 20} MiB`)
-  assert.equal(cgroup.oomKills, 0)
-})
+    await a.delete(resources.secrets, 'fill-0', inDefault)
+    t.diagnostic(
+      `accepted ${[first, ...others].map(({ count }) => count).join(', ')} Secrets; peak ${cgroup.peakBytes >> 20} MiB`,
+    )
+    assert.equal(cgroup.oomKills, 0)
+  },
+)

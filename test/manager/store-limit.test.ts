@@ -1,10 +1,12 @@
 /** `spec.storeLimit` and the manager's memory budget, with small limits. memory-limit.test.ts has a real cgroup. */
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
 import { describe, test } from 'node:test'
 import { resources } from '../../src/client/resources.ts'
 import { eventually } from '../support/eventually.ts'
 import { buildSecret, connectTenant, fill, findCondition, MIB, waitForPressure } from '../support/filling.ts'
 import { at, deploy, ManagedHost, running } from '../support/managers.ts'
+import { Tenantry } from '../support/tenantry.ts'
 
 const inDefault = { namespace: 'default' }
 const merge = (body: object) => ({ type: 'merge', body }) as const
@@ -53,4 +55,62 @@ describe('spec.storeLimit', { concurrency: true }, () => {
       await red.create(resources.secrets, buildSecret('again', MIB), inDefault)
     })
   }
+})
+
+test('a virtual cluster that does not fit into memory waits while others serve, and starts when there is room', async () => {
+  await using host = await ManagedHost.start()
+  const sizes = { red: 6, blue: 6, own: 1, small: 0 }
+  {
+    await using first = await host.manager('data')
+    for (const [name, count] of Object.entries(sizes)) {
+      const { metadata } = await host.create(name, { spec: { engine: name === 'own' ? 'dedicated' : 'packed' } })
+      await host.phase(name, 'Running')
+      const { admin } = first.manager.controlPlane(metadata.uid!)!
+      for (let i = 0; i < count; i++) await admin.create(resources.secrets, buildSecret(`s${i}`, MIB), inDefault)
+    }
+  }
+  // This limit leaves 10.4Mi for data, and nothing for another process.
+  await using second = await host.manager('data', { memoryLimitBytes: 64 * MIB })
+  const countSecrets = async (name: string) => {
+    const plane = second.manager.controlPlane((await host.get(name)).metadata.uid!)
+    return (await plane?.admin.list(resources.secrets, inDefault))?.items.length
+  }
+  const [waiting, serving] = await eventually('one of the two large ones waits', async () => {
+    const phases = await Promise.all(['red', 'blue'].map(async (name) => (await host.get(name)).status!.phase))
+    return (
+      phases.includes('Waiting') && (phases[0] === 'Waiting' ? (['red', 'blue'] as const) : (['blue', 'red'] as const))
+    )
+  })
+  const { reason, message } = findCondition(await host.get(waiting), 'Ready')!
+  assert.equal(reason, 'InsufficientMemory')
+  assert.match(message, /needs 6\.\dMi of memory.*Raise the manager's memory limit, which is 64Mi/)
+  assert.equal(findCondition(await host.phase('own', 'Waiting'), 'Ready')!.reason, 'InsufficientMemory')
+  for (const name of [serving, 'small'] as const)
+    await eventually(`${name} serves`, async () => (await countSecrets(name)) === sizes[name])
+
+  await setSpec(host, serving, { paused: true })
+  await host.phase(waiting, 'Running')
+  assert.equal(await countSecrets(waiting), 6)
+})
+
+test('restore rejects a backup that exceeds the store limit, and leaves the state alone', async () => {
+  await using host = await ManagedHost.start()
+  await using _manager = await host.manager('data')
+  using cli = new Tenantry()
+  writeFileSync(host.path('kubeconfig'), host.kubeconfig)
+  const run = (words: string) => cli.run(`${words} --kubeconfig ${host.path('kubeconfig')}`)
+  await host.create('red')
+  await using stack = new AsyncDisposableStack()
+  const red = stack.adopt(await connectTenant(host, 'red'), (client) => client.close())
+  for (let i = 0; i < 6; i++) await red.create(resources.secrets, buildSecret(`s${i}`, MIB), inDefault)
+  assert.equal((await run(`backup red -o ${host.path('backup')}`)).code, 0)
+  await red.deleteCollection(resources.secrets, inDefault)
+  await setSpec(host, 'red', { storeLimit: '1Mi' })
+  const { code, stderr } = await run(`restore ${host.path('backup')}`)
+  assert.match(
+    stderr,
+    /the backup holds 6\.\dMi, and the store limit of the virtual cluster is 1Mi\. Raise spec\.storeLimit/,
+  )
+  assert.notEqual(code, 0)
+  assert.deepEqual((await red.list(resources.secrets, inDefault)).items, [])
 })

@@ -40,7 +40,10 @@ export class MemoryCgroup implements AsyncDisposable {
     const child = spawn('sh', ['-c', script, join(this.#dir, 'cgroup.procs'), process.execPath, bin, ...args], {
       stdio: ['ignore', 'pipe', 'inherit'],
     })
-    const ready = await Promise.race([once(child.stdout, 'data').then(() => true), once(child, 'exit').then(() => false)])
+    const ready = await Promise.race([
+      once(child.stdout, 'data').then(() => true),
+      once(child, 'exit').then(() => false),
+    ])
     if (!ready) throw new Error(`tenantry ${args.join(' ')} exited with ${child.signalCode ?? child.exitCode}`)
   }
 

@@ -175,7 +175,12 @@ export class Reply {
     return this.#send(code, packed, { ...extra, 'content-encoding': 'gzip', vary: varied(extra) }, encoding)
   }
 
-  #send(code: number, body: Buffer, extra: Record<string, string> | undefined, encoding: Encoding): Promise<void> | void {
+  #send(
+    code: number,
+    body: Buffer,
+    extra: Record<string, string> | undefined,
+    encoding: Encoding,
+  ): Promise<void> | void {
     memoryPressure.allocated(body.length)
     if (this.started) return
     if (body.length < LARGE || this.exchange.method === 'HEAD') return this.raw(code, MEDIA[encoding], body, extra)
@@ -279,7 +284,11 @@ export class Reply {
 
   /** Runs `send` to its end; after a failure the client sees a broken response. `heldBytes`: see slow-clients.ts. */
   async #sendAll(stream: AnswerStream, heldBytes: number, send: () => Promise<void>): Promise<void> {
-    const caughtUp = this.trackBacklog(stream, () => heldBytes, () => stream.abort())
+    const caughtUp = this.trackBacklog(
+      stream,
+      () => heldBytes,
+      () => stream.abort(),
+    )
     try {
       await send()
     } catch (error) {
@@ -293,7 +302,9 @@ export class Reply {
   /** Lets the response be aborted when memory is short, until the returned function is called: see slow-clients.ts. */
   trackBacklog(stream: AnswerStream, countBytes: () => number, abort: () => void): (() => void) | undefined {
     const { cluster } = this
-    return cluster === undefined ? undefined : slowClients.add({ cluster, countBytes, isBlocked: () => stream.buffered > 0, abort })
+    return cluster === undefined
+      ? undefined
+      : slowClients.add({ cluster, countBytes, isBlocked: () => stream.buffered > 0, abort })
   }
 
   #packs(): boolean {

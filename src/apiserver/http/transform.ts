@@ -116,7 +116,11 @@ export function transformedForm(
   if (as.as === 'Table') {
     const definition = tableOf(resource)
     const head = { kind: 'Table', apiVersion, metadata, columnDefinitions: definition.columns }
-    const form: ListForm = { head, field: 'rows', items: { [Symbol.iterator]: () => rows(definition, listed, options, seat) } }
+    const form: ListForm = {
+      head,
+      field: 'rows',
+      items: { [Symbol.iterator]: () => rows(definition, listed, options, seat) },
+    }
     return definition.nullable === true ? { ...form, nothing: 'null' } : form
   }
   return {

@@ -181,7 +181,11 @@ class Feed {
 
   /** Until the client has taken what is in flight, or nothing is to be sent any more. */
   async #drained(stream: AnswerStream): Promise<void> {
-    this.#untrack ??= this.#reply.trackBacklog(stream, () => stream.buffered, () => this.cut())
+    this.#untrack ??= this.#reply.trackBacklog(
+      stream,
+      () => stream.buffered,
+      () => this.cut(),
+    )
     await new Promise<void>((resolve) => {
       this.#giveUp = resolve
       void stream.drained().then(resolve, resolve)

@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import fc from 'fast-check'
+import { Registry } from '../../apiserver/metrics/registry.ts'
+import { budgetMetrics } from '../metrics.ts'
+import { MemoryBudget } from './budget.ts'
+
+const MIB = 1 << 20
+const usage = (bytes: number) => ({ storedBytes: bytes, eventBytes: 0, memoryBytes: bytes })
+const cluster = (name: string, storeLimit?: string) => ({ uid: name, namespace: 'ns', name, storeLimit })
+
+function createBudget() {
+  const timers: (() => void)[] = []
+  const changed: string[] = []
+  const state = { isShort: false }
+  const budget = new MemoryBudget({
+    memoryLimitBytes: 1024 * MIB,
+    storeLimitBytes: 256 * MIB,
+    clock: { after: (_, run) => (timers.push(run), () => undefined) },
+    isShort: () => state.isShort,
+    onChange: ({ name }) => void changed.push(name),
+  })
+  const review = (): string[] => {
+    for (const run of timers.splice(0)) run()
+    return changed.splice(0)
+  }
+  return { budget, state, timers, review }
+}
+
+test('MemoryBudget leaves room for a small cluster and loads everything again, whatever others have written', () => {
+  const engines = fc.array(fc.constantFrom('packed', 'packed', 'dedicated' as const), { minLength: 1, maxLength: 8 })
+  fc.assert(
+    fc.property(engines, (kinds) => {
+      const { budget } = createBudget()
+      const accounts = kinds.map((engine, i) => budget.admit(cluster(`c${i}`), engine, usage(0)))
+      for (const account of accounts) account.report(usage(Math.min(256 * MIB, account.maxMemoryBytes)))
+      assert.ok(budget.admit(cluster('small'), 'packed', usage(0)).maxMemoryBytes > 4 * MIB)
+      const restarted = createBudget().budget
+      for (const account of accounts.toReversed()) restarted.admit(account, account.engine, usage(account.storedBytes))
+    }),
+    { seed: 1 },
+  )
+})
+
+test('MemoryBudget makes a cluster wait that does not fit, and wakes it when it does', () => {
+  const { budget, review } = createBudget()
+  budget.admit(cluster('a'), 'packed', usage(400 * MIB))
+  assert.throws(() => budget.admit(cluster('b'), 'packed', usage(300 * MIB)), {
+    reason: 'InsufficientMemory',
+    message:
+      /needs 300Mi of memory, and the manager has 140\.9Mi left for it\. Raise the manager's memory limit, which is 1Gi/,
+  })
+  budget.admit(cluster('small'), 'packed', usage(MIB))
+  assert.deepEqual(review(), [])
+  budget.release('a')
+  assert.deepEqual(review(), ['b'])
+})
+
+test('MemoryBudget admits no more dedicated control planes than there is memory for', () => {
+  const { budget } = createBudget()
+  for (let i = 0; i < 24; i++) budget.admit(cluster(`c${i}`), 'dedicated', usage(0))
+  assert.throws(() => budget.admit(cluster('more'), 'dedicated', usage(0)), /another dedicated control plane/)
+})
+
+test('MemoryBudget stops large clusters when measured memory is short', () => {
+  const { budget, state } = createBudget()
+  const large = budget.admit(cluster('large'), 'packed', usage(100 * MIB))
+  const small = budget.admit(cluster('small'), 'packed', usage(MIB))
+  state.isShort = true
+  assert.deepEqual([large.maxMemoryBytes < 100 * MIB, small.maxMemoryBytes > 8 * MIB], [true, true])
+})
+
+test('Account reports pressure from 80 % on, and the budget owns no timer afterwards', () => {
+  const { budget, timers, review } = createBudget()
+  const account = budget.admit(cluster('a', '100Mi'), 'packed', usage(79 * MIB))
+  const small = budget.admit(cluster('small'), 'packed', usage(MIB))
+  const reason = () => account.publishStatus().findings[0]?.[2]
+  assert.deepEqual(account.publishStatus(), { store: { used: '79Mi', limit: '100Mi' }, findings: [] })
+  account.report(usage(80 * MIB))
+  assert.deepEqual([review(), reason(), timers], [['a'], 'NearLimit', []])
+  account.report(usage(99 * MIB))
+  assert.equal(reason(), 'LimitReached')
+  account.report(usage(50 * MIB))
+  const other = budget.admit(cluster('other'), 'packed', usage(230 * MIB))
+  assert.equal(reason(), 'NearBudget')
+  other.report(usage(290 * MIB))
+  assert.deepEqual([reason(), small.publishStatus().findings], ['BudgetExhausted', []])
+})
+
+test('budgetMetrics shows the usage and limit of each loaded cluster', () => {
+  const { budget } = createBudget()
+  const registry = new Registry()
+  budgetMetrics(registry, () => budget)
+  budget.admit(cluster('a', '2k'), 'packed', usage(1000))
+  assert.match(registry.render(), /^tenantry_store_used_bytes\{virtual_cluster="ns\/a"\} 1000$/m)
+  assert.match(registry.render(), /^tenantry_store_limit_bytes\{virtual_cluster="ns\/a"\} 2000$/m)
+  assert.match(registry.render(), /^tenantry_memory_budget_used_bytes 1000$/m)
+  budget.release('a')
+  assert.doesNotMatch(registry.render(), /ns\/a/)
+})
