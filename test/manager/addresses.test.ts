@@ -140,6 +140,27 @@ for (const engine of ['packed', 'dedicated']) {
   })
 }
 
+test('a tenant can turn kube-dns into a Service of their own', async () => {
+  await using host = await ManagedHost.start()
+  await using manager = await host.manager('data', addressed)
+  await host.create('red')
+  const tenant = await openTenant(host, manager, 'red')
+  await runPod(tenant, 'client')
+  const server = await eventually('kube-dns exists', () => readClusterIp(tenant, 'kube-dns', inSystem))
+  // Pods wait for the older Services of their namespace to be on the host, where this one never is.
+  await tenant.create(resources.pods, podOf('agent'), inSystem)
+  await eventually('a pod in kube-system is on the host', () => findHostPod(host, 'agent'))
+
+  const body = { spec: { selector: { 'k8s-app': 'kube-dns' } } }
+  await tenant.patch(resources.services, 'kube-dns', { type: 'merge', body }, inSystem)
+  const copy = await eventually(
+    'it is on the host',
+    async () => (await host.client.list(resources.services, synced)).items[0],
+  )
+  await eventually('the name follows', async () => (await resolveIn(host, 'red', KUBE_DNS)) === copy['spec'].clusterIP)
+  assert.equal(await readClusterIp(host.client, 'red-dns', at), server)
+})
+
 test("a DNS server moves into the configured range and never takes a paused cluster's port", async () => {
   await using host = await ManagedHost.start()
   {
