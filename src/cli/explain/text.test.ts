@@ -90,7 +90,7 @@ Changed on the way to the host:
     spec.automountServiceAccountToken: false is added
   what it refers to has another name on the host
     spec.imagePullSecrets[pull].name: pull becomes pull-x-shop-x-acme-57f593fbfd
-  the pod is called as in its virtual cluster
+  the pod keeps the hostname that it has in its virtual cluster
     spec.hostname: web is added
   in a shared namespace of the host no selector of others may find it
     metadata.labels.app: web becomes label.tenantry.dev/app=web
@@ -147,11 +147,11 @@ Changed on the way to the host:
   on the host it runs as an account that may do nothing there; its tokens are for the virtual cluster
     spec.serviceAccountName: tenantry-61dcf47c06 is added
     spec.automountServiceAccountToken: false is added
-  the pod is called as in its virtual cluster
+  the pod keeps the hostname that it has in its virtual cluster
     spec.hostname: web is added
 
 Events:
-  LAST SEEN   TOLD ON        TYPE      REASON             MESSAGE
+  LAST SEEN   SOURCE         TYPE      REASON             MESSAGE
   2m          host, tenant   Warning   FailedScheduling   0/3 nodes are available: 3 Insufficient cpu.
 `,
   )
@@ -179,12 +179,12 @@ Changed on the way to the host:
   on the host it runs as an account that may do nothing there; its tokens are for the virtual cluster
     spec.serviceAccountName: tenantry-61dcf47c06 is added
     spec.automountServiceAccountToken: false is added
-  the pod is called as in its virtual cluster
+  the pod keeps the hostname that it has in its virtual cluster
     spec.hostname: web is added
 
 Events:
-  LAST SEEN   TOLD ON   TYPE      REASON      MESSAGE
-  2m          tenant    Warning   SyncError   pods "web" is forbidden: exceeded quota: team, requested: pods=1, used: pods=10, limited: pods=10
+  LAST SEEN   SOURCE   TYPE      REASON      MESSAGE
+  2m          tenant   Warning   SyncError   pods "web" is forbidden: exceeded quota: team, requested: pods=1, used: pods=10, limited: pods=10
 `,
   )
 })
@@ -233,8 +233,8 @@ Decided by the host:
   spec.clusterIP: 10.0.0.7
 
 Events:
-  LAST SEEN   TOLD ON   TYPE      REASON                   MESSAGE
-  2m (x4)     host      Warning   SyncLoadBalancerFailed   no address is free
+  LAST SEEN   SOURCE   TYPE      REASON                   MESSAGE
+  2m (x4)     host     Warning   SyncLoadBalancerFailed   no address is free
 `,
   )
 })

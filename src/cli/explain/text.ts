@@ -85,5 +85,5 @@ function eventLines(events: readonly ToldEvent[], now: number): string[] {
     reason,
     message.replaceAll(/\s+/g, ' '),
   ])
-  return table(['LAST SEEN', 'TOLD ON', 'TYPE', 'REASON', 'MESSAGE'], rows).trimEnd().split('\n')
+  return table(['LAST SEEN', 'SOURCE', 'TYPE', 'REASON', 'MESSAGE'], rows).trimEnd().split('\n')
 }

@@ -31,7 +31,7 @@ const NAMES = 'what it refers to has another name on the host'
 const ITSELF = 'what a pod reads of itself is as in its virtual cluster'
 const ACCOUNT = 'on the host it runs as an account that may do nothing there; its tokens are for the virtual cluster'
 const LINKS = 'containers are told where the API server and the Services of the virtual cluster are'
-const CALLED = 'the pod is called as in its virtual cluster'
+const CALLED = 'the pod keeps the hostname that it has in its virtual cluster'
 const NODES = 'nodes that its isolation, cordons, taints and labels of the virtual cluster leave open to it'
 const OWN_PODS = "selectors mean the virtual cluster's own pods, by the labels that these have on the host"
 
