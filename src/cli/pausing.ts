@@ -1,22 +1,37 @@
 /** Setting whether a virtual cluster is paused, and waiting until it is so. */
 import { resources } from '../client/resources.ts'
 import type { Phase, VirtualCluster } from '../manager/virtual-cluster.ts'
+import { runForEach } from './batch.ts'
 import { seconds, type Input } from './command.ts'
 import { CliError, exitCodes, explain } from './errors.ts'
 import { openHost } from './host.ts'
+import { resolveNamespace } from './namespace.ts'
 import { say } from './output.ts'
 import { silenceOn } from './silence.ts'
-import { getVirtualCluster, namespaceOf, waitFor } from './virtual-clusters.ts'
+import { getVirtualCluster, waitFor, type Host } from './virtual-clusters.ts'
 
 /** A pause waits for the pods, whose grace period the manager limits to 600 s. */
 export const PAUSE_TIMEOUT_SECONDS = 660
 
-/** Sets `spec.paused` and waits for `phase`. */
+/** Sets `spec.paused` of each named virtual cluster and waits for `phase`. */
 export async function setPaused(input: Input, paused: boolean, phase: Phase): Promise<number> {
-  const name = input.words[0]!
-  const namespace = namespaceOf(input)
   const timeout = seconds(input, 'timeout') ?? (paused ? PAUSE_TIMEOUT_SECONDS : 60)
   await using host = await openHost(input)
+  const namespace = await resolveNamespace(host, input)
+  await runForEach(input.words, (name) => setOnePaused(host, { namespace, name, paused, phase, timeout }))
+  return exitCodes.ok
+}
+
+interface Change {
+  readonly namespace: string
+  readonly name: string
+  readonly paused: boolean
+  readonly phase: Phase
+  /** In seconds. */
+  readonly timeout: number
+}
+
+async function setOnePaused(host: Host, { namespace, name, paused, phase, timeout }: Change): Promise<void> {
   try {
     const { metadata: { uid }, status } = await getVirtualCluster(host, namespace, name) // prettier-ignore
     if (paused && status?.state?.volatile === true)
@@ -46,5 +61,4 @@ export async function setPaused(input: Input, paused: boolean, phase: Phase): Pr
       ? `virtual cluster "${name}" is paused; "${host.again(`resume ${name}`)}" lets it go on`
       : `virtual cluster "${name}" is running; its pods are starting again`,
   )
-  return exitCodes.ok
 }

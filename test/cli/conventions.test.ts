@@ -40,6 +40,8 @@ test('aliases select the same commands and flags', async () => {
   for (const [alias, name] of Object.entries({ describe: 'status', 'node-agent': 'node', 'simulate-nodes': 'nodes' }))
     assert.equal((await loadCommand(alias))?.name, name)
   assert.equal(await loadCommand('constructor'), undefined)
+  const { options } = read((await loadCommand('manager'))!, ['--node-agent-image', 'agent:1'])
+  assert.equal(options['service-gate'], 'agent:1')
   for (const name of ['up', 'manager', 'cluster']) {
     const command = (await loadCommand(name))!
     assert.deepEqual(
@@ -79,7 +81,7 @@ suite('on an embedded host', () => {
   }
 
   before(async () => {
-    up = (await cli.start(`up --data-dir ${join(cli.home, 'data')} --store memory`)).child
+    up = (await cli.start(`up --data-dir ${join(cli.home, 'data')}`)).child
     host = new HttpsClient(parseKubeconfig(readFileSync(hostFile, 'utf8')))
     await succeed('create team-a --set isolation.quota.services=1,isolation.quota.pods=10')
     await succeed('create mine -n dev')
@@ -196,6 +198,17 @@ suite('on an embedded host', () => {
     const again = await cli.run('disconnect', env)
     assert.equal(again.code, 3)
     assert.match(again.stderr, /the current context "prod" was not added by "tenantry connect"/)
+  })
+
+  test('pause and resume take several names and continue after a failure', async () => {
+    for (const name of ['first', 'second']) await succeed(`create ${name} -n batch`)
+    const listPhases = async () =>
+      (await host.list(resources.virtualclusters, { namespace: 'batch' })).items.map(({ status }) => status.phase)
+    const { code, stderr } = await cli.run('pause first absent second -n batch')
+    assert.equal(code, 3, stderr)
+    assert.deepEqual(await listPhases(), ['Paused', 'Paused'])
+    await succeed('resume first second -n batch')
+    assert.deepEqual(await listPhases(), ['Running', 'Running'])
   })
 
   test('delete --ignore-not-found deletes the virtual clusters that exist', async () => {

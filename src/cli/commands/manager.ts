@@ -3,7 +3,6 @@ import type { Server } from 'node:http'
 import { resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { ConfinedClient } from '../../client/confined.ts'
-import { jsonLog } from '../../cluster/log.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { Store } from '../../store/contract.ts'
 import { hostCheck, storeCheck } from '../serving/checks.ts'
@@ -11,7 +10,7 @@ import { integer, text, texts, type Command } from '../command.ts'
 import { CliError, exitCodes, explain } from '../errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import type { ManagerSetup } from '../../manager/local.ts'
-import { say } from '../output.ts'
+import { createStderrLog, say } from '../output.ts'
 import { defaultDataDir, makeDataDir } from '../paths.ts'
 import { dnsOptions, readDnsPortRange } from '../serving/dns.ts'
 import { memoryOptions, readMemoryFlags } from '../serving/memory.ts'
@@ -117,7 +116,7 @@ export const command: Command = {
       import('../../cluster/store.ts'),
       import('../../manager/local.ts'),
     ])
-    const log = jsonLog((line) => process.stderr.write(line), 'info')
+    const log = createStderrLog('info')
     makeDataDir(dataDir)
     keeps = await openStore({ store, dataDir })
     const runtime = new Runtime({ log, store: keeps })

@@ -22,8 +22,9 @@ import {
 } from '../joining/objects.ts'
 import { addTunnel } from '../joining/tunnel.ts'
 import { describeRequiredVersions, describeSkewedNodes } from '../joining/versions.ts'
+import { resolveNamespace } from '../namespace.ts'
 import { say } from '../output.ts'
-import { getVirtualCluster, kubeconfigOf, namespaceOf } from '../virtual-clusters.ts'
+import { getVirtualCluster, kubeconfigOf } from '../virtual-clusters.ts'
 
 const names = ADD_ONS.map(({ name }) => name)
 
@@ -69,11 +70,10 @@ export const command: Command = {
 
   async run(input) {
     const name = input.words[0]!
-    const namespace = namespaceOf(input)
     const ttl = seconds(input, 'ttl') ?? 86_400
     const asked = addOnsOf(text(input, 'add-ons'))
     await using host = await openHost(input)
-    const cluster = await getVirtualCluster(host, namespace, name)
+    const cluster = await getVirtualCluster(host, await resolveNamespace(host, input), name)
     const mixed = cluster.spec.nodes === 'mixed'
     if (!mixed && cluster.spec.nodes !== 'own')
       throw new CliError(

@@ -4,13 +4,13 @@ import { PAUSE_TIMEOUT_SECONDS, setPaused } from '../pausing.ts'
 export const command: Command = {
   name: 'pause',
   summary: 'stop the pods and the API server of a virtual cluster; its objects and volumes are kept',
-  usage: 'pause NAME [OPTIONS]',
+  usage: 'pause NAME … [OPTIONS]',
   options: {
     ...hostOptions,
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait', default: String(PAUSE_TIMEOUT_SECONDS) },
   },
-  words: [1, 1],
+  words: [1, Infinity],
   names: true,
-  examples: ['tenantry pause team-a'],
+  examples: ['tenantry pause team-a', 'tenantry pause team-a team-b'],
   run: (input) => setPaused(input, true, 'Paused'),
 }

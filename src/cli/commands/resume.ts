@@ -4,13 +4,13 @@ import { setPaused } from '../pausing.ts'
 export const command: Command = {
   name: 'resume',
   summary: 'resume a paused virtual cluster',
-  usage: 'resume NAME [OPTIONS]',
+  usage: 'resume NAME … [OPTIONS]',
   options: {
     ...hostOptions,
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait', default: '60' },
   },
-  words: [1, 1],
+  words: [1, Infinity],
   names: true,
-  examples: ['tenantry resume team-a'],
+  examples: ['tenantry resume team-a', 'tenantry resume team-a team-b'],
   run: (input) => setPaused(input, false, 'Running'),
 }

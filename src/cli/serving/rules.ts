@@ -27,6 +27,7 @@ export const rulesOptions: Command['options'] = {
   'service-gate': {
     type: 'string',
     value: 'IMAGE',
+    also: ['node-agent-image'],
     description: 'image of this program, on hosts whose nodes run "tenantry node": allows isolation.services node',
   },
 }
