@@ -1,4 +1,5 @@
 /** One step of a VirtualCluster's life. */
+import { equalJson } from '../machinery/equality.ts'
 import type { Client } from '../client/contract.ts'
 import { withServer } from '../cluster/kubeconfig.ts'
 import type { Use } from '../cluster/contract.ts'
@@ -10,6 +11,7 @@ import { chosenRules } from '../syncer/rules/rules.ts'
 import type { Syncer } from '../syncer/syncer.ts'
 import type { Walls } from '../syncer/rules/walls.ts'
 import { accessOf } from './access.ts'
+import { reportExceededQuota } from './quota-change.ts'
 import type { Claims } from './tenure/claims.ts'
 import { confinement } from './walls/confinement.ts'
 import type { ControlPlane, ControlPlaneSpec, Engine } from './contract.ts'
@@ -298,8 +300,8 @@ export class Reconciler {
     if (names.has(named)) await names.ensure(named)
     const dnsMoved = this.#reportMoves(object, owner)
     const anew = running === undefined
-    // Amounts are for its API server.
-    const behind = JSON.stringify({ ...walls, quota: walls.quota !== undefined, limits: undefined })
+    // The quota is for its API server alone. The syncer checks existing objects against the limits.
+    const behind = JSON.stringify({ ...walls, quota: walls.quota !== undefined })
     if (running?.behind !== behind || dnsMoved) {
       const synced = { plane, fixed, weight, configured, behind }
       // As long as nobody uses it, there is nothing to sync.
@@ -339,6 +341,12 @@ export class Reconciler {
     })
     const { status } = this.#notes.latest(object)
     const first = status?.phase !== 'Running'
+    if (!first && !own && walls.quota !== undefined && !equalJson(status.isolation?.quota, walls.quota))
+      reportExceededQuota(plane.client, walls.quota, this.#options.now()).then(
+        (message) => message !== undefined && this.#options.event(object, 'Warning', 'QuotaExceeded', message),
+        // The control plane has stopped meanwhile.
+        () => undefined,
+      )
     const seen = { revision: await plane.revision(), ...(this.#options.volatile && { volatile: true }) }
     const before = status?.state
     const same = before !== undefined && before.volatile === seen.volatile

@@ -9,7 +9,8 @@ export const COMPLAINTS = {
   NotSynced: 'the object is not on the host; the message says what keeps it back, and what to do',
   NotCarried: 'the object is on the host without the part that the message names',
   Outdated:
-    'the pod keeps running, but the host administrator has tightened the rules since it started, or its API server or DNS server has a new address',
+    'the pod or claim stays, but the host administrator has since tightened the rules or limits, or the pod has an old address of its API server or DNS server',
+  QuotaExceeded: 'on the ResourceQuota and the VirtualCluster: the quota was lowered below what is in use',
   SyncDelayed:
     'the object, or its latest change, has waited for the host for more than 3 seconds; the message says for what',
   SyncError: 'the host refuses it, or has something else in its place; it is tried again',

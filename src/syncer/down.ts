@@ -7,6 +7,7 @@ import { apiVersionOf, type KubeObject } from '../machinery/object.ts'
 import { isReason, StatusError } from '../machinery/status.ts'
 import { isApplied, metadataChange, stamp, touchedSince, withoutNotes } from './applied.ts'
 import type { Descriptor, SubresourceChange, TenantView } from './contract.ts'
+import { checkClaimLimits } from './rules/outdated.ts'
 import { dropped } from './rules/dropped.ts'
 import { hostName, REFERRED, type Host } from './host/host.ts'
 import { annotations, identityOf } from './identity.ts'
@@ -14,6 +15,7 @@ import type { Complaint } from './complaint.ts'
 import { isWallPolicy, WALL_POLICIES } from './kinds/network-policy.ts'
 import { wasOnHost } from './kinds/pod/binding.ts'
 import type { PodDepartures } from './kinds/pod/departure.ts'
+import { checkWorkloadIdentity } from './kinds/pod/workload-identity.ts'
 import { kindsOf, type SyncedKind } from './kinds.ts'
 import { keepHostAdditions, recordFields } from './merge/host-additions.ts'
 import { findOverwritten } from './merge/overwritten.ts'
@@ -191,6 +193,7 @@ export class Down {
         if (lost.length > 0) this.#complain(session, object, 'NotCarried', notKept(lost))
         return made
       })
+      if (kind === 'Pod') this.#warnAboutIdentity(session, object)
       if (object['spec']?.ephemeralContainers !== undefined)
         this.#options.again(session, kind, namespace, object.metadata.name!)
       return 'created'
@@ -198,6 +201,14 @@ export class Down {
       if (!isReason(error, 'AlreadyExists')) throw error
       return this.#taken(place, desired, error)
     }
+  }
+
+  /** The pod is on the host already, so a failed read must not fail its sync. */
+  #warnAboutIdentity(session: Session, pod: KubeObject): void {
+    checkWorkloadIdentity(session.tenant, pod, this.#options.steady()).then(
+      (warning) => warning !== undefined && this.#complain(session, pod, 'NotCarried', warning),
+      () => undefined,
+    )
   }
 
   /** Returns a blocker while a new pod waits for an older Service. Records a warning when the pod starts without one. */
@@ -273,6 +284,8 @@ export class Down {
       const stale = findStaleAddress(object, host, session)
       if (stale !== undefined) this.#complain(session, object, 'Outdated', stale)
     }
+    const exceeded = kind === 'PersistentVolumeClaim' ? checkClaimLimits(object, session.walls) : undefined
+    if (exceeded !== undefined) this.#complain(session, object, 'Outdated', exceeded)
     const translation = this.#translate(place, host)
     const { object: desired } = translation
     if (translation.absent === true) await this.#remove(kind, host)

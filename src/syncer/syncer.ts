@@ -14,6 +14,7 @@ import { HostWatch } from './host/host-watch.ts'
 import { Host } from './host/host.ts'
 import { annotations, identityOf, labels } from './identity.ts'
 import { PodDepartures } from './kinds/pod/departure.ts'
+import { checkScaleUp } from './kinds/pod/affinity.ts'
 import { Limiter } from './pace/limiter.ts'
 import { Network } from './network/network.ts'
 import { Namespaces } from './host/namespaces.ts'
@@ -487,8 +488,17 @@ export class Syncer {
           this.#namespaces.ensure(session, namespace),
         )
       case 'event':
+        if (work.kind === 'Pod' && work.event['reason'] === 'FailedScheduling')
+          await this.#checkScaleUp(session, work.about)
         return this.#up.syncEvent(session, work.event, work.about, work.kind)
     }
+  }
+
+  async #checkScaleUp(session: Session, hostPod: KubeObject): Promise<void> {
+    const { namespace, name } = identityOf(hostPod)!
+    const pod = session.get('Pod', namespace, name)
+    const warning = pod && checkScaleUp(pod, session)
+    if (warning !== undefined) await this.#complain(session, pod!, 'NotCarried', warning)
   }
 
   #hostNameOf(work: TrackedWork): string | undefined {

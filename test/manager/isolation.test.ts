@@ -71,7 +71,11 @@ suite('isolation', () => {
     const isolation = { profile: 'dedicated', runtimeClass: 'gvisor' }
     await using tenant = closing(await tenantOf('own', { isolation }))
     const nodeSelector = { disk: 'ssd', 'tenantry.dev/virtual-cluster': 'somebody.else' }
-    await tenant.client.create(resources.pods, pod('placed', { nodeSelector }), at)
+    await assert.rejects(
+      tenant.client.create(resources.pods, pod('placed', { nodeSelector }), at),
+      /spec\.nodeSelector asks for tenantry\.dev\/virtual-cluster=somebody\.else, but .*=tenantry\.own/,
+    )
+    await tenant.client.create(resources.pods, pod('placed', { nodeSelector: { disk: 'ssd' } }), at)
     await cluster.client.create(resources.runtimeclasses, { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: 'gvisor' }, handler: 'runsc' }) // prettier-ignore
     const { spec } = (await onHost('placed')) as KubeObject & { spec: KubeObject['spec'] }
     assert.deepEqual(spec.nodeSelector, { disk: 'ssd', 'tenantry.dev/virtual-cluster': 'tenantry.own' })

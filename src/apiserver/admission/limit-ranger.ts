@@ -102,7 +102,7 @@ function fill(defaults: readonly [string, string][], given: Amounts | undefined)
   return { amounts: Object.fromEntries(amounts), set: [...set].sort() }
 }
 
-function podProblems(pod: KubeObject, limits: readonly Limit[]): string[] {
+export function podProblems(pod: KubeObject, limits: readonly Limit[]): string[] {
   const out: string[] = []
   for (const limit of limits) {
     if (limit.type === 'Container') {
@@ -117,7 +117,7 @@ function podProblems(pod: KubeObject, limits: readonly Limit[]): string[] {
   return out
 }
 
-function claimProblems(claim: KubeObject, limits: readonly Limit[]): string[] {
+export function claimProblems(claim: KubeObject, limits: readonly Limit[]): string[] {
   const out: string[] = []
   const requests = quantities(claim['spec']?.resources?.requests)
   for (const limit of limits) {

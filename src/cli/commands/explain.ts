@@ -65,8 +65,8 @@ export const command: Command = {
       const tenant = await openTenant(host, cluster, ways)
       ways.defer(() => tenant.close())
       const named = { kind: synced, name, namespace }
-      if (workload !== undefined) {
-        const pod = await podOf(tenant, workload, { namespace, name })
+      const pod = workload && (await podOf(tenant, workload, { namespace, name }))
+      if (workload !== undefined && pod !== undefined) {
         named.name = pod.name
         say(`pods of ${workload.kind} "${name}": ${pod.count}; this is "${pod.name}"`)
       }
@@ -82,7 +82,8 @@ export const command: Command = {
         const what = `${kind} "${named.name}"${place}`
         throw new CliError(`the virtual cluster "${cluster.metadata.name!}" has no ${what}`, exitCodes.notFound)
       }
-      print(text(input, 'output'), explanation, () => explanationText(explanation, Date.now()))
+      const whole = { ...explanation, holds: [...(pod?.holds ?? []), ...explanation.holds] }
+      print(text(input, 'output'), whole, () => explanationText(whole, Date.now()))
     } catch (error) {
       throw explain(error, `cannot explain ${workload?.kind ?? kind} "${name}"`)
     }

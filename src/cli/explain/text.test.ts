@@ -205,7 +205,7 @@ What holds it up:
 not on the host; it would be tc-acme-shop-c929fb5d38e5/web
 
 What holds it up:
-  it waits for the scheduler volcano, which is to run in the virtual cluster
+  the pod waits for the scheduler volcano, which has to run in the virtual cluster; start it, or remove spec.schedulerName
 `,
   )
 })
@@ -228,6 +228,10 @@ on the host: tc-acme-shop-c929fb5d38e5/web
 
 What holds it up:
   the host has given it no load balancer yet: no address is free
+
+Changed on the way to the host:
+  selectors mean the virtual cluster's own pods, by the labels that these have on the host
+    spec.selector['tenantry.dev/cluster-uid']: 11111111-1111-4111-8111-111111111111 is added
 
 Decided by the host:
   spec.clusterIP: 10.0.0.7
@@ -253,4 +257,18 @@ test('of a Secret only names are shown', () => {
   assert.match(text, /data\.key: differs/)
   assert.doesNotMatch(text, /c2VjcmV0|b3RoZXI=|bW9yZQ/)
   assert.match(said({ kind: 'Secret', object, known: { wanted: false } }), /nothing that is on the host needs it/)
+})
+
+test('explanationText gives the reason of the syncer’s latest event', () => {
+  const at = (resourceVersion: string) => ({ metadata: { name: `web.${resourceVersion}`, resourceVersion } })
+  const tenant = [event('SyncDelayed', 'the host hangs', at('12')), event('SyncError', 'denied', at('9'))]
+  const text = said({ kind: 'Pod', object: tenantPod(), known: { events: { tenant, host: [] } } })
+  assert.match(text, /What holds it up:\n {2}the host hangs\n\n/)
+})
+
+test('explanationText escapes control characters and line feeds in tenant text', () => {
+  const tenant = [event('SyncError', 'a\u001b[2J\u202e\n\nEvents:')]
+  const text = said({ kind: 'Pod', object: tenantPod(), known: { events: { tenant, host: [] } } })
+  assert.ok(text.includes('  the host refuses it: a\\u001b[2J\\u202e\\n\\nEvents:\n'))
+  assert.equal(text.match(/^Events:/gm)!.length, 1)
 })

@@ -2,6 +2,7 @@
 import { humanDuration } from '../../machinery/duration.ts'
 import type { Change, Explanation, ToldEvent } from '../../syncer/explain/explanation.ts'
 import { table } from '../output.ts'
+import { escapeForTerminal } from '../terminal-text.ts'
 
 /** Characters of a value that are shown. */
 const MOST = 100
@@ -11,20 +12,25 @@ const NAMED = 4
 /** @param now milliseconds since the epoch */
 export function explanationText(of: Explanation, now: number): string {
   const { kind, namespace, name, cluster, host, changed, otherwise, given, told, holds, events } = of
-  return [
-    `${kind} ${pathOf({ namespace, name })} of the virtual cluster ${cluster}`,
-    placeOf(host),
-    ...section('What holds it up', holds.length > 0 ? holds : ['nothing']),
-    ...section('Changed on the way to the host', reasons(changed)),
-    ...section('The host has made something else of it', otherwise.map(line)),
-    ...section(
-      'Decided by the host',
-      Object.entries(given).map(([path, value]) => `${path}: ${shown(value)}`),
-    ),
-    ...section('Its tenant is told', told),
-    ...section('Events', events.length === 0 ? [] : eventLines(events, now)),
-    '',
-  ].join('\n')
+  return (
+    [
+      `${kind} ${pathOf({ namespace, name })} of the virtual cluster ${cluster}`,
+      placeOf(host),
+      ...section('What holds it up', holds.length > 0 ? holds : ['nothing']),
+      ...section('Changed on the way to the host', reasons(changed)),
+      ...section('The host has made something else of it', otherwise.map(line)),
+      ...section(
+        'Decided by the host',
+        Object.entries(given).map(([path, value]) => `${path}: ${shown(value)}`),
+      ),
+      ...section('Its tenant is told', told),
+      ...section('Events', events.length === 0 ? [] : eventLines(events, now)),
+      '',
+    ]
+      // Each line is escaped alone, so that a line feed in a tenant's value cannot forge a section.
+      .map((one) => escapeForTerminal(one))
+      .join('\n')
+  )
 }
 
 function placeOf(host: Explanation['host']): string {

@@ -2,6 +2,7 @@
 import type { Client, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { controllerOf } from '../../controllers/meta.ts'
+import { isTerminal } from '../../controllers/pods.ts'
 import { workloads } from '../../controllers/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { typeTable } from '../../machinery/types/index.ts'
@@ -21,28 +22,66 @@ export function workloadOf(word: string): Resource | undefined {
   return ALL.find((one) => wordsFor(one).includes(word.toLowerCase()))
 }
 
-/** That of its pods which needs a look most, and how many there are. @throws CliError when there is none */
+export interface WorkloadState {
+  /** The pod that most needs attention. */
+  readonly name: string
+  readonly count: number
+  /** Why pods are missing. */
+  readonly holds: readonly string[]
+}
+
+/** @throws CliError when the workload has no pod */
 export async function podOf(
   tenant: Client,
   workload: Resource,
   at: { readonly namespace: string; readonly name: string },
-): Promise<{ readonly name: string; readonly count: number }> {
+): Promise<WorkloadState> {
   const { namespace, name } = at
-  const { metadata } = await tenant.get(workload, name, { namespace })
+  const top = { ...(await tenant.get(workload, name, { namespace })), kind: workload.kind }
   const [sets, runs, pods] = await Promise.all(
-    [replicasets, jobs, resources.pods].map(async (one) => (await tenant.list(one, { namespace })).items),
+    [replicasets, jobs, resources.pods].map(async (one) =>
+      (await tenant.list(one, { namespace })).items.map((item): KubeObject => ({ ...item, kind: one.kind })),
+    ),
   )
-  // A pod of a Deployment is that of a ReplicaSet, one of a CronJob that of a Job.
-  const own = new Set([metadata.uid])
-  const isOwn = (object: KubeObject): boolean => own.has(controllerOf(object)?.uid ?? '')
-  for (const between of [...sets!, ...runs!]) if (isOwn(between)) own.add(between.metadata.uid)
+  // The pods of a Deployment belong to ReplicaSets, and those of a CronJob to Jobs.
+  const owners = new Map<string | undefined, KubeObject>([[top.metadata.uid, top]])
+  const isOwn = (object: KubeObject): boolean => owners.has(controllerOf(object)?.uid ?? '')
+  for (const between of [...sets!, ...runs!]) if (isOwn(between)) owners.set(between.metadata.uid, between)
   const found = pods!.filter(isOwn)
-  const pod = found.find((one) => !isWell(one)) ?? found[0]
-  if (pod !== undefined) return { name: pod.metadata.name!, count: found.length }
   const { items } = await tenant.list(resources.events, { namespace, fieldSelector: 'type=Warning' })
-  const why = items.findLast(({ involvedObject }) => own.has((involvedObject as { uid?: string }).uid))
-  const reason = why === undefined ? '' : `: ${String(why['message'])}`
-  throw new CliError(`${workload.kind} "${name}" has no pods${reason}`)
+  const warnings = items
+    .filter(({ involvedObject }) => owners.has(involvedObject.uid))
+    .toSorted((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
+  const holds = [...owners.values()].flatMap((owner) => explainMissingPods(owner, found, warnings))
+  const pod = found.find((one) => !isWell(one)) ?? found[0]
+  if (pod !== undefined) return { name: pod.metadata.name!, count: found.length, holds }
+  const why = holds[0] ?? (warnings.at(-1)?.['message'] as string | undefined)
+  throw new CliError(`${workload.kind} "${name}" has no pods${why === undefined ? '' : `: ${why}`}`)
+}
+
+/** A pod that admission rejected does not exist, so the reason is in a condition or an event of its controller. */
+function explainMissingPods(owner: KubeObject, pods: readonly KubeObject[], warnings: readonly KubeObject[]): string[] {
+  const { uid, name } = owner.metadata
+  const active = pods.filter((pod) => controllerOf(pod)?.uid === uid && !isTerminal(pod))
+  const missing = countWanted(owner) - active.length
+  if (missing <= 0) return []
+  const conditions = (owner['status']?.conditions ?? []) as readonly KubeObject[]
+  const cause =
+    conditions.find(({ type, status }) => type === 'ReplicaFailure' && status === 'True') ??
+    warnings.findLast(({ involvedObject, reason }) => involvedObject.uid === uid && reason === 'FailedCreate')
+  if (cause === undefined) return []
+  return [`${owner.kind!} ${name!} cannot create ${missing} ${missing === 1 ? 'pod' : 'pods'}: ${cause['message']}`]
+}
+
+/** Returns how many pods a controller wants to own directly at this moment. */
+function countWanted({ kind, spec, status = {} }: KubeObject): number {
+  if (kind === 'Deployment' || kind === 'CronJob') return 0
+  if (kind === 'DaemonSet') return status.desiredNumberScheduled ?? 0
+  if (kind !== 'Job') return spec.replicas ?? 1
+  const conditions = (status.conditions ?? []) as readonly KubeObject[]
+  const isOver = conditions.some((one) => ['Complete', 'Failed'].includes(one['type']) && one['status'] === 'True')
+  if (isOver || spec.suspend === true) return 0
+  return Math.min(spec.parallelism ?? 1, (spec.completions ?? Infinity) - (status.succeeded ?? 0))
 }
 
 function isWell({ status }: KubeObject): boolean {

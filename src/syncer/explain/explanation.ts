@@ -32,6 +32,8 @@ export interface Known {
   readonly missing: string | undefined
   /** For what a pod refers to. */
   readonly there: There
+  /** Whether the virtual cluster has a Service. @default it has */
+  readonly hasService?: (namespace: string, name: string) => boolean
   /** About it on both sides, the oldest first. */
   readonly events: { readonly tenant: readonly KubeObject[]; readonly host: readonly KubeObject[] }
 }

@@ -1,11 +1,13 @@
 /** What keeps an object from doing on the host what its tenant wants of it: sentences. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { isApplied, touchedSince } from '../applied.ts'
+import { BLOCKING_REASONS } from '../complaint.ts'
 import type { Upward } from '../contract.ts'
 import { identityOf } from '../identity.ts'
 import type { SyncedKind } from '../kinds.ts'
-import { awaitedResources, waitsForScheduler } from '../kinds/pod/binding.ts'
 import { keepHostAdditions } from '../merge/host-additions.ts'
+import { findDependency, REPLACING } from '../pending/blocker.ts'
+import { VOLUME_PROBLEM } from '../pending/subjects.ts'
 import { renameReferences, type ReferredKind } from '../references.ts'
 import type { Known } from './explanation.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
@@ -24,11 +26,12 @@ export function holdsOf(known: Known): string[] {
   const ending = endingOf(object)
   if (!wanted) return [...ending, UNWANTED[kind] ?? 'it stays in the virtual cluster']
   if (host === undefined) return [...ending, ...absence(known)]
-  if (identityOf(host)?.uid !== object.metadata.uid)
-    return [...ending, 'the host still has the object that had this name before: that goes first']
+  const isReplaced = kind !== 'Pod' && host.metadata.deletionTimestamp !== undefined && ending.length === 0
+  if (identityOf(host)?.uid !== object.metadata.uid || isReplaced) return [...ending, REPLACING.message]
   return [
     ...ending,
     ...underWay(known, host),
+    ...(kind === 'Pod' && host['status']?.phase === 'Pending' ? blockedVolumes(known) : []),
     ...saidOf({ ...known, events: known.events.host, who: 'the host' }, host),
   ]
 }
@@ -39,33 +42,48 @@ export function endingOf({ metadata }: KubeObject): string[] {
   return [`it is being deleted${finalizers.length === 0 ? '' : `, and waits for ${finalizers.join(', ')}`}`]
 }
 
-/** Why it is not on the host. */
-function absence({ kind, object, view, missing, translated, events }: Known): string[] {
-  if (kind === 'Pod' && waitsForScheduler(object, view.rules))
-    return [`it waits for the scheduler ${object['spec'].schedulerName}, which is to run in the virtual cluster`]
-  const awaited = kind === 'Pod' ? awaitedResources(object, view) : []
-  if (awaited.length > 0) {
-    const conditions: readonly Condition[] = object['status']?.conditions ?? []
-    const why = conditions.find(({ type }) => type === 'PodScheduled')?.message
-    return [`the virtual cluster places it, for ${awaited.join(', ')} of its own${why === undefined ? '' : `: ${why}`}`]
+/** Returns why the object is not on the host, in the words of the syncer's event. */
+function absence(known: Known): string[] {
+  const { kind, object, view, missing, translated, hasService = () => true } = known
+  if (translated.object === undefined) {
+    if (translated.told.length > 0) return [...translated.told]
+    return [findDependency(view, kind, object, hasService)?.message ?? 'the object stays in the virtual cluster']
   }
-  if (translated.object === undefined)
-    return translated.told.length > 0 ? [...translated.told] : ['something that it needs is not on the host yet']
   if (missing !== undefined) return [missing]
-  const refusals = events.tenant
-    .filter(({ reason }) => reason === 'SyncError')
-    .map((event) => event['message'] as string)
-  if (refusals.length > 0) return [`the host refuses it: ${refusals.at(-1)!}`]
-  return ['the manager has not carried it to the host yet']
+  return [latestBlocker(known) ?? 'the manager has not carried it to the host yet']
+}
+
+/** Only the syncer knows of rejections, errors and queues, and its latest event has the current one. */
+function latestBlocker({ events }: Known): string | undefined {
+  const latest = events.tenant
+    .filter(({ reason }) => BLOCKING_REASONS.has(reason as string))
+    .toSorted((a, b) => Number(a.metadata.resourceVersion ?? 0) - Number(b.metadata.resourceVersion ?? 0))
+    .at(-1)
+  if (latest === undefined) return undefined
+  return `${latest['reason'] === 'SyncError' ? 'the host refuses it: ' : ''}${latest['message']}`
+}
+
+/** Tokens, trust bundles and certificates are no objects of the tenant, so the pod has their events. */
+function blockedVolumes({ events }: Known): string[] {
+  const latest = events.tenant.findLast(({ message }) => VOLUME_PROBLEM.test(message as string))
+  return latest === undefined ? [] : [latest['message'] as string]
 }
 
 /** What the syncer has still to write. */
-function underWay({ kind, descriptor, object, view, translated }: Known, host: KubeObject): string[] {
-  const out: string[] = []
+function underWay(known: Known, host: KubeObject): string[] {
+  const { kind, descriptor, object, view, translated } = known
   const desired = translated.object
+  const out = desired === undefined ? [...translated.told] : []
   if (desired !== undefined && !isApplied(desired, host)) {
-    const change = descriptor.change(keepHostAdditions(kind, desired, host), host, touchedSince(desired, host))
-    if (change !== undefined) out.push(`the host has not yet what was changed of ${partsOf(change.body)}`)
+    const touched = touchedSince(desired, host)
+    const change = descriptor.change(keepHostAdditions(kind, desired, host), host, touched)
+    const changes = [
+      ...(change === undefined ? [] : [change]),
+      ...(descriptor.subresources?.(desired, host, touched) ?? []),
+    ]
+    const blocker = latestBlocker(known)
+    for (const { body } of changes) out.push(`the host has not yet what was changed of ${partsOf(body)}`)
+    if (changes.length > 0 && blocker !== undefined) out.push(blocker)
   }
   const back = descriptor.toTenant?.(object, host, view) ?? {}
   if (isNews(back)) out.push('the virtual cluster does not show yet what the host says')
@@ -127,7 +145,8 @@ function ofPod({ object, there, who }: Said, host: KubeObject, conditions: reado
   const out: string[] = []
   const scheduled = conditions.find(({ type }) => type === 'PodScheduled')
   if (scheduled?.status === 'False') out.push(`${who} does not schedule it: ${scheduled.message ?? scheduled.reason}`)
-  if (phase !== 'Running') out.push(...lacking(object, there))
+  const waits = [...initContainerStatuses, ...containerStatuses].some(({ state }) => state?.waiting !== undefined)
+  if (phase !== 'Running' || waits) out.push(...lacking(object, there))
   for (const { name, state } of [...initContainerStatuses, ...containerStatuses])
     if (state?.waiting !== undefined)
       out.push(`container ${name} waits: ${[state.waiting.reason, state.waiting.message].filter(Boolean).join(': ')}`)

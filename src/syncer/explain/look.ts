@@ -99,6 +99,7 @@ export async function explainObject(options: LookOptions, named: Named): Promise
         if (host.find(one, tenant, namespace, of) !== undefined) return 'host'
         return session.get(one, namespace, of) === undefined ? 'nowhere' : 'tenant'
       },
+      hasService: (of, service) => session.get('Service', of, service) !== undefined,
       events: {
         tenant: await eventsOf(tenant.client, object),
         host: twin === undefined ? [] : await eventsOf(client, twin),

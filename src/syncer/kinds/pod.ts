@@ -37,7 +37,7 @@ import { POLICED } from '../network/openings.ts'
 import { chooseByOwnLabels } from '../nodes/choice.ts'
 import { renameReferences } from '../references.ts'
 import { keptTaints } from '../rules/rules.ts'
-import { wallIn } from '../rules/walls.ts'
+import { findSelectorConflict, wallIn } from '../rules/walls.ts'
 import { useOwnVolumes } from '../storage/own-volumes.ts'
 
 type Spec = KubeObject['spec']
@@ -51,6 +51,9 @@ export const pods: Descriptor = {
     const { placement } = view.tenant
     const refused = host === undefined ? withheld(pod, view) : undefined
     if (refused !== undefined) return { refused }
+    // A gated pod can gain a selector later, and the isolation settings can change. A pod that has a node keeps it.
+    const conflict = host?.['spec'].nodeName === undefined ? findSelectorConflict(pod, view.walls) : undefined
+    if (conflict !== undefined) return { refused: conflict }
     if (host === undefined && waitsForScheduler(pod, view.rules)) return { absent: undefined }
     if (host?.['spec'].nodeName === undefined && awaitedResources(pod, view).length > 0) return { absent: undefined }
     const chosen = isBoundHere(pod) ? (pod['spec'].nodeName as string) : undefined
@@ -94,7 +97,7 @@ export const pods: Descriptor = {
     const unseen = chooseByOwnLabels(spec, view.labelledNodes)
     const unsaid = restrictAffinity(spec, view, pod)
     if (unsaid !== undefined) return { refused: unsaid }
-    if (node === undefined) avoidClosedNodes(spec, view.closedNodes(spec.tolerations ?? []))
+    if (node === undefined) avoidClosedNodes(spec, view.closedNodes(spec.tolerations ?? []), view)
     else if (isStraight(pod, spec, node, view)) spec.nodeName = node.metadata.name
     else pinTo(spec, node.metadata.name!)
     const { tolerations, told } = hostTolerations(spec.tolerations ?? [], keptTaints(view.rules), view.hostTaints())

@@ -43,6 +43,9 @@ export function findSubjects(host: Host, work: TrackedWork, blocker: Blocker): r
   return found === undefined ? [] : [{ object, ...found }]
 }
 
+/** Matches the messages that {@link findVolumeUsers} writes. */
+export const VOLUME_PROBLEM = /^the pod's [a-z ]+ is not on the host: /
+
 function findVolumeUsers(work: Exclude<TrackedWork, { what: 'object' }>, { reason, message }: Blocker): Subject[] {
   const uses = (pod: KubeObject): boolean => {
     if (work.what === 'token') return tokenUses(pod).some((use) => tokenKey(use) === tokenKey(work.use))

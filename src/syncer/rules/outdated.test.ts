@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { OutdatedPods } from './outdated.ts'
+import { checkClaimLimits, OutdatedPods } from './outdated.ts'
 import { defaultRules } from './rules.ts'
 import type { Walls } from './walls.ts'
 
@@ -35,4 +35,12 @@ test('pods that could not come today are told once, and counted while they run',
     pods.look(named, there, { podSecurity: 'baseline' }, { ...defaultRules, runtimeClasses })
   assert.equal(offering('kata'), undefined)
   assert.match(offering('gvisor')!, /its runtime class on the host is kata, which the host's operator does not offer/)
+})
+
+test('checkClaimLimits warns about a claim above a new maximum', () => {
+  const claim = { metadata: { name: 'data' }, spec: { resources: { requests: { storage: '10Gi' } } } }
+  const check = (storage: string) =>
+    checkClaimLimits(claim, { podSecurity: 'baseline', limits: [{ type: 'PersistentVolumeClaim', max: { storage } }] })
+  assert.equal(check('10Gi'), undefined)
+  assert.match(check('1Gi')!, /maximum storage usage per PersistentVolumeClaim is 1Gi/)
 })

@@ -1,4 +1,5 @@
 /** Pods that were let onto the host and could not come there today: what the operator tightens ends no pod. */
+import { claimProblems, podProblems } from '../../apiserver/admission/limit-ranger.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { refusal, undriven, unoffered } from '../kinds/pod/refusal.ts'
 import { matches, type HostRules } from './rules.ts'
@@ -26,12 +27,21 @@ export class OutdatedPods {
   }
 }
 
+/** Returns a warning about an existing claim that the limits would reject today. */
+export function checkClaimLimits(claim: KubeObject, { limits }: Walls): string | undefined {
+  const exceeded = limits === undefined ? [] : claimProblems(claim, limits)
+  if (exceeded.length === 0) return undefined
+  return `the claim stays, but would be rejected today: spec.isolation.limits: ${exceeded.join('; ')}`
+}
+
 const keyOf = ({ metadata }: KubeObject): string => `${metadata.namespace!}/${metadata.name!}`
 
 function outdated(pod: KubeObject, host: KubeObject, walls: Walls, rules: HostRules): string | undefined {
   if (host['status']?.phase === 'Succeeded' || host['status']?.phase === 'Failed') return undefined
   const why = refusal(pod, walls.podSecurity) ?? unoffered(pod, rules) ?? undriven(pod, rules)
   if (why !== undefined) return why
+  const exceeded = walls.limits === undefined ? [] : podProblems(pod, walls.limits)
+  if (exceeded.length > 0) return `spec.isolation.limits: ${exceeded.join('; ')}`
   const { runtimeClassName, nodeSelector = {} } = host['spec']
   const asked = pod['spec'].runtimeClassName !== undefined && runtimeClassName !== undefined
   if (asked && !matches(rules.runtimeClasses, runtimeClassName as string))

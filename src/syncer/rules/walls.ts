@@ -44,6 +44,22 @@ export function wallIn(spec: KubeObject['spec'], { runtimeClass, nodeSelector, t
   if (tolerations.length > 0) spec.tolerations = [...(spec.tolerations ?? []), ...tolerations]
 }
 
+/** Returns why a pod cannot be scheduled as written: its node selector contradicts that of the isolation settings. */
+export function findSelectorConflict({ spec }: KubeObject, { nodeSelector }: Walls): string | undefined {
+  if (nodeSelector === undefined || spec.nodeSelector === undefined) return undefined
+  const key = Object.keys(nodeSelector).find(
+    (one) => Object.hasOwn(spec.nodeSelector, one) && spec.nodeSelector[one] !== nodeSelector[one],
+  )
+  if (key === undefined) return undefined
+  return `spec.nodeSelector asks for ${key}=${spec.nodeSelector[key]}, but this virtual cluster is confined to nodes with ${key}=${nodeSelector[key]!}: remove that key from the selector`
+}
+
+/** The default profile of `kubectl debug` adds SYS_PTRACE, and its other profiles are named after the Pod Security Standards. */
+function debugHint({ spec }: KubeObject, violations: string, level: Level): string {
+  const isDebugging = spec.ephemeralContainers?.length > 0 || violations.includes('SYS_PTRACE')
+  return isDebugging ? `; with kubectl debug, add --profile=${level}` : ''
+}
+
 /** All that decides whether a pod may be on the host. Plain data. */
 export interface PodRules extends Pick<Allowance, 'overheads'> {
   readonly walls: Walls
@@ -66,9 +82,13 @@ export function guardOf({ walls, rules, overheads }: PodRules): PodGuard {
     refusal(pod) {
       const violations = evaluate(standard, pod)
       // In the words that people and programs know.
-      if (violations.length > 0)
-        return `violates PodSecurity ${JSON.stringify(standardText(standard))}: ${violationText(violations)}`
-      return refusal(pod, walls.podSecurity) ?? (wasOnHost(pod) ? undefined : unoffered(pod, within))
+      if (violations.length > 0) {
+        const text = violationText(violations)
+        return `violates PodSecurity ${JSON.stringify(standardText(standard))}: ${text}${debugHint(pod, text, standard.level)}`
+      }
+      const broken = refusal(pod, walls.podSecurity)
+      if (broken !== undefined || wasOnHost(pod)) return broken
+      return unoffered(pod, within) ?? findSelectorConflict(pod, walls)
     },
     warning: (pod) => undriven(pod, within),
   }

@@ -4,6 +4,7 @@ import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import type { TenantView } from '../../contract.ts'
 import { labels } from '../../identity.ts'
 import { hostSelector } from '../../metadata.ts'
+import { KARPENTER_NODE_LABEL } from './autoscaling.ts'
 
 type Spec = KubeObject['spec']
 
@@ -11,6 +12,8 @@ type Spec = KubeObject['spec']
 const MAX_NAMESPACES = 500
 /** No namespace has such a name. */
 const NOWHERE = 'NONE'
+const NAME = 'metadata.name'
+const HOSTNAME = 'kubernetes.io/hostname'
 
 /**
  * In one shared namespace, (anti-)affinity and spreading count this tenant namespace's pods only.
@@ -106,14 +109,31 @@ export function affinityTerms(spec: Spec): Spec[] {
 }
 
 /**
- * Nodes that the tenant cordoned or tainted take none of its new pods. By the node's name: its hostname label may
- * differ. Requirements on fields take one value each.
+ * Keeps a new pod off the nodes that the tenant cordoned or tainted. A node is named by its hostname label, which may differ from
+ * its name; only a node without that label needs `matchFields`. Each node has its own requirement, because a gated pod may gain
+ * requirements but not change them.
  */
-export function avoidClosedNodes(spec: Spec, closed: readonly string[]): void {
-  requireOfNode(
-    spec,
-    closed.map((name) => ({ key: 'metadata.name', operator: 'NotIn', values: [name] })),
-  )
+export function avoidClosedNodes(spec: Spec, closed: readonly string[], view: Pick<TenantView, 'hostNode'>): void {
+  for (const name of closed) {
+    const hostname = view.hostNode(name)?.metadata.labels?.[HOSTNAME]
+    if (hostname === undefined) requireOfNode(spec, 'matchFields', { key: NAME, operator: 'NotIn', values: [name] })
+    else requireOfNode(spec, 'matchExpressions', { key: HOSTNAME, operator: 'NotIn', values: [hostname] })
+  }
+}
+
+/**
+ * Returns a warning for an unschedulable pod that avoids closed nodes on a host with Karpenter. Karpenter provisions no node for
+ * a pod that names nodes, whether by `matchFields` or by the hostname label, and Kubernetes has no third way to exclude a node.
+ */
+export function checkScaleUp(
+  pod: KubeObject,
+  view: Pick<TenantView, 'closedNodes' | 'labelledNodes'>,
+): string | undefined {
+  const closed = pod['spec'].nodeName === undefined ? view.closedNodes(pod['spec'].tolerations ?? []) : []
+  if (closed.length === 0) return undefined
+  if (view.labelledNodes.nodes().every(({ metadata }) => metadata.labels?.[KARPENTER_NODE_LABEL] === undefined))
+    return undefined
+  return `Karpenter adds no node for this pod while it has to avoid nodes that are cordoned or tainted in the virtual cluster, such as ${closed[0]!}; uncordon them, or remove their taints`
 }
 
 /**
@@ -121,11 +141,10 @@ export function avoidClosedNodes(spec: Spec, closed: readonly string[]): void {
  * there go on counting.
  */
 export function pinTo(spec: Spec, node: string): void {
-  requireOfNode(spec, [{ key: 'metadata.name', operator: 'In', values: [node] }])
+  requireOfNode(spec, 'matchFields', { key: NAME, operator: 'In', values: [node] })
 }
 
-function requireOfNode(spec: Spec, fields: readonly Requirement[]): void {
-  if (fields.length === 0) return
+function requireOfNode(spec: Spec, list: 'matchExpressions' | 'matchFields', requirement: Requirement): void {
   spec.affinity ??= {}
   spec.affinity.nodeAffinity ??= {}
   const every: Spec = {}
@@ -135,6 +154,7 @@ function requireOfNode(spec: Spec, fields: readonly Requirement[]): void {
   for (const term of required.nodeSelectorTerms) {
     // A tenant's empty term matches no node, and must go on doing so.
     if (term !== every && (term.matchExpressions ?? []).length + (term.matchFields ?? []).length === 0) continue
-    term.matchFields = [...(term.matchFields ?? []), ...fields]
+    term[list] ??= []
+    term[list].push(requirement)
   }
 }

@@ -13,7 +13,7 @@ import type { HostRules } from '../../rules/rules.ts'
 const SAFE_TO_EVICT_ANNOTATION = 'cluster-autoscaler.kubernetes.io/safe-to-evict'
 const LOCAL_VOLUMES_ANNOTATION = 'cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes'
 const DAEMON_ANNOTATION = 'cluster-autoscaler.kubernetes.io/daemonset-pod'
-const KARPENTER_NODE_LABEL = 'karpenter.sh/nodepool'
+export const KARPENTER_NODE_LABEL = 'karpenter.sh/nodepool'
 
 const controllerOf = ({ metadata }: KubeObject) => metadata.ownerReferences?.find((one) => one.controller === true)
 const isDaemonPod = (pod: KubeObject): boolean => controllerOf(pod)?.kind === 'DaemonSet'
