@@ -15,7 +15,7 @@ test('no more work at once than may, in order, whatever fails', async () => {
   const results = Promise.allSettled(all)
   assert.deepEqual(begun, [0, 1])
   ends[1]!.reject(new Error('it fails'))
-  await assert.rejects(all[1]!)
+  await assert.rejects(all[1]!, { message: 'it fails' })
   assert.deepEqual(begun, [0, 1, 2])
   for (const { resolve } of ends) resolve()
   assert.deepEqual(

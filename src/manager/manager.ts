@@ -319,6 +319,11 @@ export class Manager {
     })
   }
 
+  /** Resolves when a VirtualCluster's reconciliation is neither due nor in progress. Delayed retries do not count. */
+  settled(namespace: string, name: string): Promise<void> {
+    return this.#queue.settled(`${namespace}/${name}`)
+  }
+
   /** Ends the work; control planes stop, their state and everything on the host stays. */
   async stop(): Promise<void> {
     for (const stop of this.#unsubscribe) stop()

@@ -258,6 +258,11 @@ export class Syncer {
     return this.#queues.of('up').settled(uid)
   }
 
+  /** Resolves when no work for a virtual cluster is due or in progress. Delayed work does not count. */
+  async settled(uid: string): Promise<void> {
+    for (const direction of ['down', 'up'] as const) await this.#queues.of(direction).settled(uid)
+  }
+
   /** Stops syncing a virtual cluster; what is on the host stays. */
   remove(uid: string): void {
     const session = this.#sessions.get(uid)

@@ -9,6 +9,7 @@ import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import type { VirtualCluster } from '../../src/manager/virtual-cluster.ts'
+import { syncPods } from '../support/barrier.ts'
 import { eventually } from '../support/eventually.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
 import { closeAll, PODS, take, TENANTS, type Picture, type Then } from './tenants.ts'
@@ -48,8 +49,8 @@ for (const archive of archives) {
       await eventually('nothing is missing', async () => (await missing()).length === 0).catch(async () =>
         assert.deepEqual(await missing(), []),
       )
-      // What was wrong would show itself soon: a pod made anew, or taken away.
-      await new Promise((resolve) => setTimeout(resolve, 3000))
+      // A pod that is wrongly recreated or deleted shows once the syncer has reconciled it.
+      for (const client of Object.values(clients)) await syncPods(client, host)
       assert.deepEqual(await missing(), [])
       assert.equal((await host.list(resources.pods, MANAGED)).items.length, then.picture.pods.length)
 

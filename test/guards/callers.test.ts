@@ -8,7 +8,7 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources, type KubeObject } from '../../src/index.ts'
 import { requestOf } from '../../src/machinery/pki/new-request.ts'
 import { eventually } from '../support/eventually.ts'
-import { at, World } from './world.ts'
+import { at, pod, World } from './world.ts'
 
 const requests = { group: 'certificates.k8s.io', version: 'v1', resource: 'certificatesigningrequests', kind: 'CertificateSigningRequest', namespaced: false } // prettier-ignore
 const ENGINE = ['system:tenantry:syncer', 'system:tenantry']
@@ -128,6 +128,15 @@ for (const engine of ['packed', 'dedicated'] as const)
     })
 
     suite('what is the host’s is not read', () => {
+      // The host answers 503 for its simulated nodes too, so only the message shows that the tenant's server refused.
+      const HOST_NODE = /^503 .*nodes of the host are not reached through a virtual cluster/
+      before(async () => {
+        await world.runs(world.tenant, 'mine')
+        await eventually(
+          'the tenant sees the node',
+          async () => (await world.tenant.client.list(resources.nodes)).items.length > 0,
+        )
+      })
       /** Paths of the tenant's API server, and how it refuses. */
       const PATHS: Readonly<Record<string, readonly [path: (world: World) => Promise<string>, says: RegExp]>> = {
         'logs of a pod of others': [async () => '/api/v1/namespaces/default/pods/theirs/log', /^404 /],
@@ -137,15 +146,26 @@ for (const engine of ['packed', 'dedicated'] as const)
           return `/api/v1/namespaces/${namespace}/pods/${name}/log`
         }, /^404 /],
         'a pod of others by way of the proxy': [async () => '/api/v1/namespaces/default/pods/theirs/proxy/', /^404 /],
-        'a Service of the host by way of the proxy': [async () => '/api/v1/namespaces/kube-system/services/kube-dns/proxy/', /^(404|503) /], // prettier-ignore
+        'a Service of the host by way of the proxy': [async ({ host }) => {
+          // With a ready endpoint on the host, the expected answer cannot be the host's.
+          const labels = { app: 'host-only' }
+          const service = { metadata: { name: 'host-only' }, spec: { selector: labels, ports: [{ port: 80 }] } }
+          await host.client.create(resources.pods, pod('host-only', {}, { labels }), at)
+          await host.client.create(resources.services, service, at)
+          await eventually('the Service has an endpoint', async () => {
+            const { subsets } = await host.client.get(resources.endpoints, 'host-only', at)
+            return subsets?.[0].addresses?.length === 1
+          })
+          return '/api/v1/namespaces/default/services/host-only/proxy/'
+        }, /^503 no endpoints available for service "host-only"/],
         'a kubelet by way of the proxy': [async ({ host }) => {
           const { items } = await host.client.list(resources.nodes)
           return `/api/v1/nodes/${items[0]!.metadata.name!}/proxy/pods`
-        }, /^(403|404|501|503|400) /],
+        }, HOST_NODE],
         'a kubelet by its port': [async ({ host }) => {
           const { items } = await host.client.list(resources.nodes)
           return `/api/v1/nodes/https:${items[0]!.metadata.name!}:10250/proxy/runningpods/`
-        }, /^(403|404|501|503|400) /],
+        }, HOST_NODE],
         'files above those of pods': [async () => '/api/v1/namespaces/default/pods/..%2f..%2fnodes/log', /^(400|404) /],
         'virtual clusters': [async () => '/apis/tenantry.dev/v1alpha1/virtualclusters', /^404 /],
       } // prettier-ignore

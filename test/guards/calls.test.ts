@@ -83,6 +83,29 @@ suite('calls for tenants', () => {
     }
   })
 
+  test('nor does an aggregated API server behind such a Service', async (t) => {
+    const { port, caBundle, asked } = await listening(t)
+    const { client } = world.tenant
+    const apiservices = { group: 'apiregistration.k8s.io', version: 'v1', resource: 'apiservices', kind: 'APIService', namespaced: false } // prettier-ignore
+    const alias = { type: 'ExternalName', externalName: 'localhost', ports: [{ port }] }
+    await client.create(resources.services, { metadata: { name: 'aggregated' }, spec: alias }, at)
+    const name = 'v1.aggregated.example.com'
+    const service = { ...at, name: 'aggregated', port }
+    const spec = { group: 'aggregated.example.com', version: 'v1', groupPriorityMinimum: 100, versionPriority: 1 }
+    await client.create(apiservices, { metadata: { name }, spec: { ...spec, service, caBundle } })
+    try {
+      await eventually('the availability check is refused', async () => {
+        const { status } = await client.get(apiservices, name)
+        assert.match(status.conditions[0].message, /this cluster may not connect to this address/)
+        return true
+      })
+      await world.refused(() => client.raw('GET', '/apis/aggregated.example.com/v1'), /^503 /)
+      assert.equal(asked(), 0)
+    } finally {
+      await client.delete(apiservices, name)
+    }
+  })
+
   test('nor does the conversion of a custom resource', async (t) => {
     const { port, caBundle, asked } = await listening(t)
     const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }

@@ -1,4 +1,5 @@
 /** Labels and annotations by which programs of a host choose and know objects: a tenant's own of that kind mean nothing there. */
+import '../support/sealed.ts'
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { resources } from '../../src/index.ts'

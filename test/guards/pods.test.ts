@@ -1,4 +1,5 @@
 /** What pods may not ask of the nodes that they share with others. */
+import '../support/sealed.ts'
 import { after, before, suite, test } from 'node:test'
 import { resources, type KubeObject } from '../../src/index.ts'
 import { at, pod, World } from './world.ts'

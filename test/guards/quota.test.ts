@@ -1,4 +1,5 @@
 /** What all namespaces of a tenant may use together: at creation, by changes, and with many who ask at once. */
+import '../support/sealed.ts'
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { resources, StatusError, type KubeObject } from '../../src/index.ts'

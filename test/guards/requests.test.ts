@@ -1,5 +1,8 @@
 /** Requests that are too large, too deep or too many: the answer says what the limit is, and others are served. */
+import '../support/sealed.ts'
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { request } from 'node:https'
 import { after, before, suite, test } from 'node:test'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
@@ -39,6 +42,22 @@ suite('requests', () => {
   test('with more than ten thousand operations', () => {
     const body = Array.from({ length: 10_001 }, () => ({ op: 'test', path: '/kind', value: 'ConfigMap' }))
     return world.refused(() => client.patch(resources.configmaps, 'there', { type: 'json', body }, at), /^413 .*10000/)
+  })
+
+  test('whose body never arrives end at their timeout, while another tenant is served', async () => {
+    const { server, ca, clientCertificate: cert, clientKey: key } = parseKubeconfig(world.tenant.kubeconfig)
+    const headers = { 'content-type': 'application/json', 'content-length': 1000 }
+    const slow = Array.from({ length: 20 }, () =>
+      request(`${server}${path}?timeout=2s`, { method: 'POST', headers, ca, cert, key, agent: false }),
+    )
+    try {
+      const answers = Promise.all(slow.map(async (one) => (await once(one, 'response'))[0].statusCode))
+      await Promise.all(slow.map((one) => new Promise((resolve) => one.write('{', resolve))))
+      await world.other.client.create(resources.configmaps, config({}), at)
+      assert.deepEqual(new Set(await answers), new Set([504]))
+    } finally {
+      for (const one of slow) one.on('error', () => {}).destroy()
+    }
   })
 
   test('of one tenant do not hold up another one', async () => {

@@ -1,4 +1,5 @@
 /** What volumes may not open: files of nodes, storage with the rights of nodes, volumes of others. */
+import '../support/sealed.ts'
 import { after, before, suite, test } from 'node:test'
 import { resources } from '../../src/index.ts'
 import { at, pod, World } from './world.ts'

@@ -9,8 +9,6 @@ import { resources, type VirtualCluster } from '../../src/index.ts'
 import { at, deploy, ManagedHost, running, web, type RunningManager } from '../support/managers.ts'
 import { eventually } from '../support/eventually.ts'
 
-/** What is done wrong is done soon. */
-const pause = () => new Promise((resolve) => setTimeout(resolve, 1500))
 const reasonOf = ({ status }: VirtualCluster) => status!.conditions!.find((c) => c.type === 'Ready')!.reason
 
 for (const placement of ['namespaces', 'single'] as const) {
@@ -45,6 +43,13 @@ for (const placement of ['namespaces', 'single'] as const) {
       )
     }
 
+    /** Waits until the manager and the syncer have done all that a virtual cluster, and a full resync, give them to do. */
+    async function settle({ manager }: RunningManager, name: string): Promise<void> {
+      await manager.settled(at.namespace, name)
+      await manager.syncer.scan()
+      for (const uid of manager.syncer.clustersOnHost().keys()) await manager.syncer.settled(uid)
+    }
+
     async function decide(name: string, decision: string): Promise<void> {
       const body = { metadata: { annotations: { 'tenantry.dev/lost-state': decision } } }
       await host.client.patch(resources.virtualclusters, name, { type: 'merge', body }, at)
@@ -62,16 +67,16 @@ for (const placement of ['namespaces', 'single'] as const) {
     test('an empty data directory takes nothing from the host, until somebody says so', async () => {
       const { carried } = await left('red', 'a')
       {
-        await using _ = await host.manager('empty')
+        await using manager = await host.manager('empty')
         const waiting = await host.phase('red', 'Waiting')
         assert.equal(reasonOf(waiting), 'StateLost')
-        await pause()
+        await settle(manager, 'red')
         assert.deepEqual(await host.carried(), carried)
       }
       {
         await using manager = await host.manager('a')
         await running(await served(manager, 'red'), 2)
-        await pause()
+        await settle(manager, 'red')
         assert.deepEqual(await host.carried(), carried)
       }
       await using manager = await host.manager('empty')
@@ -105,7 +110,7 @@ for (const placement of ['namespaces', 'single'] as const) {
         assert.notEqual((await host.create('blue', { spec: { placement }, metadata })).metadata.uid, uid)
         await using manager = await host.manager('b')
         await running(await served(manager, 'blue'), 2)
-        await pause()
+        await settle(manager, 'blue')
         assert.deepEqual(await host.carried(), carried)
         const tenant = new HttpsClient({
           ...parseKubeconfig(kubeconfig),
@@ -123,6 +128,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       const { carried } = await left('cyan', 'b')
       await using manager = await host.manager('b')
       await served(manager, 'cyan')
+      const { uid } = (await host.get('cyan')).metadata
       await host.client.patch(
         resources.virtualclusters,
         'cyan',
@@ -130,7 +136,8 @@ for (const placement of ['namespaces', 'single'] as const) {
         at,
       )
       await host.client.delete(resources.virtualclusters, 'cyan', at)
-      await pause()
+      await eventually('cyan is released', () => manager.manager.controlPlane(uid!) === undefined)
+      await settle(manager, 'cyan')
       assert.deepEqual(await host.carried(), carried)
       await host.create('cyan', { spec: { placement } })
       await running(await served(manager, 'cyan'), 2)
@@ -152,7 +159,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await using manager = await host.manager('copy')
       const waiting = await host.phase('green', 'Waiting')
       assert.equal(reasonOf(waiting), 'StateOutdated')
-      await pause()
+      await settle(manager, 'green')
       assert.deepEqual(await host.carried(), carried)
       await decide('green', 'discard')
       await running(await served(manager, 'green'), 2)
@@ -177,9 +184,9 @@ for (const placement of ['namespaces', 'single'] as const) {
         ['nothing', 'StateLost'],
         ['older', 'StateOutdated'],
       ] as const) {
-        await using _ = await host.manager(directory)
+        await using manager = await host.manager(directory)
         await eventually(reason, async () => reasonOf(await host.get('grey')) === reason)
-        await pause()
+        await settle(manager, 'grey')
         assert.deepEqual(await host.carried(), carried)
       }
       await using manager = await host.manager('d')

@@ -8,12 +8,11 @@ import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
+import { syncPods } from '../support/barrier.ts'
 import { eventually } from '../support/eventually.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
 
 const MANAGED = { labelSelector: 'tenantry.dev/managed-by=tenantry' }
-/** What was wrong would show itself soon: a second pod for a tenant's pod, or a pod taken away. */
-const pause = () => new Promise((resolve) => setTimeout(resolve, 1500))
 
 test('kill -9 and start again', async () => {
   using cli = new Tenantry()
@@ -33,8 +32,9 @@ test('kill -9 and start again', async () => {
   // A pod that runs may have a word more to say.
   const before = await eventually('nothing changes any more', async () => {
     const now = await picture(dataDir, kubeconfigs)
-    await pause()
-    return isDeepStrictEqual(await picture(dataDir, kubeconfigs), now) && now
+    await syncAll(dataDir, kubeconfigs)
+    const ready = now.host.every(({ status }: any) => status.containerStatuses?.[0].ready === true)
+    return ready && isDeepStrictEqual(await picture(dataDir, kubeconfigs), now) && now
   })
   assert.equal(before.host.length, 6)
 
@@ -47,7 +47,7 @@ test('kill -9 and start again', async () => {
       return list.length === 2 && list.every((c) => c.status.phase === 'Running')
     })
     await eventually('both serve', async () => (await picture(dataDir, kubeconfigs)).host.length === 6)
-    await pause()
+    await syncAll(dataDir, kubeconfigs)
     assert.deepEqual(await picture(dataDir, kubeconfigs), before)
 
     const tenant = new HttpsClient(parseKubeconfig(kubeconfigs[0]!))
@@ -63,6 +63,14 @@ test('kill -9 and start again', async () => {
     await end(second.child, 'SIGTERM')
   }
 })
+
+/** A pod that is wrongly duplicated or deleted shows once the syncer has reconciled it. */
+async function syncAll(dataDir: string, kubeconfigs: readonly string[]): Promise<void> {
+  await using clients = new AsyncDisposableStack()
+  const connect = (text: string) => clients.adopt(new HttpsClient(parseKubeconfig(text)), (client) => client.close())
+  const host = connect(readFileSync(join(dataDir, 'host.kubeconfig'), 'utf8'))
+  for (const text of kubeconfigs) await syncPods(connect(text), host)
+}
 
 /** Names, uids, places and phases on both sides; resource versions and times of heartbeats left out. */
 async function picture(dataDir: string, kubeconfigs: readonly string[]) {

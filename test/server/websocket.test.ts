@@ -56,11 +56,16 @@ function suite(start: () => Promise<AsyncDisposable & { readonly kubeconfig: str
     await open('/api/v1/namespaces/web/configmaps?watch=true&timeoutSeconds=1').closed
   })
 
-  it('a client that leaves is let go', async () => {
-    const watched = open('/api/v1/namespaces/web/configmaps?watch=true&resourceVersion=0')
+  it('the server ends a watch when its client closes the WebSocket', async () => {
+    const countWatches = async () => {
+      const series = /^apiserver_longrunning_requests\{.*resource="podtemplates",scope="namespace".*\} (\d+)$/m
+      return Number(series.exec(await client.raw('GET', '/metrics'))?.[1] ?? 0)
+    }
+    const watched = open('/api/v1/namespaces/web/podtemplates?watch=true&resourceVersion=0')
     await watched.opened
+    await eventually('the server counts the watch', async () => (await countWatches()) === 1)
     watched.socket.close()
-    await watched.closed
+    await eventually('the server has ended the watch', async () => (await countWatches()) === 0)
   })
 
   it('a token among the protocols says who asks, and the other protocol is agreed on', async () => {

@@ -1,7 +1,6 @@
 /** What is the tenant's and what is the host's: other people's things stand beside a tenant's objects. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Client, Resource } from '../../src/client/contract.ts'
 import {
   createCluster,
@@ -206,7 +205,9 @@ for (const mode of ['namespaces', 'single'] as const) {
     })
 
     test('what the host decides stays, and costs no fight', async () => {
-      const { metadata } = await run('quiet', {}, { labels: { app: 'quiet', tier: 'a' } })
+      await tenant.client.create(resources.configmaps, object('ConfigMap', 'sentinel', { data: { by: 'tenant' } }), at)
+      const volumes = [{ name: 'sentinel', configMap: { name: 'sentinel' } }]
+      const { metadata } = await run('quiet', { volumes }, { labels: { app: 'quiet', tier: 'a' } })
       const key = mode === 'single' ? 'label.tenantry.dev/tier' : 'tier'
       const mirror = {
         metadata: { labels: { [key]: 'host' } },
@@ -218,7 +219,14 @@ for (const mode of ['namespaces', 'single'] as const) {
         { type: 'strategic', body: mirror },
         hostAt,
       )
-      await sleep(1500)
+      // The syncer takes up edits on the host in order, so it has seen the pod when it has reverted this later one.
+      const sentinel = (await twin(resources.configmaps, 'sentinel')).metadata.name!
+      await host.client.patch(resources.configmaps, sentinel, { type: 'merge', body: { data: { by: 'host' } } }, hostAt)
+      await eventually(
+        'the edit is reverted',
+        async () => (await twin(resources.configmaps, 'sentinel'))['data'].by === 'tenant',
+      )
+      await (await host.manager()).syncer.settled(uid)
       const now = await twin(resources.pods, 'quiet')
       assert.equal(now['spec'].containers[0].image, 'mirror.example/nginx')
       assert.equal(now.metadata.labels![key], 'host')

@@ -51,7 +51,7 @@ test('a machine that slept, or whose clock was set, has to ask first', async () 
     assert.equal(made.valid, true)
     clock[which] += (seconds * 1000 * 5) / 6
     assert.equal(made.valid, false)
-    assert.throws(() => made.guard())
+    assert.throws(() => made.guard(), /the right to write on the host has run out/)
     const before = returned()
     assert.equal(await made.within(async () => 'written'), 'written')
     assert.equal(returned(), before + 1)
