@@ -8,7 +8,7 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources, type KubeObject } from '../../src/index.ts'
 import { requestOf } from '../../src/machinery/pki/new-request.ts'
 import { eventually } from '../support/eventually.ts'
-import { at, pod, World } from './world.ts'
+import { at, World } from './world.ts'
 
 const requests = { group: 'certificates.k8s.io', version: 'v1', resource: 'certificatesigningrequests', kind: 'CertificateSigningRequest', namespaced: false } // prettier-ignore
 const ENGINE = ['system:tenantry:syncer', 'system:tenantry']
@@ -147,17 +147,11 @@ for (const engine of ['packed', 'dedicated'] as const)
         }, /^404 /],
         'a pod of others by way of the proxy': [async () => '/api/v1/namespaces/default/pods/theirs/proxy/', /^404 /],
         'a Service of the host by way of the proxy': [async ({ host }) => {
-          // With a ready endpoint on the host, the expected answer cannot be the host's.
-          const labels = { app: 'host-only' }
-          const service = { metadata: { name: 'host-only' }, spec: { selector: labels, ports: [{ port: 80 }] } }
-          await host.client.create(resources.pods, pod('host-only', {}, { labels }), at)
+          // The Service exists on the host, so the answer 404 cannot be the host's.
+          const service = { metadata: { name: 'host-only' }, spec: { ports: [{ port: 80 }] } }
           await host.client.create(resources.services, service, at)
-          await eventually('the Service has an endpoint', async () => {
-            const { subsets } = await host.client.get(resources.endpoints, 'host-only', at)
-            return subsets?.[0].addresses?.length === 1
-          })
-          return '/api/v1/namespaces/default/services/host-only/proxy/'
-        }, /^503 no endpoints available for service "host-only"/],
+          return '/api/v1/namespaces/default/services/host-only:80/proxy/'
+        }, /^404 .*"host-only" not found/],
         'a kubelet by way of the proxy': [async ({ host }) => {
           const { items } = await host.client.list(resources.nodes)
           return `/api/v1/nodes/${items[0]!.metadata.name!}/proxy/pods`
