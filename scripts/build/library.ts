@@ -40,6 +40,22 @@ const exactJson = JSON.rawJSON ? JSON : (() => {
 })()
 `
 
+/** Runs before `tenantry/in-process` is loaded: older versions of Node fail on its syntax, with no hint at the cause. */
+const NODE_CHECK = `if (parseInt(process.versions.node) < 24)
+  throw new Error('"tenantry/in-process" needs Node 26, but this is Node ' + process.versions.node +
+    '. Import "tenantry" instead, which works from Node 20 on.')
+`
+
+/** The entry points of `tenantry/in-process`, with the same exports as `dist/index.js`. */
+async function buildInProcess(root: string): Promise<void> {
+  const entryPoints = [join(root, 'src/index.ts')]
+  const { metafile } = await build({ entryPoints, format: 'esm', metafile: true, write: false })
+  const names = Object.values(metafile.outputs).flatMap(({ exports }) => exports)
+  const file = join(root, 'dist/library/in-process')
+  writeFileSync(`${file}.js`, `${NODE_CHECK}export const { ${names.join(', ')} } = await import('../index.js')\n`)
+  writeFileSync(`${file}.cjs`, `${NODE_CHECK}module.exports = require('../index.js')\n`)
+}
+
 /** `root` is the repository. */
 export async function buildLibrary(root: string): Promise<void> {
   const common: BuildOptions = {
@@ -65,4 +81,5 @@ export async function buildLibrary(root: string): Promise<void> {
     banner: { js: `${POLYFILLS}const ownUrl = require('node:url').pathToFileURL(__filename).href\n` },
   })
   writeFileSync(join(root, 'dist/library/index.d.cts'), TYPES)
+  await buildInProcess(root)
 }

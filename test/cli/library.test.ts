@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, suite, test } from 'node:test'
@@ -279,6 +280,12 @@ suite('the library', () => {
       `await (await createCluster({ nodes: 0, crds: ${JSON.stringify(join(folder, 'widgets.yaml'))} })).close()`,
     )
     assert.match(stderr, /TenantryWarning: crds: skipped Namespace in .*widgets\.yaml/)
+  })
+
+  test('tenantry/in-process names the Node that it needs', { skip: parseInt(process.versions.node) >= 24 && 'needs an older Node' }, async () => {
+    const name = 'tenantry/in-process'
+    await assert.rejects(import(name), /needs Node 26/)
+    assert.throws(() => createRequire(import.meta.url)(name), /needs Node 26/)
   })
 
   test('what is wrong is told', async () => {
