@@ -1,13 +1,15 @@
 /**
  * Runs the projects in `examples/` as their users do: copied elsewhere, each on another Node, with Tenantry installed by
- * another package manager; once from the repository's URL instead of the packed file.
+ * another package manager; once from the repository's URL instead of the packed file. Then it runs the programs and scripts of
+ * the released commits (NAME `released`), and the tests of the library and the launcher on older Nodes (NAME `older-node`).
  *
  * node scripts/examples.ts PACKAGE.tgz [NAME …]
  */
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, join, resolve } from 'node:path'
+import { delimiter, dirname, join, resolve } from 'node:path'
+import { buildSync } from 'esbuild'
 
 interface Way {
   /** The major version. */
@@ -32,22 +34,70 @@ const folder = mkdtempSync(join(tmpdir(), 'tenantry-examples-'))
 const own = join(root, 'node_modules', '.bin')
 const path = (process.env['PATH'] ?? '').split(delimiter).filter((one) => resolve(one) !== own)
 
-function run(cwd: string, command: string, words: readonly string[], first: readonly string[] = []): void {
-  const env = { ...process.env, PATH: [...first, ...path].join(delimiter) }
+function run(cwd: string, command: string, words: readonly string[], first: readonly string[] = [], more: NodeJS.ProcessEnv = {}): void {
+  const env = { ...process.env, ...more, PATH: [...first, ...path].join(delimiter) }
   const { status } = spawnSync(command, words, { cwd, env, stdio: 'inherit' })
   if (status !== 0) throw new Error(`${command} ${words.join(' ')} did not succeed`)
 }
 
+const isChosen = (name: string): boolean => some.length === 0 || some.includes(name)
+
+/** Installs a major version of Node and other tools once. Returns the folder of their programs. */
+function installTools(node: number, ...others: readonly string[]): string {
+  const tools = join(folder, ['tools', node, ...others].join('-'))
+  const runtime = `node-${process.platform}-${process.arch}@${node}`
+  if (!existsSync(tools)) run(root, 'npm', ['install', ...QUIET, '--prefix', tools, runtime, ...others])
+  return join(tools, 'node_modules', '.bin')
+}
+
+/** A copy of `examples/released` with the packed file installed. */
+function installReleased(): string {
+  const project = join(folder, 'released')
+  if (existsSync(project)) return project
+  cpSync(join(root, 'examples', 'released'), project, { recursive: true })
+  run(project, 'npm', ['install', ...QUIET, resolve(packed!)])
+  return project
+}
+
+/** The programs use `await using`, so they run on this Node. The scripts run on the oldest supported one. */
+function runReleased(): void {
+  const project = installReleased()
+  run(project, join(own, 'tsc'), ['--typeRoots', join(root, 'node_modules', '@types')], [own])
+  for (const commit of readdirSync(project).filter((name) => /^[0-9a-f]{7}$/.test(name))) {
+    process.stdout.write(`\nexamples/released/${commit}\n`)
+    run(project, process.execPath, [join(commit, 'program.ts')])
+    run(project, 'bash', [join(project, commit, 'script.sh')], [installTools(20), join(project, 'node_modules', '.bin')])
+  }
+}
+
+/** Node 20 cannot run TypeScript, so the test is bundled; its import of the library becomes one of the installed package. */
+function runTestOn(node: number, test: string): void {
+  process.stdout.write(`\n${test} on Node ${node}\n`)
+  const project = installReleased()
+  const outfile = join(project, 'bundled.test.mjs')
+  const contents = readFileSync(join(root, test), 'utf8').replace("from '../../src/library/index.ts'", "from 'tenantry'")
+  const stdin = { contents, resolveDir: dirname(join(root, test)), loader: 'ts' } as const
+  buildSync({ stdin, outfile, bundle: true, external: ['tenantry'], platform: 'node', format: 'esm', target: `node${node}` })
+  const installed = join(project, 'node_modules', 'tenantry')
+  run(project, join(installTools(node), 'node'), ['--test', '--test-reporter=spec', outfile], [installTools(node)], {
+    TENANTRY_LIBRARY: join(installed, 'dist', 'library', 'index.js'),
+    TENANTRY_PROGRAM: join(installed, 'bin', 'tenantry.js'),
+  })
+}
+
 try {
+  if (isChosen('released')) runReleased()
+  if (isChosen('older-node')) {
+    runTestOn(20, 'test/cli/library.test.ts')
+    // Node 20 starts the command as a child process; Node 22 replaces itself with it.
+    for (const node of [20, 22]) runTestOn(node, 'test/cli/launcher.test.ts')
+  }
   for (const [name, { node, manager, from = `file:${resolve(packed)}` }] of Object.entries(ALL)) {
-    if (some.length > 0 && !some.includes(name)) continue
+    if (!isChosen(name)) continue
     process.stdout.write(`\nexamples/${name} on Node ${node}, by ${manager} from ${from}\n`)
     const project = join(folder, name)
     cpSync(join(root, 'examples', name), project, { recursive: true })
-    const tools = join(folder, `tools-${name}`)
-    const runtime = `node-${process.platform}-${process.arch}@${node}`
-    run(root, 'npm', ['install', ...QUIET, '--prefix', tools, runtime, ...(manager === 'npm' ? [] : [manager])])
-    const bin = [join(tools, 'node_modules', '.bin')]
+    const bin = [installTools(node, ...(manager === 'npm' ? [] : [manager]))]
     const manifest = join(project, 'package.json')
     const { devDependencies, ...rest } = JSON.parse(readFileSync(manifest, 'utf8')) as { devDependencies: object }
     writeFileSync(manifest, JSON.stringify({ ...rest, devDependencies: { ...devDependencies, tenantry: from } }))
