@@ -34,7 +34,13 @@ const folder = mkdtempSync(join(tmpdir(), 'tenantry-examples-'))
 const own = join(root, 'node_modules', '.bin')
 const path = (process.env['PATH'] ?? '').split(delimiter).filter((one) => resolve(one) !== own)
 
-function run(cwd: string, command: string, words: readonly string[], first: readonly string[] = [], more: NodeJS.ProcessEnv = {}): void {
+function run(
+  cwd: string,
+  command: string,
+  words: readonly string[],
+  first: readonly string[] = [],
+  more: NodeJS.ProcessEnv = {},
+): void {
   const env = { ...process.env, ...more, PATH: [...first, ...path].join(delimiter) }
   const { status } = spawnSync(command, words, { cwd, env, stdio: 'inherit' })
   if (status !== 0) throw new Error(`${command} ${words.join(' ')} did not succeed`)
@@ -66,7 +72,12 @@ function runReleased(): void {
   for (const commit of readdirSync(project).filter((name) => /^[0-9a-f]{7}$/.test(name))) {
     process.stdout.write(`\nexamples/released/${commit}\n`)
     run(project, process.execPath, [join(commit, 'program.ts')])
-    run(project, 'bash', [join(project, commit, 'script.sh')], [installTools(20), join(project, 'node_modules', '.bin')])
+    run(
+      project,
+      'bash',
+      [join(project, commit, 'script.sh')],
+      [installTools(20), join(project, 'node_modules', '.bin')],
+    )
   }
 }
 
@@ -75,9 +86,20 @@ function runTestOn(node: number, test: string): void {
   process.stdout.write(`\n${test} on Node ${node}\n`)
   const project = installReleased()
   const outfile = join(project, 'bundled.test.mjs')
-  const contents = readFileSync(join(root, test), 'utf8').replace("from '../../src/library/index.ts'", "from 'tenantry'")
+  const contents = readFileSync(join(root, test), 'utf8').replace(
+    "from '../../src/library/index.ts'",
+    "from 'tenantry'",
+  )
   const stdin = { contents, resolveDir: dirname(join(root, test)), loader: 'ts' } as const
-  buildSync({ stdin, outfile, bundle: true, external: ['tenantry'], platform: 'node', format: 'esm', target: `node${node}` })
+  buildSync({
+    stdin,
+    outfile,
+    bundle: true,
+    external: ['tenantry'],
+    platform: 'node',
+    format: 'esm',
+    target: `node${node}`,
+  })
   const installed = join(project, 'node_modules', 'tenantry')
   run(project, join(installTools(node), 'node'), ['--test', '--test-reporter=spec', outfile], [installTools(node)], {
     TENANTRY_LIBRARY: join(installed, 'dist', 'library', 'index.js'),

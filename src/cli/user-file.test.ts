@@ -8,7 +8,7 @@ import { parseKubeconfig } from '../client/kubeconfig.ts'
 import { readManifest } from './cluster-manifest.ts'
 import type { Input } from './command.ts'
 import type { CliError } from './errors.ts'
-import { valuesIn } from './installation.ts'
+import { optionsOf, valuesIn } from './installation.ts'
 import { rulesOf } from './serving/rules.ts'
 import { clearUnlessKubeconfig } from './user-file.ts'
 
@@ -83,6 +83,14 @@ test('readManifest rejects files of which it would drop a part', () => {
   )
   assert.throws(() => manifestOf([`${WHOLE}paused: true`]), /has paused at the top level/)
   assert.throws(() => manifestOf(['kind: Pod']), /"Pod", not a VirtualCluster/)
+})
+
+test('an option of the wrong type gets advice that fits a file', async () => {
+  assert.throws(() => optionsOf(inputOf({ values: [save('image: {tag: 1234567}')] })), /image\.tag .* put it in quotes/)
+  await assert.rejects(
+    rulesOf(inputOf({ rules: save('storageClasses:\n# - fast\n') })),
+    /storageClasses is empty; it must be a list/,
+  )
 })
 
 test('readAuthentication treats a field without a value as absent', () => {

@@ -28,10 +28,13 @@ test('what cannot be is refused, with the option and what to do', () => {
     ['persistence.size=much', 'persistence.size is "much", it must be an amount such as 10Gi'],
     ['persistence.size=null', 'persistence.size has no value'],
     ['persistence.enabled=maybe', 'persistence.enabled is "maybe", it must be true or false'],
-    ['image.tag=20240101', 'image.tag is 20240101, it must be a text: give it with --set-string'],
+    [
+      'image.tag=20240101',
+      'image.tag is 20240101, it must be a string: put it in quotes in a values file, or use --set-string',
+    ],
     ['image.pullPolicy=Sometimes', 'image.pullPolicy is "Sometimes", it must be one of Always, IfNotPresent, Never'],
     ['terminationGracePeriodSeconds=0', 'it must be a whole number from 1 to 3600'],
-    ['nodeSelector.disk=1', 'nodeSelector has 1 for disk, it must be a text'],
+    ['nodeSelector.disk=1', 'nodeSelector has 1 for disk, it must be a string'],
     ['labels.tenantry\\.dev/component=x', "labels has tenantry.dev/component, which is the installation's own"],
     ['tolerations=x', 'tolerations is "x", it must be a list of objects'],
   ] as const)

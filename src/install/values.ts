@@ -100,12 +100,14 @@ function meant(name: string): string {
   return near === undefined ? '' : `; did you mean ${near}?`
 }
 
+const STRING = 'a string: put it in quotes in a values file, or use --set-string'
+
 /** What is wrong with a value, as the end of a sentence that begins with the option's name. */
 function problem(spec: OptionSpec, value: Json | undefined): string | undefined {
   const is = `is ${JSON.stringify(value)}, it must be`
   switch (spec.type) {
     case 'text':
-      if (typeof value === 'number' || typeof value === 'boolean') return `${is} a text: give it with --set-string`
+      if (typeof value === 'number' || typeof value === 'boolean') return `${is} ${STRING}`
       if (value === undefined) return 'has no value'
       if (typeof value !== 'string') return `${is} a text`
       if (spec.choices !== undefined && !spec.choices.includes(value)) return `${is} one of ${spec.choices.join(', ')}`
@@ -131,8 +133,7 @@ function problem(spec: OptionSpec, value: Json | undefined): string | undefined 
       if (!isObject(value)) return `${is} names with a text each`
       for (const [key, text] of Object.entries(value)) {
         if (spec.reserved?.includes(key) === true) return `has ${key}, which is the installation's own`
-        if (typeof text !== 'string')
-          return `has ${JSON.stringify(text)} for ${key}, it must be a text: give it with --set-string`
+        if (typeof text !== 'string') return `has ${JSON.stringify(text)} for ${key}, it must be ${STRING}`
       }
       return undefined
     }

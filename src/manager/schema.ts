@@ -63,7 +63,13 @@ const annotations = {
 
 const amounts = (description: string) => ({
   type: 'object',
-  additionalProperties: { anyOf: [{ type: 'integer' }, { type: 'string' }], 'x-kubernetes-int-or-string': true },
+  // A structural schema has no type for "number or string", and int-or-string rejects 0.5. So the other types are ruled out.
+  additionalProperties: {
+    'x-kubernetes-preserve-unknown-fields': true,
+    maxProperties: 0,
+    maxItems: 0,
+    not: { enum: [true, false] },
+  },
   description,
 })
 

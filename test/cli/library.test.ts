@@ -282,11 +282,15 @@ suite('the library', () => {
     assert.match(stderr, /TenantryWarning: crds: skipped Namespace in .*widgets\.yaml/)
   })
 
-  test('tenantry/in-process names the Node that it needs', { skip: parseInt(process.versions.node) >= 24 && 'needs an older Node' }, async () => {
-    const name = 'tenantry/in-process'
-    await assert.rejects(import(name), /needs Node 26/)
-    assert.throws(() => createRequire(import.meta.url)(name), /needs Node 26/)
-  })
+  test(
+    'tenantry/in-process names the Node that it needs',
+    { skip: parseInt(process.versions.node) >= 24 && 'needs an older Node' },
+    async () => {
+      const name = 'tenantry/in-process'
+      await assert.rejects(import(name), /needs Node 26/)
+      assert.throws(() => createRequire(import.meta.url)(name), /needs Node 26/)
+    },
+  )
 
   test('what is wrong is told', async () => {
     await assert.rejects(

@@ -246,10 +246,13 @@ spec:
                         quota:
                           type: object
                           additionalProperties:
-                            anyOf:
-                              - type: integer
-                              - type: string
-                            x-kubernetes-int-or-string: true
+                            x-kubernetes-preserve-unknown-fields: true
+                            maxProperties: 0
+                            maxItems: 0
+                            not:
+                              enum:
+                                - true
+                                - false
                           description: 'What all its namespaces may use together, by the names of a ResourceQuota: pods, requests.cpu …'
                         limits:
                           type: array
@@ -266,42 +269,57 @@ spec:
                               default:
                                 type: object
                                 additionalProperties:
-                                  anyOf:
-                                    - type: integer
-                                    - type: string
-                                  x-kubernetes-int-or-string: true
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  maxProperties: 0
+                                  maxItems: 0
+                                  not:
+                                    enum:
+                                      - true
+                                      - false
                                 description: Limits of containers that have none.
                               defaultRequest:
                                 type: object
                                 additionalProperties:
-                                  anyOf:
-                                    - type: integer
-                                    - type: string
-                                  x-kubernetes-int-or-string: true
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  maxProperties: 0
+                                  maxItems: 0
+                                  not:
+                                    enum:
+                                      - true
+                                      - false
                                 description: Requests of containers that have none.
                               min:
                                 type: object
                                 additionalProperties:
-                                  anyOf:
-                                    - type: integer
-                                    - type: string
-                                  x-kubernetes-int-or-string: true
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  maxProperties: 0
+                                  maxItems: 0
+                                  not:
+                                    enum:
+                                      - true
+                                      - false
                                 description: The least.
                               max:
                                 type: object
                                 additionalProperties:
-                                  anyOf:
-                                    - type: integer
-                                    - type: string
-                                  x-kubernetes-int-or-string: true
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  maxProperties: 0
+                                  maxItems: 0
+                                  not:
+                                    enum:
+                                      - true
+                                      - false
                                 description: The most.
                               maxLimitRequestRatio:
                                 type: object
                                 additionalProperties:
-                                  anyOf:
-                                    - type: integer
-                                    - type: string
-                                  x-kubernetes-int-or-string: true
+                                  x-kubernetes-preserve-unknown-fields: true
+                                  maxProperties: 0
+                                  maxItems: 0
+                                  not:
+                                    enum:
+                                      - true
+                                      - false
                                 description: How many times its request a limit may be.
                     expose:
                       type: object
@@ -739,10 +757,13 @@ spec:
                                 quota:
                                   type: object
                                   additionalProperties:
-                                    anyOf:
-                                      - type: integer
-                                      - type: string
-                                    x-kubernetes-int-or-string: true
+                                    x-kubernetes-preserve-unknown-fields: true
+                                    maxProperties: 0
+                                    maxItems: 0
+                                    not:
+                                      enum:
+                                        - true
+                                        - false
                                   description: 'What all its namespaces may use together, by the names of a ResourceQuota: pods, requests.cpu …'
                                 limits:
                                   type: array
@@ -759,42 +780,57 @@ spec:
                                       default:
                                         type: object
                                         additionalProperties:
-                                          anyOf:
-                                            - type: integer
-                                            - type: string
-                                          x-kubernetes-int-or-string: true
+                                          x-kubernetes-preserve-unknown-fields: true
+                                          maxProperties: 0
+                                          maxItems: 0
+                                          not:
+                                            enum:
+                                              - true
+                                              - false
                                         description: Limits of containers that have none.
                                       defaultRequest:
                                         type: object
                                         additionalProperties:
-                                          anyOf:
-                                            - type: integer
-                                            - type: string
-                                          x-kubernetes-int-or-string: true
+                                          x-kubernetes-preserve-unknown-fields: true
+                                          maxProperties: 0
+                                          maxItems: 0
+                                          not:
+                                            enum:
+                                              - true
+                                              - false
                                         description: Requests of containers that have none.
                                       min:
                                         type: object
                                         additionalProperties:
-                                          anyOf:
-                                            - type: integer
-                                            - type: string
-                                          x-kubernetes-int-or-string: true
+                                          x-kubernetes-preserve-unknown-fields: true
+                                          maxProperties: 0
+                                          maxItems: 0
+                                          not:
+                                            enum:
+                                              - true
+                                              - false
                                         description: The least.
                                       max:
                                         type: object
                                         additionalProperties:
-                                          anyOf:
-                                            - type: integer
-                                            - type: string
-                                          x-kubernetes-int-or-string: true
+                                          x-kubernetes-preserve-unknown-fields: true
+                                          maxProperties: 0
+                                          maxItems: 0
+                                          not:
+                                            enum:
+                                              - true
+                                              - false
                                         description: The most.
                                       maxLimitRequestRatio:
                                         type: object
                                         additionalProperties:
-                                          anyOf:
-                                            - type: integer
-                                            - type: string
-                                          x-kubernetes-int-or-string: true
+                                          x-kubernetes-preserve-unknown-fields: true
+                                          maxProperties: 0
+                                          maxItems: 0
+                                          not:
+                                            enum:
+                                              - true
+                                              - false
                                         description: How many times its request a limit may be.
                             expose:
                               type: object

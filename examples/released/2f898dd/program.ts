@@ -44,7 +44,10 @@ async function exercise({ client }: TestCluster | { client: Client }): Promise<v
   await client.deleteCollection(configmaps, { labelSelector: 'x=y' })
   assert.equal(events.findLast(({ object }) => object.metadata.name === 'a')?.type, 'delete')
   await assert.rejects(client.get(configmaps, 'a', at), (error) => error instanceof StatusError && error.code === 404)
-  const watch: AsyncIterable<WatchEvent> = client.watch(configmaps, { ...at, resourceVersion: metadata.resourceVersion! })
+  const watch: AsyncIterable<WatchEvent> = client.watch(configmaps, {
+    ...at,
+    resourceVersion: metadata.resourceVersion!,
+  })
   for await (const { type } of watch) if (type === 'DELETED') break
   assert.match(JSON.parse(await client.raw('GET', '/version')).gitVersion, /^v1\./)
 }
@@ -57,8 +60,16 @@ await exercise(host)
 
 // The manager serves VirtualClusters that the program creates itself.
 const manager = await host.manager()
-const own: VirtualCluster = await host.client.create(resources.virtualclusters, { metadata: { name: 'own' }, spec: {} }, at)
-const named = await host.client.create<VirtualCluster>(resources.virtualclusters, { metadata: { name: 'named' }, spec: {} }, { ...at, dryRun: true })
+const own: VirtualCluster = await host.client.create(
+  resources.virtualclusters,
+  { metadata: { name: 'own' }, spec: {} },
+  at,
+)
+const named = await host.client.create<VirtualCluster>(
+  resources.virtualclusters,
+  { metadata: { name: 'named' }, spec: {} },
+  { ...at, dryRun: true },
+)
 assert.equal(named.spec.engine, 'packed')
 for await (const { object } of host.client.watch<VirtualCluster>(resources.virtualclusters, at))
   if ((object as VirtualCluster).status?.phase === 'Running') break
@@ -77,5 +88,9 @@ assert.equal(tenant.host, host)
 assert.equal(tenant.url, tenant.object.status?.endpoint)
 assert.equal(tenant.object.spec.weight, 3)
 await exercise(tenant)
-const pod = await tenant.client.create(resources.pods, { metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'i' }] } }, at)
+const pod = await tenant.client.create(
+  resources.pods,
+  { metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'i' }] } },
+  at,
+)
 assert.deepEqual([pod['status'].phase, pod.spec.containers[0].imagePullPolicy], ['Pending', 'Always'])

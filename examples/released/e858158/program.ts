@@ -45,12 +45,21 @@ const inferred = await client.create(resources.pods, typed, { ...at, dryRun: tru
 assert.ok(inferred.metadata?.creationTimestamp satisfies Date | undefined)
 await createPod(client, typed)
 await client.update<{ metadata: { name?: string } }>(widgets, await client.get(widgets, 'a', at))
-const literal = await client.create(resources.pods, { metadata: { name: 'literal' }, spec: { containers: [{ name: 'c', image: 'i' }] } }, at)
+const literal = await client.create(
+  resources.pods,
+  { metadata: { name: 'literal' }, spec: { containers: [{ name: 'c', image: 'i' }] } },
+  at,
+)
 assert.deepEqual([literal.metadata.name.length, ...literal.spec.containers.map(({ name }) => name)], [7, 'c'])
 const pods: List<Pod> = await client.list<Pod>(resources.pods, at)
 assert.equal(pods.items.length, 2)
 
-const tenant = await createVirtualCluster({ host, name: 'a', crds: folder, isolation: { profile: 'shared', quota: { pods: '5' } } })
+const tenant = await createVirtualCluster({
+  host,
+  name: 'a',
+  crds: folder,
+  isolation: { profile: 'shared', quota: { pods: '5' } },
+})
 const allowed: string | undefined = tenant.object.spec.isolation?.quota?.['pods']
 assert.equal(allowed, '5')
 const alice: User = { name: 'alice', groups: ['readers'] }

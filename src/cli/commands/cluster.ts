@@ -314,6 +314,7 @@ export function optimize(yes: boolean): void {
 /** Into a file that others may use as well; that of a virtual cluster is its manager's. */
 async function writeKubeconfig(file: string, name: string, kubeconfig: string, virtual: boolean): Promise<void> {
   const shared = !virtual && statSync(file, { throwIfNoEntry: false })?.isFile() !== false
+  if (shared) (await import('../user-file.ts')).clearUnlessKubeconfig(file)
   if (shared) await (await import('../connect/contexts.ts')).addContext(file, name, kubeconfig)
   else writeFileSync(file, kubeconfig, { mode: 0o600 })
 }

@@ -184,6 +184,8 @@ export function checkRules(value: unknown): Partial<HostRules> {
     if (type === 'custom') checkCustomRules(rule)
     if (type === 'shown') checkShownRules(rule)
     if (type !== 'texts' && type !== 'ranges') continue
+    if (rule === null)
+      throw new TypeError(`${key} is empty; it must be a list of strings: write [] for none, or remove the key`)
     if (!Array.isArray(rule) || rule.some((one) => typeof one !== 'string'))
       throw new TypeError(`${key} is a list of texts`)
     const wrong = type === 'ranges' && rule.find((range: string) => parsePrefix(range) === undefined)
