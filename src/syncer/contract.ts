@@ -31,6 +31,7 @@ import type { Priority } from './kinds/pod/priority.ts'
 import type { Runtime } from './kinds/pod/runtime.ts'
 import type { LinkedService } from './kinds/pod/variables.ts'
 import type { HostRules } from './rules/rules.ts'
+import type { TenantStorage } from './storage/host-storage.ts'
 
 /** One virtual cluster, as the syncer knows it. */
 export interface Tenant {
@@ -103,6 +104,10 @@ export interface TenantView {
   volume(name: string): KubeObject | undefined
   /** A Service of the tenant's. */
   service(namespace: string, name: string): KubeObject | undefined
+  /** A VolumeSnapshot of the tenant's. */
+  snapshot(namespace: string, name: string): KubeObject | undefined
+  /** The host objects that store the data of the tenant's claims and snapshots. */
+  readonly storage: TenantStorage
   /** A Gateway of the tenant's. */
   gateway(namespace: string, name: string): KubeObject | undefined
   /** Whether a ReferenceGrant of the tenant's lets an object name one of another namespace. */

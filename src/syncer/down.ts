@@ -34,6 +34,8 @@ import type { Outcome, Pending } from './pending/tracker.ts'
 import { findStaleAddress } from './kinds/pod/stale-addresses.ts'
 import { lacksRestriction } from './publishing/annotations.ts'
 import type { Session } from './session/session.ts'
+import { isStorageKind } from './storage/host-storage.ts'
+import type { Retention } from './storage/retention.ts'
 
 /** Tells the tenant, as an event on its object, why something is not on the host. */
 export type Complain = (session: Session, object: KubeObject, reason: Complaint, message: string) => void
@@ -59,6 +61,7 @@ export interface DownOptions {
   readonly namespaces: Namespaces
   readonly departures: PodDepartures
   readonly complain: Complain
+  readonly retention: Retention
   /** Called when a pod no longer waits for the host: see {@link Window}. */
   left(session: Session, key: string): void
   /** Queues another sync after `delay` milliseconds. @default half a second */
@@ -89,10 +92,12 @@ export class Down {
   }
 
   async sync(session: Session, kind: SyncedKind, namespace: string, name: string): Promise<Outcome> {
+    const retention = isStorageKind(kind) ? this.#options.retention.syncOwner(session, kind, namespace, name) : undefined
+    if (retention !== undefined) return retention
     const { tenant } = session
     const object = session.get(kind, namespace, name)
     const wanted = object !== undefined && session.wanted(kind, object)
-    const places = wanted ? this.#host.places(kind, tenant, namespace, name) : []
+    const places = wanted ? this.#host.places(kind, tenant, namespace, name, object.metadata.uid) : []
     if (!wanted && kind === 'Pod' && this.#host.find(kind, tenant, namespace, name) === undefined)
       this.#options.left(session, `${namespace}/${name}`)
     const both = ([0, 1] as const).map((rank) => hostName(kind, tenant, namespace, name, rank))

@@ -125,6 +125,12 @@ export function tenantView({
       hostName === tenant.placement.name(namespace, 'web') ? { name: 'web', uid: 'u-web' } : undefined,
     claim: () => undefined,
     volume: () => undefined,
+    snapshot: () => undefined,
+    storage: {
+      resolveName: (_, namespace, name) => tenant.placement.sealed(namespace, name),
+      listByVolume: () => [],
+      listRetained: () => [],
+    },
     offered: () => Object.keys(classes).filter((name) => classes[name] === 'host'),
     service: (namespace, name) =>
       services.find(({ metadata }) => metadata.namespace === namespace && metadata.name === name),

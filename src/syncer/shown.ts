@@ -1,6 +1,6 @@
 /**
- * Objects of the host that its operator shows in virtual clusters. What a tenant changes of them does not last; one of its own
- * under the same name stays.
+ * Objects of the host that its operator shows in virtual clusters. Admission rejects changes to the mirrored parts
+ * (apiserver/admission/mirrored). An object of the tenant's own under the same name stays.
  */
 import type { Client, Informer, Resource } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'

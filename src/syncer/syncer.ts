@@ -35,7 +35,7 @@ import { ServiceRequests } from './services/service-requests.ts'
 import { ServiceWriter } from './services/service-writer.ts'
 import { Session, type SessionEvents } from './session/session.ts'
 import { uselessness } from './storage/own-volumes.ts'
-import { dropVolume } from './storage/volumes.ts'
+import { Retention } from './storage/retention.ts'
 import { Certificates } from './certificates/certificates.ts'
 import type { Projected } from './projected.ts'
 import { Tokens } from './tokens/tokens.ts'
@@ -83,6 +83,7 @@ export class Syncer {
   readonly #namespaces: Namespaces
   readonly #down: Down
   readonly #up: Up
+  readonly #retention: Retention
   readonly #nodes: NodeWriter
   readonly #limiter: Limiter
   readonly #projected: Projected
@@ -159,8 +160,10 @@ export class Syncer {
     this.#purges = purges
     this.#watch = watch
     this.#scan = new Scan({ host, network: this.#network, watch, projected, queues, sessions, onError })
+    this.#retention = new Retention({ host, namespaces: this.#namespaces, queues, sessions, complain })
     this.#down = new Down({
       host,
+      retention: this.#retention,
       namespaces: this.#namespaces,
       departures,
       complain,
@@ -189,6 +192,7 @@ export class Syncer {
       this.#options.onError?.("the host's ranges of cluster IPs are not known yet", { error: String(error) })
     })
     this.#watch.start()
+    this.#retention.start()
     this.#network.start()
     for (const direction of Object.keys(WORKERS) as Direction[]) {
       const width = this.#options.workers?.[direction] ?? WORKERS[direction]
@@ -329,6 +333,7 @@ export class Syncer {
     this.#stopped = true
     this.#scan.stop()
     this.#watch.stop()
+    this.#retention.stop()
     this.#network.stop()
     this.#ranges.stop()
     for (const session of this.#sessions.values()) session.stop()
@@ -472,7 +477,7 @@ export class Syncer {
         session.reviewed = true
         return
       case 'volume':
-        return dropVolume(session, work.name)
+        return this.#retention.syncVolume(session, work.name)
       case 'request':
         return work.run()
       case 'node':

@@ -18,6 +18,7 @@ import { defaultIngressClass } from './defaults/ingress-class.ts'
 import { defaultStorageClass } from './defaults/storage-class.ts'
 import { defaultTolerationSeconds } from './defaults/toleration-seconds.ts'
 import { limitRanger } from './limit-ranger.ts'
+import { mirroredObjects } from './mirrored/plugin.ts'
 import { namespaceLifecycle } from './namespace-lifecycle.ts'
 import { nodeDeclaredFeatureValidator } from './node-declared-features.ts'
 import { nodeRestriction } from './node-restriction/plugin.ts'
@@ -70,7 +71,7 @@ export function defaultPlugins(options: PluginOptions): readonly AdmissionPlugin
     nodeRestriction,
     taintNodesByCondition,
     ...(mixed ? [ownNodes] : []),
-    ...(guard === undefined ? [] : [podGuard(guard)]),
+    ...(guard === undefined ? [] : [podGuard(guard), mirroredObjects]),
     podSecurity,
     priority,
     defaultTolerationSeconds,

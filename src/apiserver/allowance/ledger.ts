@@ -10,12 +10,15 @@ import type { AdmissionRequest } from '../admission/contract.ts'
 import { prefixOf } from '../registry/key.ts'
 import { staysHome } from '../home.ts'
 import { QUOTA, type Allowance, type Amounts } from './contract.ts'
+import { addRetainedUsage, findRetainable } from './retained.ts'
 import { ANY_TIME, Tally } from './tally.ts'
 
 export class Ledger {
   readonly #range: Range
   /** By the prefix of their keys. Empty where nothing is limited: then nothing is counted. */
   readonly #tallies = new Map<string, Tally>()
+  /** Stop the watches on volumes and contents, whose retention changes the usage. */
+  readonly #unwatch: (() => void)[] = []
   #allowance: Allowance = {}
   #changed: () => void = () => undefined
 
@@ -58,6 +61,9 @@ export class Ledger {
       const underWay = open.get(prefix) ?? []
       const onChange = () => this.#changed()
       this.#tallies.set(prefix, new Tally({ range: this.#range, prefix, evaluator, names: own, underWay, onChange }))
+      const kind = findRetainable(prefix)
+      if (kind !== undefined)
+        this.#unwatch.push(this.#range.watch(prefixOf(kind.group, kind.volumes), this.#range.revision, onChange))
     }
     this.#changed()
   }
@@ -89,13 +95,22 @@ export class Ledger {
   refusal({ resource, subresource, object, old }: AdmissionRequest): string | undefined {
     const tally = this.#tallies.get(resource.prefix)
     if (tally?.evaluator.charges(subresource, object, old) !== true) return undefined
+    const { evaluator } = tally
+    // Retained volumes are costly to count, and most updates of claims leave the usage as it is.
+    if (old !== undefined && findRetainable(resource.prefix) !== undefined)
+      if (equalJson(written(evaluator.usage(object, ANY_TIME)), written(evaluator.usage(old, ANY_TIME)))) return undefined
     const judge = (used: Quantities): string | undefined => {
-      const status = { hard: this.#allowance.quota, used: written(used) }
+      const status = { hard: this.#allowance.quota, used: written(this.#withRetained(resource.prefix, used, object)) }
       const quota: KubeObject = { metadata: { name: QUOTA }, status }
       const result = charge([quota], tally.evaluator, object, old, ANY_TIME)
       return 'refused' in result ? result.refused : undefined
     }
     return judge(tally.most) && judge(tally.exact)
+  }
+
+  #withRetained(prefix: string, used: Quantities, incoming?: KubeObject): Quantities {
+    const kind = findRetainable(prefix)
+    return kind === undefined ? used : addRetainedUsage(this.#range, kind, used, incoming)
   }
 
   /** A write was let in, and begins in this turn. */
@@ -107,12 +122,14 @@ export class Ledger {
 
   /** What is used of each limited amount. */
   get used(): Amounts {
-    return Object.assign({}, ...[...this.#tallies.values()].map(({ exact }) => written(exact))) as Amounts
+    const parts = [...this.#tallies].map(([prefix, { exact }]) => written(this.#withRetained(prefix, exact)))
+    return Object.assign({}, ...parts) as Amounts
   }
 
   close(): void {
     for (const tally of this.#tallies.values()) tally.stop()
     this.#tallies.clear()
+    for (const unwatch of this.#unwatch.splice(0)) unwatch()
   }
 }
 

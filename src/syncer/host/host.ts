@@ -20,6 +20,7 @@ import { NOTHING, OptionalInformer } from './optional.ts'
 import { statesOf } from './pairs.ts'
 import { referencesOf } from '../references.ts'
 import type { HostRules } from '../rules/rules.ts'
+import { HostStorage, isStorageKind } from '../storage/host-storage.ts'
 
 const BY_CLUSTER = 'cluster'
 /** Pods of the first form by what they refer to: `ConfigMap/namespace/name`. */
@@ -55,6 +56,7 @@ export class Host {
   readonly kinds: Kinds
   readonly informers: Readonly<Record<SyncedKind | 'Namespace' | 'ServiceAccount', Informer>>
   readonly nodes: Informer
+  readonly storage: HostStorage
   readonly #limiter: Limiter
   /** Clusters for which something was made here, until they are purged. */
   readonly #wrote = new Set<string>()
@@ -103,6 +105,7 @@ export class Host {
       Namespace: ours(resources.namespaces),
       ServiceAccount: ours(resources.serviceaccounts),
     }
+    this.storage = new HostStorage(this.informers)
     this.informers.EndpointSlice.addIndex(BY_ADDRESS, (slice) => endpointSlices.addresses!(slice))
     this.informers.Service.addIndex(RENAMED, (service) => {
       const identity = identityOf(service)
@@ -170,6 +173,7 @@ export class Host {
 
   /** The host object of a tenant object: in one of its places, with its identity. */
   find(kind: SyncedKind, tenant: Tenant, namespace: string, name: string): KubeObject | undefined {
+    if (isStorageKind(kind)) return this.storage.find(kind, tenant, namespace, name)
     for (const rank of [0, 1] as const) {
       const object = this.at(kind, tenant, namespace, name, hostName(kind, tenant, namespace, name, rank))
       if (object !== undefined) return object
@@ -189,7 +193,8 @@ export class Host {
    * The host names under which a tenant object is wanted, if it is wanted at all. Pods of the first form refer to the
    * readable one, as long as they live.
    */
-  places(kind: SyncedKind, tenant: Tenant, namespace: string, name: string): readonly string[] {
+  places(kind: SyncedKind, tenant: Tenant, namespace: string, name: string, uid = ''): readonly string[] {
+    if (isStorageKind(kind)) return [this.storage.chooseName(kind, tenant, namespace, name, uid)]
     const first = hostName(kind, tenant, namespace, name, 0)
     const second = hostName(kind, tenant, namespace, name, 1)
     if (!REFERRED.has(kind)) return [this.at(kind, tenant, namespace, name, second) === undefined ? first : second]

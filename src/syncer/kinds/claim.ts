@@ -2,18 +2,20 @@
  * Claims for volumes: what is asked for down, the volume up. Volumes of the host are never named by tenants.
  *
  * The PersistentVolume that a tenant sees is made of the claim and its class (`syncer/storage`), so that nothing of the
- * host shows and the manager needs no right to the host's volumes. A claim whose host claim has gone is Lost, as
+ * host shows. storage/retention.ts applies its reclaim policy. A claim whose host claim has gone is Lost, as
  * upstream has it: a new and empty volume in its place would hide that data are gone.
  */
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import { parseQuantity } from '../../machinery/quantity.ts'
 import type { Descriptor, TenantView, Translation, Upward } from '../contract.ts'
 import { mergeDiff } from '../diff.ts'
 import { notOffered } from '../rules/classes.ts'
 import { refusedIn, type Fields } from '../rules/fields.ts'
 import { tenantText } from './event.ts'
 import { hostSource, sourceRefusal, type Source } from '../storage/data-source.ts'
+import { isBinding, matchRetained } from '../storage/matching.ts'
 import { ownVolumeOf } from '../storage/own-volumes.ts'
 import { differs, volumeView } from '../storage/volume-view.ts'
 
@@ -62,8 +64,18 @@ export const claims: Descriptor = {
       host === undefined ? (classOf(claim) ?? view.defaultClass('StorageClass')) : host['spec'].storageClassName
     if (host === undefined) {
       if (ownVolumeOf(claim, view) !== undefined) return { absent: undefined }
-      const why = isBound(claim) ? LOST : (refusals(spec, 'spec')[0] ?? unoffered(claim, className, view))
+      const match = matchRetained('PersistentVolumeClaim', claim, view)
+      // The claim takes over the host claim of a retained volume.
+      if (isBinding(match)) return { absent: undefined }
+      const why = isBound(claim)
+        ? LOST
+        : (match?.blocked ?? refusals(spec, 'spec')[0] ?? unoffered(claim, className, view))
       if (why !== undefined) return { absent: why }
+    } else {
+      const attributes = spec.volumeAttributesClassName as string | undefined
+      const changed = attributes !== undefined && attributes !== host['spec'].volumeAttributesClassName
+      if (changed && view.classOf('VolumeAttributesClass', attributes) !== 'host')
+        return { refused: notOffered(view, 'VolumeAttributesClass', 'volumeAttributesClassName', attributes) }
     }
     const wanted: Record<string, unknown> = {
       accessModes: spec.accessModes,
@@ -74,7 +86,10 @@ export const claims: Descriptor = {
       if (spec[field] !== undefined) wanted[field] = spec[field]
     for (const field of ['dataSource', 'dataSourceRef'] as const) {
       const source = spec[field] as Source | undefined
-      if (source !== undefined) wanted[field] = hostSource(source, namespace, placement)
+      if (source === undefined) continue
+      wanted[field] = host === undefined ? hostSource(source, namespace, view) : host['spec'][field]
+      if (host === undefined && wanted[field] === undefined)
+        return { absent: `spec.${field}: the ${source.kind} "${source.name}" does not exist or is not on the host yet` }
     }
     return {
       object: {
@@ -97,8 +112,9 @@ export const claims: Descriptor = {
 
   change(desired, host, touched = () => true) {
     const spec: Record<string, unknown> = {}
-    const { requests } = desired['spec'].resources ?? {}
-    const change = mergeDiff(host['spec'].resources?.requests ?? {}, requests ?? {})
+    const requests = { ...desired['spec'].resources?.requests }
+    if (isShrinking(desired, host)) requests.storage = host['spec'].resources.requests.storage
+    const change = mergeDiff(host['spec'].resources?.requests ?? {}, requests)
     if (change !== undefined && touched('resources') !== false) spec['resources'] = { requests: change }
     const attributes = desired['spec'].volumeAttributesClassName
     if (attributes !== host['spec'].volumeAttributesClassName && touched('volumeAttributesClassName') === true)
@@ -129,9 +145,26 @@ export const claims: Descriptor = {
   },
 
   lost: (claim, view) =>
-    isBound(claim) && ownVolumeOf(claim, view) === undefined && claim['status']?.phase !== 'Lost'
+    isBound(claim) &&
+    ownVolumeOf(claim, view) === undefined &&
+    claim['status']?.phase !== 'Lost' &&
+    !isBinding(matchRetained('PersistentVolumeClaim', claim, view))
       ? { ...claim['status'], phase: 'Lost' }
       : undefined,
+}
+
+const bytesOf = (quantity: string | undefined): bigint => parseQuantity(quantity ?? '')?.nanos ?? 0n
+
+/**
+ * Whether a claim requests less than its volume has: it was restored from an older backup, or has bound to a larger retained
+ * volume. A request between the capacity and the host's request is different: it recovers from a failed expansion.
+ */
+function isShrinking(claim: KubeObject, host: KubeObject): boolean {
+  const requested = bytesOf(claim['spec'].resources?.requests?.storage)
+  if (requested >= bytesOf(host['spec'].resources?.requests?.storage)) return false
+  // A claim that has just moved between namespaces has a volume and no capacity yet.
+  const capacity = host['status']?.capacity?.storage as string | undefined
+  return capacity === undefined || requested <= bytesOf(capacity)
 }
 
 const LOST =
@@ -140,7 +173,7 @@ const LOST =
 /** Why the host makes no volume for a claim. */
 function unoffered(claim: KubeObject, className: string | undefined, view: TenantView): string | undefined {
   const { volumeName, dataSource, dataSourceRef, volumeAttributesClassName: attributes } = claim['spec']
-  if (volumeName !== undefined) return `spec.volumeName ${NAMES}: name a storage class`
+  if (volumeName !== undefined) return `spec.volumeName ${NAMES}: name a storage class, or a retained volume of this virtual cluster`
   for (const [kind, field, name] of [
     ['StorageClass', 'storageClassName', className],
     ['VolumeAttributesClass', 'volumeAttributesClassName', attributes],
@@ -155,6 +188,9 @@ function unoffered(claim: KubeObject, className: string | undefined, view: Tenan
 
 function statusOf(claim: KubeObject, host: KubeObject, { tenant }: TenantView): KubeObject['status'] {
   const { conditions, ...status } = (host['status'] ?? {}) as KubeObject['status']
+  // Quotas charge the larger of the request and the allocated size.
+  if (isShrinking(claim, host))
+    status.allocatedResources = { ...status.allocatedResources, storage: host['spec'].resources.requests.storage }
   if (conditions === undefined) return status
   const text = (message: string): string => tenantText(message, host, claim, tenant)
   return {

@@ -39,6 +39,7 @@ import { renameReferences } from '../references.ts'
 import { keptTaints } from '../rules/rules.ts'
 import { findSelectorConflict, wallIn } from '../rules/walls.ts'
 import { useOwnVolumes } from '../storage/own-volumes.ts'
+import { findAwaitedClaim, resolveHostName } from '../storage/references.ts'
 
 type Spec = KubeObject['spec']
 
@@ -86,7 +87,14 @@ export const pods: Descriptor = {
     if (!claimDevices(spec, pod, placement) && host === undefined) return { absent: undefined }
     const unmounted = useOwnVolumes(spec, namespace, view)
     if (unmounted !== undefined && host === undefined) return unmounted
-    renameReferences(spec, (_, name) => placement.sealed(namespace, name))
+    const unclaimed = findAwaitedClaim(spec, namespace, view, host)
+    if (unclaimed !== undefined) return unclaimed
+    renameReferences(
+      spec,
+      (kind, name) =>
+        (kind === 'PersistentVolumeClaim' ? resolveHostName(view, kind, namespace, name) : undefined) ??
+        placement.sealed(namespace, name),
+    )
     // After the renaming: token Secrets are host names already.
     projectTokens(pod, spec, view)
     projectTrust(pod, spec, view)

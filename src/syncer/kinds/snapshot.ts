@@ -8,8 +8,11 @@ import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Descriptor, TenantView, Translation, Upward } from '../contract.ts'
 import { notOffered } from '../rules/classes.ts'
+import { getVolumeName } from '../storage/host-storage.ts'
+import { isBinding, matchRetained } from '../storage/matching.ts'
+import { resolveHostName } from '../storage/references.ts'
 import { volumeSnapshots } from '../storage/snapshot-api.ts'
-import { contentName, contentView, differs } from '../storage/volume-view.ts'
+import { contentView, differs } from '../storage/volume-view.ts'
 import { tenantText } from './event.ts'
 
 interface Spec {
@@ -33,14 +36,18 @@ export const snapshots: Descriptor = {
     const { source, volumeSnapshotClassName } = specOf(snapshot)
     const { persistentVolumeClaimName: claim } = source
     let className = host === undefined ? volumeSnapshotClassName : specOf(host).volumeSnapshotClassName
+    const hostClaim = claim && resolveHostName(view, 'PersistentVolumeClaim', namespace, claim)
     if (host === undefined) {
+      const match = matchRetained('VolumeSnapshot', snapshot, view)
+      // The snapshot takes over the host snapshot of a retained content.
+      if (isBinding(match)) return { absent: undefined }
       if (className !== undefined && view.classOf('VolumeSnapshotClass', className) === 'own')
         return { absent: undefined }
       if (isBound(snapshot)) return { absent: LOST }
       if (claim === undefined)
-        return { absent: 'spec.source.volumeSnapshotContentName would name a snapshot of the host: name a claim' }
+        return { absent: match?.blocked ?? 'spec.source.volumeSnapshotContentName would name a snapshot of the host: name a claim, or a retained content of this virtual cluster' }
       className ??= defaultClass(view, namespace, claim)
-      if (className === undefined && view.claim(namespace, claim) === undefined)
+      if (hostClaim === undefined || (className === undefined && view.claim(namespace, claim) === undefined))
         return { absent: `spec.source.persistentVolumeClaimName is ${JSON.stringify(claim)}, which is not there` }
       if (className === undefined || view.classOf('VolumeSnapshotClass', className) !== 'host')
         return { absent: notOffered(view, 'VolumeSnapshotClass', 'volumeSnapshotClassName', className) }
@@ -54,7 +61,7 @@ export const snapshots: Descriptor = {
         },
         spec: {
           ...(className !== undefined && { volumeSnapshotClassName: className }),
-          ...(claim !== undefined && { source: { persistentVolumeClaimName: placement.sealed(namespace, claim) } }),
+          source: host === undefined ? { persistentVolumeClaimName: hostClaim } : specOf(host).source,
         },
       },
     }
@@ -70,6 +77,7 @@ export const snapshots: Descriptor = {
       out.patch = { spec: { volumeSnapshotClassName: className } }
     if (host['status'] === undefined) return out
     const { readyToUse, restoreSize, creationTime, error } = host['status'] as KubeObject
+    const contentName = specOf(snapshot).source.volumeSnapshotContentName ?? getVolumeName('VolumeSnapshot', host)
     const status = {
       ...(readyToUse !== undefined && { readyToUse }),
       ...(restoreSize !== undefined && { restoreSize }),
@@ -77,19 +85,21 @@ export const snapshots: Descriptor = {
       ...(error !== undefined && {
         error: { ...error, message: tenantText(error.message ?? '', host, snapshot, view.tenant) },
       }),
-      ...(isBound(host) && { boundVolumeSnapshotContentName: contentName(snapshot) }),
+      ...(isBound(host) && { boundVolumeSnapshotContentName: contentName }),
     }
     if (!equalJson(status, snapshot['status'] ?? {})) out.status = status
     if (isBound(host)) {
       const of = view.claim(snapshot.metadata.namespace!, specOf(snapshot).source.persistentVolumeClaimName ?? '')
       const content = contentView(snapshot, host, view.class('VolumeSnapshotClass', className ?? ''), of)
+      // A content that the tenant created with this handle has the policy that the tenant wants.
+      content['spec'].deletionPolicy = view.volume(contentName)?.['spec'].deletionPolicy ?? content['spec'].deletionPolicy
       if (differs(view.volume(content.metadata.name!), content)) out.volume = content
     }
     return out
   },
 
-  lost: (snapshot) =>
-    isBound(snapshot) && snapshot['status'].error?.message !== LOST
+  lost: (snapshot, view) =>
+    isBound(snapshot) && !isBinding(matchRetained('VolumeSnapshot', snapshot, view)) && snapshot['status'].error?.message !== LOST
       ? { ...snapshot['status'], readyToUse: false, error: { message: LOST } }
       : undefined,
 }

@@ -39,6 +39,7 @@ type Side = Pick<
   HostSide,
   | 'podOf'
   | 'servers'
+  | 'storage'
   | 'hostAddresses'
   | 'hostName'
   | 'addressRefusal'
@@ -164,6 +165,7 @@ export class Network {
     return {
       servers: () => this.#servers.of(tenant),
       hostAddresses: () => this.#book.now,
+      storage: () => host.storage.forTenant(tenant),
       hostName: (kind, namespace, name) => host.find(kind, tenant, namespace, name)?.metadata.name,
       podOf(namespace, name) {
         const pod = host.informers.Pod.get(tenant.placement.namespace(namespace), name)

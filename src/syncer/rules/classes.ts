@@ -209,7 +209,8 @@ export class Classes {
         Object.keys(KINDS[kind].shown(view)).every(
           (part) => part === 'status' || equalJson(view[part], object[part]),
         ) &&
-        equalJson(view.metadata.annotations, object.metadata.annotations)
+        // Other annotations are the tenant's.
+        classAnnotations(kind).every((key) => view.metadata.annotations![key] === object.metadata.annotations![key])
       if (same) continue
       // A class does not change its controller.
       await client.delete(resource, name, { preconditions: { uid: object.metadata.uid! } }).catch(ignoreGone)

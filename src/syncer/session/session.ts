@@ -17,7 +17,7 @@ import { givesDefinitions } from '../rules/rules.ts'
 import { CertificateRequests } from '../certificates/requests.ts'
 import { certificateKey, certificateUses, parseCertificateKey, type CertificateUse } from '../certificates/use.ts'
 import { ownVolumeOf } from '../storage/own-volumes.ts'
-import { contentName, ownerOf, viewName } from '../storage/volume-view.ts'
+import { contentName, viewName } from '../storage/volume-view.ts'
 import { parseTokenKey, tokenKey, tokenUses, type TokenUse } from '../tokens/use.ts'
 import { parseTrustKey, trustKey, trustUses, type TrustUse } from '../trust-use.ts'
 import { OutdatedPods } from '../rules/outdated.ts'
@@ -164,24 +164,18 @@ export class Session extends View {
   #watchVolumes(events: SessionEvents): void {
     const { PersistentVolumeClaim: claims, VolumeSnapshot: snapshots } = this.informers
     const changed = ({ type, object }: InformerEvent): void => {
-      if (!isView(object)) {
-        if (type === 'add') events.ownVolume(object)
-        return
-      }
-      const { kind, namespace, name } = ownerOf(object)
-      const owner = this.informers[kind].get(namespace, name)
-      if (type === 'delete' && owner !== undefined) events.up(kind, namespace, name)
-      else if (type === 'add' && owner === undefined) events.volume(object.metadata.name!)
+      if (type === 'add' && !isView(object)) events.ownVolume(object)
+      events.volume(object.metadata.name!)
     }
     this.#stops.push(
       claims.onEvent((event) => {
         const { type, object } = event
-        if (type === 'delete') events.volume(viewName(object))
+        if (type === 'delete') events.volume(object['spec'].volumeName ?? viewName(object))
         if (type === 'update' && ownVolumeOf(event.old, this) === undefined && ownVolumeOf(object, this) !== undefined)
           this.#lookAtUsers(object, events)
       }),
       snapshots.onEvent(({ type, object }) => {
-        if (type === 'delete') events.volume(contentName(object))
+        if (type === 'delete') events.volume(object['status']?.boundVolumeSnapshotContentName ?? contentName(object))
       }),
       this.volumes.onEvent(changed),
       this.caches.contents.onEvent(changed),

@@ -28,6 +28,7 @@ import { Pairs } from '../host/pairs.ts'
 import { TenantNodes } from '../nodes/tenant-nodes.ts'
 import { REFERRED } from '../host/host.ts'
 import type { HostRules } from '../rules/rules.ts'
+import type { TenantStorage } from '../storage/host-storage.ts'
 import { tokenKey, type TokenUse } from '../tokens/use.ts'
 import { Usage } from '../usage.ts'
 import { defaultWalls, rulesWithin, type Walls } from '../rules/walls.ts'
@@ -42,6 +43,7 @@ export interface HostSide {
   /** Names of the extended resources that they have. */
   resources(): ReadonlySet<string>
   servers(): readonly Server[]
+  storage(): TenantStorage
   hostAddresses(): HostAddresses
   /** See TenantView. */
   linkedServices(namespace: string): readonly LinkedService[]
@@ -206,6 +208,14 @@ export class View implements TenantView {
 
   claim(namespace: string, name: string): KubeObject | undefined {
     return this.informers.PersistentVolumeClaim.get(namespace, name)
+  }
+
+  snapshot(namespace: string, name: string): KubeObject | undefined {
+    return this.informers.VolumeSnapshot.get(namespace, name)
+  }
+
+  get storage(): TenantStorage {
+    return this.#host.storage()
   }
 
   volume(name: string): KubeObject | undefined {

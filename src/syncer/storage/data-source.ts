@@ -4,8 +4,8 @@
  */
 import type { TenantView } from '../contract.ts'
 import { isOffered } from '../kinds/custom.ts'
-import type { Placement } from '../placement.ts'
 import { offersGateways } from '../rules/rules.ts'
+import { resolveHostName } from './references.ts'
 import { SNAPSHOTS } from './snapshot-api.ts'
 
 /** As `dataSource` and `dataSourceRef` have it. */
@@ -19,15 +19,19 @@ export interface Source {
 const isClaim = ({ apiGroup, kind }: Source): boolean => (apiGroup ?? '') === '' && kind === 'PersistentVolumeClaim'
 const isSnapshot = ({ apiGroup, kind }: Source): boolean => apiGroup === SNAPSHOTS && kind === 'VolumeSnapshot'
 
-/** A source under its name on the host. @param own the namespace of the claim */
-export function hostSource(source: Source, own: string, placement: Placement): object {
+/**
+ * Returns a source under its name on the host, or undefined while that name is unknown.
+ *
+ * @param own the namespace of the claim
+ */
+export function hostSource(source: Source, own: string, view: TenantView): object | undefined {
   const { apiGroup, kind, name, namespace } = source
   const of = namespace || own
-  return {
-    ...(apiGroup !== undefined && { apiGroup }),
-    kind,
-    name: isClaim(source) || isSnapshot(source) ? placement.sealed(of, name) : placement.name(of, name),
-  }
+  const hostName =
+    isClaim(source) || isSnapshot(source)
+      ? resolveHostName(view, isClaim(source) ? 'PersistentVolumeClaim' : 'VolumeSnapshot', of, name)
+      : view.tenant.placement.name(of, name)
+  return hostName === undefined ? undefined : { ...(apiGroup !== undefined && { apiGroup }), kind, name: hostName }
 }
 
 /** Why the host makes no volume out of a source; undefined: it does. @param own the namespace of the claim */

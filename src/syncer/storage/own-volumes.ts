@@ -6,7 +6,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import type { TenantView } from '../contract.ts'
 import { POD_FIELDS } from '../kinds/pod/fields.ts'
 import { isView } from '../rules/classes.ts'
-import { ownerOf } from './volume-view.ts'
+import { resolveContent } from './matching.ts'
 
 type Operator = Pick<TenantView, 'rules' | 'walls'>
 
@@ -43,9 +43,11 @@ export function inlineOf(
 }
 
 /** Why a volume, or the content of a snapshot, that a tenant has made is good for nothing; undefined: it is of use. */
-export function uselessness(volume: KubeObject, operator: Operator): string | undefined {
-  if (ownerOf(volume).kind === 'VolumeSnapshot')
-    return 'no snapshot gets this content: it would name one of the host; make a VolumeSnapshot of a claim'
+export function uselessness(volume: KubeObject, operator: Operator & Pick<TenantView, 'volume'>): string | undefined {
+  if (volume.kind === 'VolumeSnapshotContent')
+    return resolveContent(volume, operator) === undefined
+      ? 'no snapshot gets this content: spec.source.snapshotHandle must be the handle of a retained VolumeSnapshotContent of this virtual cluster; or make a VolumeSnapshot of a claim'
+      : undefined
   const inline = inlineOf(volume, operator)
   return 'refused' in inline ? `no pod can use this volume: ${inline.refused}` : undefined
 }

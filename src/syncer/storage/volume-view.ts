@@ -7,6 +7,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { parseQuantity } from '../../machinery/quantity.ts'
 import { annotations } from '../identity.ts'
 import { isView } from '../rules/classes.ts'
+import { getVolumeName } from './host-storage.ts'
 import { SNAPSHOTS } from './snapshot-api.ts'
 
 /** Stands for provisioners whose names are none of a CSI driver. */
@@ -24,7 +25,7 @@ export const viewName = ({ metadata }: KubeObject): string => `pvc-${metadata.ui
 export function volumeView(claim: KubeObject, host: KubeObject, storageClass: KubeObject | undefined): KubeObject {
   const { accessModes, capacity } = host['status']
   const provisioner = String(storageClass?.['provisioner'] ?? '')
-  const name = viewName(claim)
+  const name = getVolumeName('PersistentVolumeClaim', host)
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
@@ -74,7 +75,7 @@ export function contentView(
   claim: KubeObject | undefined,
 ): KubeObject {
   const { readyToUse = false, restoreSize } = host['status'] as { readyToUse?: boolean; restoreSize?: string }
-  const name = contentName(snapshot)
+  const name = getVolumeName('VolumeSnapshot', host)
   const { uid, namespace, name: of } = snapshot.metadata
   return {
     apiVersion: `${SNAPSHOTS}/v1`,
@@ -83,7 +84,7 @@ export function contentView(
     spec: {
       deletionPolicy: snapshotClass?.['deletionPolicy'] ?? 'Delete',
       driver: snapshotClass?.['driver'] ?? DRIVER,
-      source: claim === undefined ? { snapshotHandle: name } : { volumeHandle: viewName(claim) },
+      source: claim === undefined ? { snapshotHandle: name } : { volumeHandle: claim['spec'].volumeName ?? viewName(claim) },
       ...(snapshotClass !== undefined && { volumeSnapshotClassName: snapshotClass.metadata.name! }),
       volumeSnapshotRef: { apiVersion: `${SNAPSHOTS}/v1`, kind: 'VolumeSnapshot', namespace, name: of, uid },
     },
@@ -99,7 +100,7 @@ const bytesOf = (text: string): number => Number((parseQuantity(text)?.nanos ?? 
 
 /** Whose a view is. */
 export function ownerOf({ spec }: KubeObject) {
-  const { claimRef, volumeSnapshotRef } = spec as Readonly<Record<string, { [field: string]: string } | undefined>>
+  const { claimRef, volumeSnapshotRef } = (spec ?? {}) as Readonly<Record<string, { [field: string]: string } | undefined>>
   const { namespace = '', name = '', uid } = claimRef ?? volumeSnapshotRef ?? {}
   const kind = volumeSnapshotRef === undefined ? 'PersistentVolumeClaim' : 'VolumeSnapshot'
   return { kind, namespace, name, uid } as const

@@ -1,25 +1,22 @@
-/** Writes tenants' views of volumes, and of the contents of snapshots. */
-import type { Informer, Resource } from '../../client/contract.ts'
+/** Writes the PersistentVolumes and VolumeSnapshotContents that mirror the storage of the host. */
+import type { Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import { isView } from '../rules/classes.ts'
 import type { Session } from '../session/session.ts'
+import type { StorageKind } from './host-storage.ts'
 import { volumeSnapshotContents } from './snapshot-api.ts'
 import { ownerOf } from './volume-view.ts'
 
-const resourceOf = (view: KubeObject): Resource =>
-  ownerOf(view).kind === 'VolumeSnapshot' ? volumeSnapshotContents : resources.persistentvolumes
-/** Views of both kinds have names of their own. */
-const cacheOf = ({ volumes, caches }: Session, name: string): Informer =>
-  volumes.get('', name) === undefined ? caches.contents : volumes
+export const getVolumeResource = (kind: StorageKind): Resource =>
+  kind === 'VolumeSnapshot' ? volumeSnapshotContents : resources.persistentvolumes
 
-/** Makes a tenant's volume what it should show. */
+/** Creates a mirrored volume or content, or updates its capacity and status. The tenant owns the policy. */
 export async function showVolume(session: Session, view: KubeObject): Promise<void> {
   const { client } = session.tenant
   const name = view.metadata.name!
-  const resource = resourceOf(view)
-  const there = cacheOf(session, name).get('', name)
+  const resource = getVolumeResource(ownerOf(view).kind)
+  const there = session.volume(name)
   const { capacity } = view['spec']
   try {
     if (there === undefined) await client.create(resource, view)
@@ -30,27 +27,48 @@ export async function showVolume(session: Session, view: KubeObject): Promise<vo
       })
     await client.patch(resource, name, { type: 'merge', body: { status: view['status'] } }, { subresource: 'status' })
   } catch (error) {
-    // This cache was behind.
+    // The cache was behind.
     if (!isReason(error, 'AlreadyExists')) throw error
   }
 }
 
-/** Takes a view away whose claim or snapshot has gone. */
-export async function dropVolume(session: Session, name: string): Promise<void> {
-  const { client } = session.tenant
-  const view = cacheOf(session, name).get('', name)
-  if (view === undefined || !isView(view)) return
-  const owner = ownerOf(view)
-  if (session.informers[owner.kind].get(owner.namespace, owner.name)?.metadata.uid === owner.uid) return
-  const { uid } = view.metadata
-  const resource = resourceOf(view)
-  try {
-    // As long as it is bound, its protection holds it.
-    const body = { metadata: { uid }, status: { phase: 'Released' } }
-    if (owner.kind === 'PersistentVolumeClaim')
-      await client.patch(resource, name, { type: 'merge', body }, { subresource: 'status' })
-    await client.delete(resource, name, { preconditions: { uid: uid! } })
-  } catch (error) {
-    if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
+/**
+ * Sets the phase of a mirrored volume that has not changed since it was read. A content has no phase.
+ *
+ * @throws StatusError Conflict or NotFound
+ */
+export async function setPhase(session: Session, volume: KubeObject, phase: string, message?: string): Promise<KubeObject> {
+  if (ownerOf(volume).kind === 'VolumeSnapshot' || volume['status']?.phase === phase) return volume
+  const { name, uid, resourceVersion } = volume.metadata
+  const body = { metadata: { uid, resourceVersion }, status: { phase, message: message ?? null } }
+  return session.tenant.client.patch(resources.persistentvolumes, name!, { type: 'merge', body }, { subresource: 'status' })
+}
+
+/**
+ * Deletes a mirrored volume or content that has not changed since it was read, so that a late `Retain` wins.
+ *
+ * @throws StatusError Conflict or NotFound
+ */
+export async function deleteVolume(session: Session, volume: KubeObject): Promise<void> {
+  // The protection finalizer holds a volume as long as its phase is Bound.
+  const { name, uid, resourceVersion, deletionTimestamp } = (await setPhase(session, volume, 'Released')).metadata
+  if (deletionTimestamp !== undefined) return
+  const preconditions = { uid: uid!, resourceVersion: resourceVersion! }
+  await session.tenant.client.delete(getVolumeResource(ownerOf(volume).kind), name!, { preconditions })
+}
+
+/**
+ * Records on a volume or content that it is bound to a claim or snapshot.
+ *
+ * @throws StatusError Conflict if another claim was faster
+ */
+export async function recordBinding(session: Session, kind: StorageKind, target: KubeObject, owner: KubeObject): Promise<void> {
+  const { namespace, name, uid } = owner.metadata
+  if (ownerOf(target).uid === uid) return
+  const reference = { apiVersion: owner.apiVersion, kind, namespace, name, uid, resourceVersion: null }
+  const body = {
+    metadata: { uid: target.metadata.uid, resourceVersion: target.metadata.resourceVersion },
+    spec: kind === 'VolumeSnapshot' ? { volumeSnapshotRef: reference } : { claimRef: reference },
   }
+  await session.tenant.client.patch(getVolumeResource(kind), target.metadata.name!, { type: 'merge', body })
 }
