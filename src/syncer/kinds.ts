@@ -1,5 +1,6 @@
 /** The kinds that go down, by name. */
 import type { Descriptor } from './contract.ts'
+import { withGenerationCheck } from './generation.ts'
 import { budgets } from './kinds/budget.ts'
 import { claims } from './kinds/claim.ts'
 import { configMaps, secrets } from './kinds/config.ts'
@@ -28,11 +29,11 @@ export const descriptors = {
   EndpointSlice: endpointSlices,
   NetworkPolicy: networkPolicies,
   Ingress: ingresses,
-  Gateway: gateways,
-  HTTPRoute: httpRoutes,
-  GRPCRoute: grpcRoutes,
-  TLSRoute: tlsRoutes,
-  TCPRoute: tcpRoutes,
+  Gateway: withGenerationCheck(gateways),
+  HTTPRoute: withGenerationCheck(httpRoutes),
+  GRPCRoute: withGenerationCheck(grpcRoutes),
+  TLSRoute: withGenerationCheck(tlsRoutes),
+  TCPRoute: withGenerationCheck(tcpRoutes),
   ReferenceGrant: referenceGrants,
   VolumeSnapshot: snapshots,
   ResourceClaim: deviceClaims,
@@ -61,7 +62,7 @@ export function kindsOf({ customResources }: Pick<HostRules, 'customResources'>)
 function withCustom(rules: CustomRules): Kinds {
   const all: Record<string, Descriptor> = { ...descriptors }
   for (const [definition, rule] of Object.entries(rules))
-    all[definition] = withAnnotationChecks(customKind(definition, rule))
+    all[definition] = withGenerationCheck(withAnnotationChecks(customKind(definition, rule)))
   // What is known by its definition stands in every record of kinds, as those above do.
   const custom = Object.keys(rules) as SyncedKind[]
   return {

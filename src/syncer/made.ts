@@ -4,13 +4,16 @@
  */
 import { ifThere } from '../client/failure.ts'
 import { resources } from '../client/resources.ts'
-import { apiVersionOf, type KubeObject, type OwnerReference } from '../machinery/object.ts'
+import { parseJson } from '../machinery/codec/json.ts'
+import { apiVersionOf, type KubeObject, type OwnerReference, type StringMap } from '../machinery/object.ts'
 import type { Made } from './contract.ts'
 import { mergeDiff } from './diff.ts'
 import type { Complain } from './down.ts'
 import type { Host } from './host/host.ts'
 import { annotations, DOMAIN, marks } from './identity.ts'
+import { tenantText } from './kinds/event.ts'
 import type { SyncedKind } from './kinds.ts'
+import { labelKey } from './metadata.ts'
 import type { Session } from './session/session.ts'
 
 const VIEW = 'host'
@@ -18,6 +21,10 @@ const VIEW = 'host'
 const MADE = `${DOMAIN}/made-for`
 /** On the copy: the resourceVersion of the host's Secret. */
 export const SOURCE = `${DOMAIN}/source-version`
+/** On the copy: the keys of the labels and annotations that came from the host, as JSON. All others are the tenant's. */
+export const COPIED_KEYS_ANNOTATION = `${DOMAIN}/copied-keys`
+/** Keys that describe the host's Secret to the syncer or to kubectl. The second would expose the manifest on the host. */
+const HOST_ONLY_KEY = /^([^/]+\.)?tenantry\.dev\/|^kubectl\.kubernetes\.io\/last-applied-configuration$/
 
 /** One object of a tenant on both sides. */
 export interface Pair {
@@ -57,21 +64,51 @@ export async function copyMade(host: Host, pair: Pair, made: readonly Made[], co
       )
       continue
     }
+    const labels = withoutHostKeys(secret.metadata.labels, (value) => value)
+    // Some controllers copy the labels of the object, whose keys may be different on the host.
+    for (const key of Object.keys(object.metadata.labels ?? {})) {
+      const value = secret.metadata.labels?.[labelKey(session, key)]
+      if (typeof value === 'string' && !HOST_ONLY_KEY.test(key)) labels[key] = value
+    }
+    const copied = withoutHostKeys(secret.metadata.annotations, (value) => tenantText(value, twin, object, session.tenant))
     const notes = {
+      ...copied,
+      [COPIED_KEYS_ANNOTATION]: JSON.stringify({ labels: Object.keys(labels), annotations: Object.keys(copied) }),
       [annotations.view]: VIEW,
       [annotations.revision]: twin.metadata.resourceVersion!,
       [SOURCE]: secret.metadata.resourceVersion!,
     }
     const { client } = session.tenant
     if (there === undefined) {
-      const metadata = { name, namespace, annotations: notes, ownerReferences: [ownedBy(object)] }
+      const metadata = { name, namespace, labels, annotations: notes, ownerReferences: [ownedBy(object)] }
       const copy = { apiVersion: 'v1', kind: 'Secret', metadata, type: secret['type'], data: secret['data'] }
       await client.create(resources.secrets, copy, { namespace })
     } else {
       const data = mergeDiff(there['data'] ?? {}, secret['data'] ?? {})
-      const body = { metadata: { uid: there.metadata.uid, annotations: notes }, ...(data !== undefined && { data }) }
+      const metadata = {
+        uid: there.metadata.uid,
+        labels: { ...removeCopied(there, 'labels'), ...labels },
+        annotations: { ...removeCopied(there, 'annotations'), ...notes },
+      }
+      const body = { metadata, ...(data !== undefined && { data }) }
       await client.patch(resources.secrets, name, { type: 'merge', body }, { namespace })
     }
+  }
+}
+
+function withoutHostKeys(map: StringMap | undefined, translate: (value: string) => string): StringMap {
+  const entries = Object.entries(map ?? {}).filter(([key]) => !HOST_ONLY_KEY.test(key))
+  return Object.fromEntries(entries.map(([key, value]) => [key, translate(value)]))
+}
+
+/** Returns the merge patch that removes the labels or annotations that an earlier sync copied. */
+function removeCopied({ metadata }: KubeObject, section: 'labels' | 'annotations'): Record<string, null> {
+  try {
+    const keys = parseJson(metadata.annotations?.[COPIED_KEYS_ANNOTATION] ?? '{}') as Record<string, string[]>
+    return Object.fromEntries((keys[section] ?? []).map((key) => [key, null]))
+  } catch {
+    // The tenant can write anything into the annotation.
+    return {}
   }
 }
 

@@ -1,6 +1,8 @@
 /** Objects of a backup as they go back into a cluster: what the host has of them decides how they are. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { INTERNAL, type Item } from './format.ts'
+import { withoutAddresses } from './services.ts'
+import { findVolumeKind, isRetainedVolume, keepExpansion, restoreVolume } from './storage.ts'
 
 export interface Manner {
   /** Another cluster than the one that was saved: with keys of its own. */
@@ -9,6 +11,8 @@ export interface Manner {
   readonly newVolumes: boolean
   /** Pods that the cluster has now run on the host. */
   readonly running: boolean
+  /** Whether the host assigns the addresses of Services. @default false */
+  readonly hostedServices?: boolean
 }
 
 /**
@@ -25,9 +29,19 @@ export function broughtBack(
   if (object === null) return null
   if (key.startsWith(INTERNAL)) return manner.copy ? null : object
   if (key.startsWith('core/pods/')) return pod(object, manner.running ? now() : undefined)
-  if (key.startsWith('core/persistentvolumeclaims/') && manner.newVolumes) return unbound(object)
+  if (key.startsWith('core/persistentvolumeclaims/'))
+    return keepExpansion(manner.newVolumes ? unbound(object) : object, now())
+  if (key.startsWith('core/services/') && manner.copy && manner.hostedServices === true) return withoutAddresses(object)
+  const volumeKind = findVolumeKind(key)
+  if (volumeKind !== undefined) return restoreVolume(volumeKind, object, now(), manner.copy)
   if (key.startsWith('core/secrets/') && manner.copy) return withoutToken(object)
   return object
+}
+
+/** Whether an object that is newer than the backup stays. Only the tenant gives up retained data, by deleting its volume. */
+export function survivesRestore(key: string, current: () => KubeObject): boolean {
+  const kind = findVolumeKind(key)
+  return kind !== undefined && isRetainedVolume(kind, current())
 }
 
 /**

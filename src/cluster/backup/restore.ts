@@ -12,7 +12,7 @@ import type { BaseEntry, Entry, Range, Store, Write } from '../../store/contract
 import { compareKeys } from '../../store/key.ts'
 import { partsOf } from './file.ts'
 import { broken, INTERNAL, type Item } from './format.ts'
-import { broughtBack, type Manner } from './objects.ts'
+import { broughtBack, survivesRestore, type Manner } from './objects.ts'
 import { isBase } from './take.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
@@ -118,7 +118,7 @@ class Return {
     const { key } = entry
     if (key.startsWith(INTERNAL)) return undefined
     if (item === undefined) {
-      if (isBase(entry)) return undefined
+      if (isBase(entry) || survivesRestore(key, () => objectOf(entry))) return undefined
       const base = this.#base.get(key)
       return base === undefined
         ? gone(entry)

@@ -11,6 +11,7 @@ import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Descriptor, Made, Tenant, TenantView, Translation } from '../contract.ts'
 import { mergeDiff } from '../diff.ts'
+import { translateGenerations } from '../generation.ts'
 import type { CustomRule, CustomRules } from '../rules/custom.ts'
 import { matches } from '../rules/rules.ts'
 import { isShown } from '../identity.ts'
@@ -114,9 +115,8 @@ export function customKind(definition: string, rule: CustomRule): Descriptor {
 
     toTenant(object, host, view) {
       const made = madeBy(object, view)
-      const status = inTenantsWords(host['status'], (text) => tenantText(text, host, object, view.tenant)) as
-        | object
-        | undefined
+      const renamed = inTenantsWords(host['status'], (text) => tenantText(text, host, object, view.tenant))
+      const status = translateGenerations(renamed, host, object) as object | undefined
       const due = made.filter((one) => !view.hasCopy(object.metadata.namespace!, one, host))
       return {
         ...(status !== undefined && !equalJson(status, object['status']) && { status }),

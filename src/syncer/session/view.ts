@@ -7,7 +7,7 @@ import type { Node } from '../../controllers/objects.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { labelSelectorOf, matchesLabels, type LabelSelectorObject } from '../../machinery/selector/labels.ts'
 import type { Made, Tenant, TenantView } from '../contract.ts'
-import { SOURCE } from '../made.ts'
+import { COPIED_KEYS_ANNOTATION, SOURCE } from '../made.ts'
 import { Caches } from '../host/caches.ts'
 import { classAnnotations, isView, type ClassKind } from '../rules/classes.ts'
 import { kindsOf, type Kinds, type SyncedKind } from '../kinds.ts'
@@ -155,6 +155,8 @@ export class View implements TenantView {
   hasCopy(namespace: string, made: Made, { metadata }: KubeObject): boolean {
     const notes = this.get('Secret', namespace, made.name)?.metadata.annotations
     if (notes?.[annotations.revision] !== metadata.resourceVersion) return false
+    // Earlier releases copied no labels.
+    if (notes?.[COPIED_KEYS_ANNOTATION] === undefined) return false
     const source = this.#host.secretVersion(metadata.namespace!, made.host)
     return source === undefined || notes?.[SOURCE] === source
   }

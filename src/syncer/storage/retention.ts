@@ -16,6 +16,7 @@ import type { Host } from '../host/host.ts'
 import type { Namespaces } from '../host/namespaces.ts'
 import { annotations, identityOf, marks } from '../identity.ts'
 import type { Queues } from '../pace/queues.ts'
+import { BlockedError, delayed, REPLACING, type Blocker } from '../pending/blocker.ts'
 import { isView } from '../rules/classes.ts'
 import type { Session } from '../session/session.ts'
 import { createRetainedAnnotations, getVolumeName, isRetained, STORAGE_KINDS, type StorageKind } from './host-storage.ts'
@@ -54,16 +55,16 @@ export class Retention {
   }
 
   /** Releases or takes over the host object of a claim or snapshot. Returns undefined if the ordinary sync applies. */
-  syncOwner(session: Session, kind: StorageKind, namespace: string, name: string): Promise<void> | undefined {
+  syncOwner(session: Session, kind: StorageKind, namespace: string, name: string): Promise<Blocker | undefined> | undefined {
     const { host, queues } = this.#options
     const object = session.get(kind, namespace, name)
     const current = host.find(kind, session.tenant, namespace, name)
-    const retryOnConflict = (error: unknown): void => {
+    const retryOnConflict = (error: unknown): undefined => {
       if (!isReason(error, 'Conflict')) throw error
       queues.edited(session, kind, namespace, name)
     }
     if (current !== undefined && identityOf(current)!.uid !== object?.metadata.uid)
-      return this.#release(session, kind, current).catch(retryOnConflict)
+      return this.#release(session, kind, current).then(() => object && REPLACING, retryOnConflict)
     if (object === undefined || object.metadata.deletionTimestamp !== undefined) return undefined
     if (current !== undefined && (kind === 'VolumeSnapshot' || current['spec'].volumeName !== undefined)) return undefined
     const match = matchRetained(kind, object, session)
@@ -71,7 +72,7 @@ export class Retention {
     if (current === undefined) return this.#bind(session, kind, object, match).catch(retryOnConflict)
     // The host claim has no volume yet, so the volume that the tenant has reserved for the claim can replace it.
     if (!isReservedFor(match.volume, object)) return undefined
-    return host.delete(host.resource(kind), current, { unchanged: true }).catch(retryOnConflict)
+    return host.delete(host.resource(kind), current, { unchanged: true }).then(() => REPLACING, retryOnConflict)
   }
 
   /** Updates the phase of a mirrored volume or content, or deletes it if nothing retains it. */
@@ -118,12 +119,12 @@ export class Retention {
   }
 
   /** Gives a retained host object the identity of the claim or snapshot that binds to its volume or content. */
-  async #bind(session: Session, kind: StorageKind, owner: KubeObject, { volume, target }: Binding): Promise<void> {
+  async #bind(session: Session, kind: StorageKind, owner: KubeObject, { volume, target }: Binding): Promise<Blocker | undefined> {
     const { host } = this.#options
     const { tenant } = session
     const sources = session.storage.listByVolume(kind, volume.metadata.name!)
     // The release of the previous owner enqueues this object again.
-    if (!sources.every(isRetained)) return
+    if (!sources.every(isRetained)) return delayed(`the object waits until the previous owner of ${volume.kind} ${volume.metadata.name} has released it`)
     await recordBinding(session, kind, target, owner)
     if (target !== volume) {
       const patch = { type: 'merge', body: { status: volume['status'] } } as const
@@ -137,10 +138,11 @@ export class Retention {
       annotations: { ...marks(owner, tenant).annotations, [annotations.revision]: owner.metadata.resourceVersion },
     }
     await host.patch(host.resource(kind), object, 'merge', { metadata })
+    return undefined
   }
 
   async #move(session: Session, claim: KubeObject, sources: readonly KubeObject[]): Promise<KubeObject> {
-    const { host, namespaces, complain } = this.#options
+    const { host, namespaces } = this.#options
     try {
       await namespaces.ensure(session, claim.metadata.namespace!)
       return await moveVolume(host, session.tenant, claim, sources)
@@ -149,7 +151,7 @@ export class Retention {
         const volume = `the PersistentVolume ${getVolumeName('PersistentVolumeClaim', sources[0]!)}`
         const origin = identityOf(sources[0]!)!.namespace
         const message = `${volume} cannot move from the namespace ${origin}, because the host rejects the move (${error.reason}): claim it in ${origin}, or ask the host administrator to check the manager's log and its permission to get and patch persistentvolumes`
-        complain(session, claim, 'NotSynced', message)
+        throw new BlockedError({ reason: 'SyncError', message }, error)
       }
       throw error
     }
