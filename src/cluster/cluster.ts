@@ -264,12 +264,18 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   }
 }
 
-async function rangeOf({ runtime, id, seen, incoming, serviceHost }: ClusterOptions, serviceCidr: string): Promise<Range> {
+async function rangeOf(
+  { runtime, id, seen, incoming, serviceHost }: ClusterOptions,
+  serviceCidr: string,
+): Promise<Range> {
   const { store } = runtime
   if (incoming === undefined) return openRange(store, id, serviceCidr)
   const { restore } = await import('./backup/restore.ts')
   const base = bootstrapEntries({ serviceCidr })
-  const range = await restore({ store, id, base, seen: seen?.revision ?? 0 }, { ...incoming, hostedServices: serviceHost !== undefined })
+  const range = await restore(
+    { store, id, base, seen: seen?.revision ?? 0 },
+    { ...incoming, hostedServices: serviceHost !== undefined },
+  )
   await incoming.done?.()
   return range
 }

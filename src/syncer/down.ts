@@ -92,7 +92,9 @@ export class Down {
   }
 
   async sync(session: Session, kind: SyncedKind, namespace: string, name: string): Promise<Outcome> {
-    const retention = isStorageKind(kind) ? this.#options.retention.syncOwner(session, kind, namespace, name) : undefined
+    const retention = isStorageKind(kind)
+      ? this.#options.retention.syncOwner(session, kind, namespace, name)
+      : undefined
     if (retention !== undefined) return retention
     const { tenant } = session
     const object = session.get(kind, namespace, name)

@@ -70,7 +70,9 @@ export async function copyMade(host: Host, pair: Pair, made: readonly Made[], co
       const value = secret.metadata.labels?.[labelKey(session, key)]
       if (typeof value === 'string' && !HOST_ONLY_KEY.test(key)) labels[key] = value
     }
-    const copied = withoutHostKeys(secret.metadata.annotations, (value) => tenantText(value, twin, object, session.tenant))
+    const copied = withoutHostKeys(secret.metadata.annotations, (value) =>
+      tenantText(value, twin, object, session.tenant),
+    )
     const notes = {
       ...copied,
       [COPIED_KEYS_ANNOTATION]: JSON.stringify({ labels: Object.keys(labels), annotations: Object.keys(copied) }),

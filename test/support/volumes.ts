@@ -50,7 +50,11 @@ export class VolumeUser {
 
   async #findOnHost(resource: typeof claims, { metadata }: KubeObject): Promise<KubeObject | undefined> {
     const { items } = await this.#host.list(resource)
-    return items.find((one) => one.metadata.annotations?.['tenantry.dev/uid'] === metadata.uid && one.metadata.annotations?.['tenantry.dev/name'] === metadata.name)
+    return items.find(
+      (one) =>
+        one.metadata.annotations?.['tenantry.dev/uid'] === metadata.uid &&
+        one.metadata.annotations?.['tenantry.dev/name'] === metadata.name,
+    )
   }
 
   async hostClaim(name: string, namespace = 'default'): Promise<KubeObject | undefined> {
@@ -85,7 +89,10 @@ export class VolumeUser {
   }
 
   async reachesPhase(volume: string, phase: string): Promise<void> {
-    await eventually(`volume ${volume} is ${phase}`, async () => (await this.#tenant.get(volumes, volume))['status'].phase === phase)
+    await eventually(
+      `volume ${volume} is ${phase}`,
+      async () => (await this.#tenant.get(volumes, volume))['status'].phase === phase,
+    )
   }
 
   /** Waits until a pod runs, and returns the host volume that it mounts. */
@@ -95,7 +102,9 @@ export class VolumeUser {
       return now['status'].phase === 'Running' && now
     })
     const { metadata, spec } = (await this.#findOnHost(pods, pod))!
-    const claim = await this.#host.get(claims, spec.volumes[0].persistentVolumeClaim.claimName, { namespace: metadata.namespace! })
+    const claim = await this.#host.get(claims, spec.volumes[0].persistentVolumeClaim.claimName, {
+      namespace: metadata.namespace!,
+    })
     return claim['spec'].volumeName as string
   }
 }

@@ -126,6 +126,26 @@ for (const placement of ['namespaces', 'single'] as const)
     await rotate('rotated')
     await arrives('rotated')
 
+    // Labels and annotations follow the host's; those that the tenant has added stay.
+    const relabel = (of: Client, name: string, place: { namespace: string }, labels: object) =>
+      of.patch(resources.secrets, name, { type: 'merge', body: { metadata: { labels, annotations: labels } } }, place)
+    await relabel(client, 'web-tls', at, { mine: 'yes' })
+    for (const [change, expected] of [
+      [{ use: 'login' }, { mine: 'yes', use: 'login' }],
+      [
+        { use: null, tier: 'web' },
+        { mine: 'yes', tier: 'web' },
+      ],
+    ] as const) {
+      await relabel(host.client, secretName, where, change)
+      await eventually('the labels arrive', async () => {
+        const { labels, annotations } = (await read(client, 'web-tls', at))!.metadata
+        assert.deepEqual({ ...labels }, expected)
+        assert.partialDeepStrictEqual({ ...annotations }, expected)
+        return true
+      })
+    }
+
     // Made anew, as a program does that replaces it.
     await host.client.delete(resources.secrets, secretName, where)
     await host.client.create(resources.secrets, secret(secretName, 'second'), where)

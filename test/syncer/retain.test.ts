@@ -1,6 +1,8 @@
 /** `Retain` on the volumes and snapshot contents that a virtual cluster mirrors from its host. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
+import { HttpsClient } from '../../src/client/https.ts'
+import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
 import type { HostCluster, KubeObject, Resource, TestVirtualCluster } from '../../src/index.ts'
 import { SNAPSHOTS, volumeSnapshotClasses, volumeSnapshotContents, volumeSnapshots } from '../../src/syncer/storage/snapshot-api.ts' // prettier-ignore
@@ -15,6 +17,7 @@ for (const placement of ['namespaces', 'single'] as const) {
   suite(`retained storage, placement ${placement}`, () => {
     let host: HostCluster
     let tenant: TestVirtualCluster
+    let client: HttpsClient
     let user: VolumeUser
     before(async () => {
       host = await createCluster({ nodes: 1 })
@@ -29,32 +32,41 @@ for (const placement of ['namespaces', 'single'] as const) {
         deletionPolicy: 'Delete',
       })
       tenant = await createVirtualCluster({ host, name: 'acme', placement })
-      user = new VolumeUser(tenant.client, host.client)
-      await eventually('the classes are mirrored', () => tenant.client.get(volumeSnapshotClasses, 'daily'))
+      // Admission exempts the in-process client.
+      client = new HttpsClient(parseKubeconfig(tenant.kubeconfig))
+      user = new VolumeUser(client, host.client)
+      await eventually('the classes are mirrored', () => client.get(volumeSnapshotClasses, 'daily'))
     })
     after(async () => {
+      await client.close()
       await tenant[Symbol.asyncDispose]()
       for (const resource of [claims, volumeSnapshots])
         assert.deepEqual((await host.client.list(resource)).items, [], 'retained data goes with the virtual cluster')
       await host[Symbol.asyncDispose]()
     })
 
-    const patch = (resource: Resource, name: string, body: object) => tenant.client.patch(resource, name, { type: 'merge', body })
+    const patch = (resource: Resource, name: string, body: object) =>
+      client.patch(resource, name, { type: 'merge', body })
     const isGone = (what: string, get: () => Promise<unknown>) =>
-      eventually(`${what} is gone`, () => get().then(() => false, (error: { code: number }) => error.code === 404))
+      eventually(`${what} is gone`, () =>
+        get().then(
+          () => false,
+          (error: { code: number }) => error.code === 404,
+        ),
+      )
     const warned = (name: string, text: string) =>
       eventually(`a warning on ${name}: ${text}`, async () =>
-        (await tenant.client.list(resources.events)).items.some(
+        (await client.list(resources.events)).items.some(
           (event) => event['involvedObject'].name === name && event['message'].includes(text),
         ),
       )
     const createNamespace = (name: string) =>
-      tenant.client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
+      client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
 
     test('a retained volume keeps its data until the tenant deletes the volume', async () => {
       const { volume, hostVolume } = await user.retain('kept')
       assert.equal((await host.client.get(volumes, hostVolume))['status'].phase, 'Bound')
-      await tenant.client.delete(volumes, volume)
+      await client.delete(volumes, volume)
       await isGone('the host volume', () => host.client.get(volumes, hostVolume))
     })
 
@@ -62,41 +74,49 @@ for (const placement of ['namespaces', 'single'] as const) {
       const { volume, hostVolume } = await user.retain('regret')
       await patch(volumes, volume, { spec: { persistentVolumeReclaimPolicy: 'Delete' } })
       await isGone('the host volume', () => host.client.get(volumes, hostVolume))
-      await isGone('the volume', () => tenant.client.get(volumes, volume))
+      await isGone('the volume', () => client.get(volumes, volume))
     })
 
     test('a volume of a class with Retain is released without an edit', async () => {
       const { volume } = await user.bind(claimOf('safe', { storageClassName: 'safe' }))
-      await tenant.client.delete(claims, 'safe', at)
+      await client.delete(claims, 'safe', at)
       await user.reachesPhase(volume, 'Released')
     })
 
     test('a claim binds to a released volume once claimRef is cleared, and its waiting pod mounts the data', async () => {
       const { volume, hostVolume } = await user.retain('first', '2Gi')
-      await tenant.client.create(pods, podWithClaim('reader', 'second'), at)
-      await tenant.client.create(claims, claimOf('second', { volumeName: volume }), at)
+      await client.create(pods, podWithClaim('reader', 'second'), at)
+      await client.create(claims, claimOf('second', { volumeName: volume }), at)
       await warned('second', 'clear its spec.claimRef')
       await patch(volumes, volume, { spec: { claimRef: null } })
       assert.deepEqual(await user.bound('second'), { volume, hostVolume })
       assert.equal(await user.mountedVolume('reader'), hostVolume)
       await user.reachesPhase(volume, 'Bound')
-      assert.equal((await tenant.client.get(volumes, volume))['spec'].claimRef.name, 'second')
+      assert.equal((await client.get(volumes, volume))['spec'].claimRef.name, 'second')
       assert.equal((await user.hostClaim('second'))!['spec'].resources.requests.storage, '2Gi')
-      await tenant.client.patch(claims, 'second', { type: 'merge', body: { spec: { resources: { requests: { storage: '3Gi' } } } } }, at)
-      await eventually('it grows', async () => (await tenant.client.get(volumes, volume))['spec'].capacity.storage === '3Gi')
+      await client.patch(
+        claims,
+        'second',
+        { type: 'merge', body: { spec: { resources: { requests: { storage: '3Gi' } } } } },
+        at,
+      )
+      await eventually('it grows', async () => (await client.get(volumes, volume))['spec'].capacity.storage === '3Gi')
     })
 
     test('a new claim under the old name gets a new volume, and no pod mounts the retained one', async () => {
       const old = await user.retain('data')
-      await tenant.client.create(pods, podWithClaim('db', 'data'), at)
+      await client.create(pods, podWithClaim('db', 'data'), at)
       await warned('db', 'persistentvolumeclaim "data" not found')
       const fresh = await user.bind(claimOf('data'))
       assert.notEqual(fresh.hostVolume, old.hostVolume)
       assert.equal(await user.mountedVolume('db'), fresh.hostVolume)
       await user.bind(claimOf('clone', { dataSource: { kind: 'PersistentVolumeClaim', name: 'data' } }))
-      assert.equal((await user.hostClaim('clone'))!['spec'].dataSource.name, (await user.hostClaim('data'))!.metadata.name)
-      await tenant.client.delete(pods, 'db', at)
-      await tenant.client.delete(claims, 'data', at)
+      assert.equal(
+        (await user.hostClaim('clone'))!['spec'].dataSource.name,
+        (await user.hostClaim('data'))!.metadata.name,
+      )
+      await client.delete(pods, 'db', at)
+      await client.delete(claims, 'data', at)
       await isGone('the new host volume', () => host.client.get(volumes, fresh.hostVolume))
       await host.client.get(volumes, old.hostVolume)
     })
@@ -114,24 +134,28 @@ for (const placement of ['namespaces', 'single'] as const) {
       await createNamespace('old')
       const first = await user.bind(claimOf('moving'), 'old')
       await patch(volumes, first.volume, { spec: { persistentVolumeReclaimPolicy: 'Retain' } })
-      await tenant.client.delete(resources.namespaces, 'old')
-      await isGone('the namespace', () => tenant.client.get(resources.namespaces, 'old'))
+      await client.delete(resources.namespaces, 'old')
+      await isGone('the namespace', () => client.get(resources.namespaces, 'old'))
       await user.reachesPhase(first.volume, 'Released')
       await patch(volumes, first.volume, { spec: { claimRef: null } })
       assert.deepEqual(await user.bind(claimOf('moved', { volumeName: first.volume })), first)
-      await tenant.client.create(pods, podWithClaim('moved', 'moved'), at)
+      await client.create(pods, podWithClaim('moved', 'moved'), at)
       assert.equal(await user.mountedVolume('moved'), first.hostVolume)
-      await eventually('one host claim has the volume', async () =>
-        (await host.client.list(claims)).items.filter(({ spec }) => spec.volumeName === first.hostVolume).length === 1)
+      await eventually(
+        'one host claim has the volume',
+        async () =>
+          (await host.client.list(claims)).items.filter(({ spec }) => spec.volumeName === first.hostVolume).length ===
+          1,
+      )
     })
 
     test('a claim that does not fit, or names a bound volume, gets a warning', async () => {
       const { volume } = await user.retain('small')
       await patch(volumes, volume, { spec: { claimRef: null } })
-      await tenant.client.create(claims, claimOf('large', { volumeName: volume }, '5Gi'), at)
+      await client.create(claims, claimOf('large', { volumeName: volume }, '5Gi'), at)
       await warned('large', 'requested PV is too small')
       await user.bind(claimOf('winner', { volumeName: volume }))
-      await tenant.client.create(claims, claimOf('loser', { volumeName: volume }), at)
+      await client.create(claims, claimOf('loser', { volumeName: volume }), at)
       await warned('loser', 'is bound to the claim default/winner')
     })
 
@@ -147,13 +171,20 @@ for (const placement of ['namespaces', 'single'] as const) {
       await using limited = await createVirtualCluster({ host, name: 'limited', placement, isolation })
       const other = new VolumeUser(limited.client, host.client)
       const { volume } = await other.bind(claimOf('counted', {}, '3Gi'))
-      await limited.client.patch(volumes, volume, { type: 'merge', body: { spec: { persistentVolumeReclaimPolicy: 'Retain' } } })
+      await limited.client.patch(volumes, volume, {
+        type: 'merge',
+        body: { spec: { persistentVolumeReclaimPolicy: 'Retain' } },
+      })
       await limited.client.delete(claims, 'counted', at)
       await isGone('the claim', () => limited.client.get(claims, 'counted', at))
       const createAnother = () => limited.client.create(claims, claimOf('another'), at)
       await assert.rejects(createAnother(), /exceeded quota.*used: requests.storage=3Gi/)
-      await eventually('the quota shows it', async () =>
-        (await limited.client.get(resources.resourcequotas, 'tenantry', at))['status'].used['requests.storage'] === '3Gi')
+      await eventually(
+        'the quota shows it',
+        async () =>
+          (await limited.client.get(resources.resourcequotas, 'tenantry', at))['status'].used['requests.storage'] ===
+          '3Gi',
+      )
       await limited.client.patch(volumes, volume, { type: 'merge', body: { spec: { claimRef: null } } })
       await other.bind(claimOf('modest', { volumeName: volume }, '1Mi'))
       await assert.rejects(createAnother(), /exceeded quota.*used: requests.storage=3Gi/)
@@ -170,24 +201,31 @@ for (const placement of ['namespaces', 'single'] as const) {
       spec: { source, volumeSnapshotClassName: 'daily' },
     })
     const findHostSnapshot = async (name: string) =>
-      (await host.client.list(volumeSnapshots)).items.find(({ metadata }) => metadata.annotations!['tenantry.dev/name'] === name)
+      (await host.client.list(volumeSnapshots)).items.find(
+        ({ metadata }) => metadata.annotations!['tenantry.dev/name'] === name,
+      )
     const ready = (name: string) =>
       eventually(`snapshot ${name} is ready`, async () => {
-        const { status } = await tenant.client.get(volumeSnapshots, name, at)
+        const { status } = await client.get(volumeSnapshots, name, at)
         return status?.readyToUse === true && (status.boundVolumeSnapshotContentName as string)
       })
     /** Takes a snapshot, acting as the host's snapshot controller, and deletes it with `Retain` on its content. */
     async function retainSnapshot(name: string) {
       await user.bind(claimOf(name))
-      await tenant.client.create(volumeSnapshots, snapshotOf(name, { persistentVolumeClaimName: name }), at)
+      await client.create(volumeSnapshots, snapshotOf(name, { persistentVolumeClaimName: name }), at)
       const { metadata } = await eventually('the host snapshot', () => findHostSnapshot(name))
       const where = { namespace: metadata.namespace! }
       const status = { readyToUse: true, restoreSize: '1Gi', boundVolumeSnapshotContentName: 'of-the-host' }
-      await host.client.patch(volumeSnapshots, metadata.name!, { type: 'merge', body: { status } }, { ...where, subresource: 'status' })
+      await host.client.patch(
+        volumeSnapshots,
+        metadata.name!,
+        { type: 'merge', body: { status } },
+        { ...where, subresource: 'status' },
+      )
       const content = await ready(name)
-      await assert.rejects(tenant.client.delete(volumeSnapshotContents, content), /is bound to VolumeSnapshot default\//)
+      await assert.rejects(client.delete(volumeSnapshotContents, content), /is bound to VolumeSnapshot default\//)
       await patch(volumeSnapshotContents, content, { spec: { deletionPolicy: 'Retain' } })
-      await tenant.client.delete(volumeSnapshots, name, at)
+      await client.delete(volumeSnapshots, name, at)
       await eventually('the host snapshot is released', async () => (await findHostSnapshot(name)) === undefined)
       const getHostSnapshot = () => host.client.get(volumeSnapshots, metadata.name!, where)
       assert.equal((await getHostSnapshot()).metadata.uid, metadata.uid)
@@ -196,32 +234,40 @@ for (const placement of ['namespaces', 'single'] as const) {
 
     test('a retained content keeps its snapshot, binds again, and is a data source', async () => {
       const { content, hostName, getHostSnapshot } = await retainSnapshot('monday')
-      await tenant.client.create(volumeSnapshots, snapshotOf('again', { volumeSnapshotContentName: content }), at)
+      await client.create(volumeSnapshots, snapshotOf('again', { volumeSnapshotContentName: content }), at)
       await warned('again', 'set its spec.volumeSnapshotRef')
       await patch(volumeSnapshotContents, content, { spec: { volumeSnapshotRef: { name: 'again', uid: null } } })
       assert.equal(await ready('again'), content)
-      await user.bind(claimOf('restored', { dataSource: { apiGroup: SNAPSHOTS, kind: 'VolumeSnapshot', name: 'again' } }))
+      await user.bind(
+        claimOf('restored', { dataSource: { apiGroup: SNAPSHOTS, kind: 'VolumeSnapshot', name: 'again' } }),
+      )
       assert.equal((await user.hostClaim('restored'))!['spec'].dataSource.name, hostName)
-      await tenant.client.delete(volumeSnapshots, 'again', at)
-      await tenant.client.delete(volumeSnapshotContents, content)
+      await client.delete(volumeSnapshots, 'again', at)
+      await client.delete(volumeSnapshotContents, content)
       await isGone('the host snapshot', getHostSnapshot)
     })
 
     test('the content of a Velero backup cannot be deleted with Retain, and is imported by its handle', async () => {
       const { content, hostName, getHostSnapshot } = await retainSnapshot('backup')
-      const { spec, status } = await patch(volumeSnapshotContents, content, { metadata: { labels: { 'velero.io/backup-name': 'b' } } })
-      await assert.rejects(tenant.client.delete(volumeSnapshotContents, content), /would delete the snapshot on the host/)
-      await tenant.client.create(volumeSnapshotContents, {
+      const { spec, status } = await patch(volumeSnapshotContents, content, {
+        metadata: { labels: { 'velero.io/backup-name': 'b' } },
+      })
+      await assert.rejects(client.delete(volumeSnapshotContents, content), /would delete the snapshot on the host/)
+      await client.create(volumeSnapshotContents, {
         apiVersion: `${SNAPSHOTS}/v1`,
         kind: 'VolumeSnapshotContent',
         metadata: { name: 'imported' },
-        spec: { ...spec, source: { snapshotHandle: status.snapshotHandle }, volumeSnapshotRef: { namespace: 'default', name: 'import' } },
+        spec: {
+          ...spec,
+          source: { snapshotHandle: status.snapshotHandle },
+          volumeSnapshotRef: { namespace: 'default', name: 'import' },
+        },
       })
-      await tenant.client.create(volumeSnapshots, snapshotOf('import', { volumeSnapshotContentName: 'imported' }), at)
+      await client.create(volumeSnapshots, snapshotOf('import', { volumeSnapshotContentName: 'imported' }), at)
       assert.equal(await ready('import'), 'imported')
       assert.equal((await findHostSnapshot('import'))!.metadata.name, hostName)
-      await tenant.client.delete(volumeSnapshots, 'import', at)
-      await tenant.client.delete(volumeSnapshotContents, 'imported')
+      await client.delete(volumeSnapshots, 'import', at)
+      await client.delete(volumeSnapshotContents, 'imported')
       await eventually('it is released', async () => (await findHostSnapshot('import')) === undefined)
       await getHostSnapshot()
       await patch(volumeSnapshotContents, content, { spec: { deletionPolicy: 'Delete' } })

@@ -98,7 +98,8 @@ export class Ledger {
     const { evaluator } = tally
     // Retained volumes are costly to count, and most updates of claims leave the usage as it is.
     if (old !== undefined && findRetainable(resource.prefix) !== undefined)
-      if (equalJson(written(evaluator.usage(object, ANY_TIME)), written(evaluator.usage(old, ANY_TIME)))) return undefined
+      if (equalJson(written(evaluator.usage(object, ANY_TIME)), written(evaluator.usage(old, ANY_TIME))))
+        return undefined
     const judge = (used: Quantities): string | undefined => {
       const status = { hard: this.#allowance.quota, used: written(this.#withRetained(resource.prefix, used, object)) }
       const quota: KubeObject = { metadata: { name: QUOTA }, status }

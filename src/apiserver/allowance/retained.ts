@@ -63,12 +63,17 @@ export function addRetainedUsage(range: Range, kind: Retainable, used: Quantitie
     return entry === undefined ? [] : [objectOf(entry)]
   })
   // Only one owner of a volume is credited, and a stored one takes precedence.
-  const byVolume = new Map([...(incoming === undefined ? [] : [incoming]), ...owners].map((one) => [getNamedVolume(one), one]))
+  const byVolume = new Map(
+    [...(incoming === undefined ? [] : [incoming]), ...owners].map((one) => [getNamedVolume(one), one]),
+  )
   const total = new Map<string, Quantity>(used)
   for (const { metadata, spec } of retained) {
     const owner = byVolume.get(metadata.name)
     const credit = owner && evaluator.usage(owner, ANY_TIME)
-    const asClaim = { metadata: {}, spec: { storageClassName: spec.storageClassName, resources: { requests: spec.capacity } } }
+    const asClaim = {
+      metadata: {},
+      spec: { storageClassName: spec.storageClassName, resources: { requests: spec.capacity } },
+    }
     for (const [name, amount] of evaluator.usage(asClaim, ANY_TIME)) {
       const [sum, credited] = [total.get(name), credit?.get(name)]
       const excess = credited === undefined ? amount : subtractQuantities(amount, credited)
@@ -89,7 +94,8 @@ function listRetained(range: Range, kind: Retainable): KubeObject[] {
       const { namespace, name, uid } = volume['spec']?.[kind.referenceField] ?? {}
       if (!uid) return volume.metadata.deletionTimestamp === undefined
       const owner = range.latest(`${ownerPrefix}${namespace}/${name}`)
-      if (owner !== undefined && objectOf(owner).metadata.uid === uid) return volume.metadata.name !== `${kind.namePrefix}${uid}`
+      if (owner !== undefined && objectOf(owner).metadata.uid === uid)
+        return volume.metadata.name !== `${kind.namePrefix}${uid}`
       return volume['spec'][kind.policyField] === 'Retain' && volume.metadata.deletionTimestamp === undefined
     })
 }

@@ -30,6 +30,12 @@ export function withoutAddresses(saved: KubeObject): KubeObject {
   delete spec.healthCheckNodePort
   delete spec.loadBalancerIP
   if (spec.ports !== undefined) spec.ports = spec.ports.map(({ nodePort: _, ...port }: Record<string, unknown>) => port)
-  const kept = annotations && Object.fromEntries(Object.entries(annotations).filter(([key]) => !ADDRESS_ANNOTATIONS.has(key)))
-  return { ...saved, metadata: { ...saved.metadata, ...(kept && { annotations: kept }) }, spec, status: { loadBalancer: {} } }
+  const kept =
+    annotations && Object.fromEntries(Object.entries(annotations).filter(([key]) => !ADDRESS_ANNOTATIONS.has(key)))
+  return {
+    ...saved,
+    metadata: { ...saved.metadata, ...(kept && { annotations: kept }) },
+    spec,
+    status: { loadBalancer: {} },
+  }
 }

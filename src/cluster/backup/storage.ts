@@ -17,19 +17,27 @@ export const isRetainedVolume = (kind: Retainable, volume: KubeObject): boolean 
  *
  * @param current the object that the cluster has now
  */
-export function restoreVolume(kind: Retainable, saved: KubeObject, current: KubeObject | undefined, copy: boolean): KubeObject | null {
+export function restoreVolume(
+  kind: Retainable,
+  saved: KubeObject,
+  current: KubeObject | undefined,
+  copy: boolean,
+): KubeObject | null {
   if (!isShown(saved)) return saved
   // The syncer mirrors the new volumes of a copy. A saved volume stays only to pass its policy on to the one of its claim.
-  const isOfItsClaim = saved['status']?.phase === 'Bound' && saved.metadata.name === `pvc-${saved['spec'].claimRef?.uid}`
+  const isOfItsClaim =
+    saved['status']?.phase === 'Bound' && saved.metadata.name === `pvc-${saved['spec'].claimRef?.uid}`
   if (copy) return isOfItsClaim ? saved : null
   if (current === undefined || !isRetainedVolume(kind, current) || isRetainedVolume(kind, saved)) return saved
   return { ...saved, spec: { ...saved['spec'], [kind.policyField]: 'Retain' } }
 }
 
-const requestOf = (claim: KubeObject): bigint => parseQuantity(claim['spec']?.resources?.requests?.storage ?? '')?.nanos ?? 0n
+const requestOf = (claim: KubeObject): bigint =>
+  parseQuantity(claim['spec']?.resources?.requests?.storage ?? '')?.nanos ?? 0n
 
 /** Returns a saved claim with the size that the claim has grown to since. A volume cannot shrink. */
 export function keepExpansion(saved: KubeObject, current: KubeObject | undefined): KubeObject {
-  if (current === undefined || current.metadata.uid !== saved.metadata.uid || requestOf(current) <= requestOf(saved)) return saved
+  if (current === undefined || current.metadata.uid !== saved.metadata.uid || requestOf(current) <= requestOf(saved))
+    return saved
   return { ...saved, spec: { ...saved['spec'], resources: current['spec'].resources } }
 }

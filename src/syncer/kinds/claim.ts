@@ -173,7 +173,8 @@ const LOST =
 /** Why the host makes no volume for a claim. */
 function unoffered(claim: KubeObject, className: string | undefined, view: TenantView): string | undefined {
   const { volumeName, dataSource, dataSourceRef, volumeAttributesClassName: attributes } = claim['spec']
-  if (volumeName !== undefined) return `spec.volumeName ${NAMES}: name a storage class, or a retained volume of this virtual cluster`
+  if (volumeName !== undefined)
+    return `spec.volumeName ${NAMES}: name a storage class, or a retained volume of this virtual cluster`
   for (const [kind, field, name] of [
     ['StorageClass', 'storageClassName', className],
     ['VolumeAttributesClass', 'volumeAttributesClassName', attributes],

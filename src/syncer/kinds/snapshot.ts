@@ -45,7 +45,11 @@ export const snapshots: Descriptor = {
         return { absent: undefined }
       if (isBound(snapshot)) return { absent: LOST }
       if (claim === undefined)
-        return { absent: match?.blocked ?? 'spec.source.volumeSnapshotContentName would name a snapshot of the host: name a claim, or a retained content of this virtual cluster' }
+        return {
+          absent:
+            match?.blocked ??
+            'spec.source.volumeSnapshotContentName would name a snapshot of the host: name a claim, or a retained content of this virtual cluster',
+        }
       className ??= defaultClass(view, namespace, claim)
       if (hostClaim === undefined || (className === undefined && view.claim(namespace, claim) === undefined))
         return { absent: `spec.source.persistentVolumeClaimName is ${JSON.stringify(claim)}, which is not there` }
@@ -92,14 +96,17 @@ export const snapshots: Descriptor = {
       const of = view.claim(snapshot.metadata.namespace!, specOf(snapshot).source.persistentVolumeClaimName ?? '')
       const content = contentView(snapshot, host, view.class('VolumeSnapshotClass', className ?? ''), of)
       // A content that the tenant created with this handle has the policy that the tenant wants.
-      content['spec'].deletionPolicy = view.volume(contentName)?.['spec'].deletionPolicy ?? content['spec'].deletionPolicy
+      content['spec'].deletionPolicy =
+        view.volume(contentName)?.['spec'].deletionPolicy ?? content['spec'].deletionPolicy
       if (differs(view.volume(content.metadata.name!), content)) out.volume = content
     }
     return out
   },
 
   lost: (snapshot, view) =>
-    isBound(snapshot) && !isBinding(matchRetained('VolumeSnapshot', snapshot, view)) && snapshot['status'].error?.message !== LOST
+    isBound(snapshot) &&
+    !isBinding(matchRetained('VolumeSnapshot', snapshot, view)) &&
+    snapshot['status'].error?.message !== LOST
       ? { ...snapshot['status'], readyToUse: false, error: { message: LOST } }
       : undefined,
 }

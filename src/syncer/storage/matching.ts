@@ -76,7 +76,9 @@ export function isReservedFor(volume: KubeObject, { metadata }: KubeObject): boo
 /** Returns the mirrored content that a content is, or that it names by `spec.source.snapshotHandle`. */
 export function resolveContent(content: KubeObject, view: Pick<TenantView, 'volume'>): KubeObject | undefined {
   const mirrored = isView(content) ? content : view.volume(content['spec']?.source?.snapshotHandle ?? '')
-  return mirrored !== undefined && isView(mirrored) && ownerOf(mirrored).kind === 'VolumeSnapshot' ? mirrored : undefined
+  return mirrored !== undefined && isView(mirrored) && ownerOf(mirrored).kind === 'VolumeSnapshot'
+    ? mirrored
+    : undefined
 }
 
 function matchContent(snapshot: KubeObject, view: TenantView): Match {

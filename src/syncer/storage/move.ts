@@ -20,7 +20,12 @@ const { persistentvolumeclaims, persistentvolumes } = resources
  * @param sources the retained host claims of the volume
  * @throws StatusError Forbidden if the manager may not get and patch the host's PersistentVolumes
  */
-export async function moveVolume(host: Host, tenant: Tenant, claim: KubeObject, sources: readonly KubeObject[]): Promise<KubeObject> {
+export async function moveVolume(
+  host: Host,
+  tenant: Tenant,
+  claim: KubeObject,
+  sources: readonly KubeObject[],
+): Promise<KubeObject> {
   const volume = await host.client.get(persistentvolumes, sources[0]!['spec'].volumeName as string)
   const hostNamespace = tenant.placement.namespace(claim.metadata.namespace!)
   const target =
@@ -41,7 +46,13 @@ export async function moveVolume(host: Host, tenant: Tenant, claim: KubeObject, 
   return target
 }
 
-async function createTarget(host: Host, tenant: Tenant, claim: KubeObject, source: KubeObject, volume: KubeObject): Promise<KubeObject> {
+async function createTarget(
+  host: Host,
+  tenant: Tenant,
+  claim: KubeObject,
+  source: KubeObject,
+  volume: KubeObject,
+): Promise<KubeObject> {
   const { placement } = tenant
   const volumeName = getVolumeName('PersistentVolumeClaim', source)
   const namespace = placement.namespace(claim.metadata.namespace!)
@@ -51,7 +62,12 @@ async function createTarget(host: Host, tenant: Tenant, claim: KubeObject, sourc
   const target: KubeObject = {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
-    metadata: { name, namespace, labels, annotations: { ...annotations, ...createRetainedAnnotations(volumeName, name) } },
+    metadata: {
+      name,
+      namespace,
+      labels,
+      annotations: { ...annotations, ...createRetainedAnnotations(volumeName, name) },
+    },
     spec: {
       accessModes,
       storageClassName,
@@ -67,7 +83,8 @@ async function createTarget(host: Host, tenant: Tenant, claim: KubeObject, sourc
     if (!isReason(error, 'AlreadyExists')) throw error
     const existing = await host.client.get(persistentvolumeclaims, name, { namespace })
     // A claim of an earlier move that is still being deleted would release the volume.
-    if (existing.metadata.deletionTimestamp !== undefined || existing['spec'].volumeName !== volume.metadata.name) throw error
+    if (existing.metadata.deletionTimestamp !== undefined || existing['spec'].volumeName !== volume.metadata.name)
+      throw error
     return existing
   }
 }

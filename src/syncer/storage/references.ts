@@ -4,7 +4,12 @@ import type { TenantView } from '../contract.ts'
 import type { StorageKind } from './host-storage.ts'
 
 /** Returns the host name of a claim or snapshot, or undefined if a reference has to wait for it. */
-export function resolveHostName(view: TenantView, kind: StorageKind, namespace: string, name: string): string | undefined {
+export function resolveHostName(
+  view: TenantView,
+  kind: StorageKind,
+  namespace: string,
+  name: string,
+): string | undefined {
   const object = kind === 'VolumeSnapshot' ? view.snapshot(namespace, name) : view.claim(namespace, name)
   return view.storage.resolveName(kind, namespace, name, object?.metadata.uid)
 }

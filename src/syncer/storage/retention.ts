@@ -19,7 +19,13 @@ import type { Queues } from '../pace/queues.ts'
 import { BlockedError, delayed, REPLACING, type Blocker } from '../pending/blocker.ts'
 import { isView } from '../rules/classes.ts'
 import type { Session } from '../session/session.ts'
-import { createRetainedAnnotations, getVolumeName, isRetained, STORAGE_KINDS, type StorageKind } from './host-storage.ts'
+import {
+  createRetainedAnnotations,
+  getVolumeName,
+  isRetained,
+  STORAGE_KINDS,
+  type StorageKind,
+} from './host-storage.ts'
 import { isBinding, isReservedFor, matchRetained, type Binding } from './matching.ts'
 import { moveVolume } from './move.ts'
 import { ownerOf } from './volume-view.ts'
@@ -55,7 +61,12 @@ export class Retention {
   }
 
   /** Releases or takes over the host object of a claim or snapshot. Returns undefined if the ordinary sync applies. */
-  syncOwner(session: Session, kind: StorageKind, namespace: string, name: string): Promise<Blocker | undefined> | undefined {
+  syncOwner(
+    session: Session,
+    kind: StorageKind,
+    namespace: string,
+    name: string,
+  ): Promise<Blocker | undefined> | undefined {
     const { host, queues } = this.#options
     const object = session.get(kind, namespace, name)
     const current = host.find(kind, session.tenant, namespace, name)
@@ -66,7 +77,8 @@ export class Retention {
     if (current !== undefined && identityOf(current)!.uid !== object?.metadata.uid)
       return this.#release(session, kind, current).then(() => object && REPLACING, retryOnConflict)
     if (object === undefined || object.metadata.deletionTimestamp !== undefined) return undefined
-    if (current !== undefined && (kind === 'VolumeSnapshot' || current['spec'].volumeName !== undefined)) return undefined
+    if (current !== undefined && (kind === 'VolumeSnapshot' || current['spec'].volumeName !== undefined))
+      return undefined
     const match = matchRetained(kind, object, session)
     if (!isBinding(match)) return undefined
     if (current === undefined) return this.#bind(session, kind, object, match).catch(retryOnConflict)
@@ -119,12 +131,20 @@ export class Retention {
   }
 
   /** Gives a retained host object the identity of the claim or snapshot that binds to its volume or content. */
-  async #bind(session: Session, kind: StorageKind, owner: KubeObject, { volume, target }: Binding): Promise<Blocker | undefined> {
+  async #bind(
+    session: Session,
+    kind: StorageKind,
+    owner: KubeObject,
+    { volume, target }: Binding,
+  ): Promise<Blocker | undefined> {
     const { host } = this.#options
     const { tenant } = session
     const sources = session.storage.listByVolume(kind, volume.metadata.name!)
     // The release of the previous owner enqueues this object again.
-    if (!sources.every(isRetained)) return delayed(`the object waits until the previous owner of ${volume.kind} ${volume.metadata.name} has released it`)
+    if (!sources.every(isRetained))
+      return delayed(
+        `the object waits until the previous owner of ${volume.kind} ${volume.metadata.name} has released it`,
+      )
     await recordBinding(session, kind, target, owner)
     if (target !== volume) {
       const patch = { type: 'merge', body: { status: volume['status'] } } as const

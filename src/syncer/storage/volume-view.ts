@@ -84,7 +84,8 @@ export function contentView(
     spec: {
       deletionPolicy: snapshotClass?.['deletionPolicy'] ?? 'Delete',
       driver: snapshotClass?.['driver'] ?? DRIVER,
-      source: claim === undefined ? { snapshotHandle: name } : { volumeHandle: claim['spec'].volumeName ?? viewName(claim) },
+      source:
+        claim === undefined ? { snapshotHandle: name } : { volumeHandle: claim['spec'].volumeName ?? viewName(claim) },
       ...(snapshotClass !== undefined && { volumeSnapshotClassName: snapshotClass.metadata.name! }),
       volumeSnapshotRef: { apiVersion: `${SNAPSHOTS}/v1`, kind: 'VolumeSnapshot', namespace, name: of, uid },
     },
@@ -100,7 +101,9 @@ const bytesOf = (text: string): number => Number((parseQuantity(text)?.nanos ?? 
 
 /** Whose a view is. */
 export function ownerOf({ spec }: KubeObject) {
-  const { claimRef, volumeSnapshotRef } = (spec ?? {}) as Readonly<Record<string, { [field: string]: string } | undefined>>
+  const { claimRef, volumeSnapshotRef } = (spec ?? {}) as Readonly<
+    Record<string, { [field: string]: string } | undefined>
+  >
   const { namespace = '', name = '', uid } = claimRef ?? volumeSnapshotRef ?? {}
   const kind = volumeSnapshotRef === undefined ? 'PersistentVolumeClaim' : 'VolumeSnapshot'
   return { kind, namespace, name, uid } as const

@@ -37,11 +37,21 @@ export async function showVolume(session: Session, view: KubeObject): Promise<vo
  *
  * @throws StatusError Conflict or NotFound
  */
-export async function setPhase(session: Session, volume: KubeObject, phase: string, message?: string): Promise<KubeObject> {
+export async function setPhase(
+  session: Session,
+  volume: KubeObject,
+  phase: string,
+  message?: string,
+): Promise<KubeObject> {
   if (ownerOf(volume).kind === 'VolumeSnapshot' || volume['status']?.phase === phase) return volume
   const { name, uid, resourceVersion } = volume.metadata
   const body = { metadata: { uid, resourceVersion }, status: { phase, message: message ?? null } }
-  return session.tenant.client.patch(resources.persistentvolumes, name!, { type: 'merge', body }, { subresource: 'status' })
+  return session.tenant.client.patch(
+    resources.persistentvolumes,
+    name!,
+    { type: 'merge', body },
+    { subresource: 'status' },
+  )
 }
 
 /**
@@ -62,7 +72,12 @@ export async function deleteVolume(session: Session, volume: KubeObject): Promis
  *
  * @throws StatusError Conflict if another claim was faster
  */
-export async function recordBinding(session: Session, kind: StorageKind, target: KubeObject, owner: KubeObject): Promise<void> {
+export async function recordBinding(
+  session: Session,
+  kind: StorageKind,
+  target: KubeObject,
+  owner: KubeObject,
+): Promise<void> {
   const { namespace, name, uid } = owner.metadata
   if (ownerOf(target).uid === uid) return
   const reference = { apiVersion: owner.apiVersion, kind, namespace, name, uid, resourceVersion: null }

@@ -8,7 +8,11 @@ const ENVELOPE: readonly string[] = ['apiVersion', 'kind', 'metadata']
  *
  * @param allowed paths of at most two segments that may differ
  */
-export function findChangedField(object: KubeObject, old: KubeObject, allowed: readonly string[] = []): string | undefined {
+export function findChangedField(
+  object: KubeObject,
+  old: KubeObject,
+  allowed: readonly string[] = [],
+): string | undefined {
   for (const part of Object.keys({ ...old, ...object })) {
     if (ENVELOPE.includes(part) || allowed.includes(part) || equalJson(object[part], old[part])) continue
     if (part !== 'spec' && part !== 'status') return part

@@ -20,7 +20,8 @@ const isInternal = ({ call }: AdmissionRequest): boolean => call.user === SYNCER
 
 /** The rule `fromHost` marks its objects with a label, and all other mirrored objects have an annotation. */
 const isFromHost = ({ metadata }: KubeObject): boolean => metadata.labels?.[SHOWN] === 'shown'
-const isMirrored = (object: KubeObject): boolean => object.metadata.annotations?.[SHOWN] !== undefined || isFromHost(object)
+const isMirrored = (object: KubeObject): boolean =>
+  object.metadata.annotations?.[SHOWN] !== undefined || isFromHost(object)
 
 export const mirroredObjects: AdmissionPlugin = {
   name: 'MirroredObjects',

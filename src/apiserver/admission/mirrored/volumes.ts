@@ -60,7 +60,11 @@ export function checkVolumeDeletion(request: AdmissionRequest, old: KubeObject):
   const kind = findKind(request.resource.info)!
   const owner = findOwner(request, kind, old)
   // A bound volume has a protection finalizer. A content has none, and would be created again without its policy.
-  if (kind.referenceField === 'volumeSnapshotRef' && owner !== undefined && owner.metadata.deletionTimestamp === undefined)
+  if (
+    kind.referenceField === 'volumeSnapshotRef' &&
+    owner !== undefined &&
+    owner.metadata.deletionTimestamp === undefined
+  )
     return `it is bound to ${describe(owner)}: delete that object first`
   if (old['spec']?.[kind.policyField] !== 'Retain') return undefined
   if (kind.referenceField === 'volumeSnapshotRef' && old.metadata.labels?.[VELERO_BACKUP_LABEL] !== undefined)
