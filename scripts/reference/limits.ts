@@ -3,10 +3,13 @@ import { LANES } from '../../src/apiserver/dial/lanes.ts'
 import { MEMORY } from '../../src/apiserver/dial/meter.ts'
 import { DEFAULTS } from '../../src/apiserver/fairshare/fairshare.ts'
 import { MAX_BODY } from '../../src/apiserver/http/verbs.ts'
+import { EVENT_SHARE } from '../../src/apiserver/registry/store-limit.ts'
 import { MAX_CONNECTIONS } from '../../src/client/port-forward/listen.ts'
 import { HISTORY } from '../../src/cluster/runtime.ts'
 import { MAX_LENGTH } from '../../src/machinery/schema/pattern.ts'
 import { DEFAULT_DNS_PORT_RANGE } from '../../src/manager/reach/dns-ports.ts'
+import { BUDGET_SHARE, MANAGER_BYTES } from '../../src/manager/memory/shares.ts'
+import { DEFAULT_STORE_LIMIT } from '../../src/manager/memory/store-limit.ts'
 import { MAX_NAME } from '../../src/manager/virtual-cluster.ts'
 import { defaultLimits } from '../../src/store/history.ts'
 import { MAX_NAMES } from '../../src/syncer/kinds/network-policy.ts'
@@ -23,6 +26,17 @@ export const limits: readonly (readonly [what: string, most: string, beyond: str
     'virtual clusters with pods, for each manager',
     `${number(DEFAULT_DNS_PORT_RANGE.last - DEFAULT_DNS_PORT_RANGE.first + 1)}, the size of \`--dns-port-range\``,
     'pods of the next cluster wait; an event names the flag',
+  ],
+  [
+    'data of a virtual cluster',
+    `\`spec.storeLimit\`, by default ${DEFAULT_STORE_LIMIT}`,
+    '403 for writes that add data',
+  ],
+  ['events of a virtual cluster', `${number(EVENT_SHARE * 100)} % of its store limit`, 'the oldest are deleted'],
+  [
+    'data of all virtual clusters',
+    `${number(BUDGET_SHARE * 100)} % of the manager's memory limit above ${mebibytes(MANAGER_BYTES)}`,
+    '403 for writes that add data, except in small virtual clusters',
   ],
   ['body of a request', mebibytes(MAX_BODY), '413'],
   ['requests that wait', number(DEFAULTS.queue), '429, with a time to come again'],

@@ -1,5 +1,6 @@
 /** What all embedded clusters of a process share. */
 import { DialPools } from '../apiserver/dial/dialler.ts'
+import { findCgroupGauge } from './cgroup-memory.ts'
 import { processMetrics } from './process-metrics.ts'
 import { queueMetrics } from './queue-metrics.ts'
 import { FairShare } from '../apiserver/fairshare/fairshare.ts'
@@ -12,7 +13,7 @@ import { Rest } from './rest.ts'
 import { Risers } from './risers.ts'
 import type { Store } from '../store/contract.ts'
 import { restDecoded } from '../store/decoded.ts'
-import { memoryPressure } from '../store/pressure.ts'
+import { measureProcess, memoryPressure } from '../store/pressure.ts'
 import { Upkeep } from './upkeep.ts'
 
 export interface RuntimeOptions {
@@ -30,6 +31,8 @@ export const HISTORY = 5 * 60_000
 const LOOK = 60_000
 /** The history that each cluster keeps when memory is short. */
 const SHORT_HISTORY_BYTES = 256 << 10
+/** Memory is short for every process of a cgroup that has used this share of its limit. */
+const CGROUP_SHARE = 0.85
 
 export class Runtime {
   /** One timer for what grows old in all clusters of the process. */
@@ -80,11 +83,13 @@ export class Runtime {
     })
   }
 
-  /** Keeps the heap and buffers of this process under a threshold: see store/pressure.ts. */
+  /** Keeps the heap and buffers of this process under a threshold, and its cgroup under its limit: see store/pressure.ts. */
   monitorMemory(thresholdBytes: () => number): void {
     this.#stopMonitor?.()
+    const readCgroupShare = findCgroupGauge()
+    const measure = (): number => Math.max(measureProcess(thresholdBytes()), (readCgroupShare?.() ?? 0) / CGROUP_SHARE)
     const stops = [
-      memoryPressure.monitor({ thresholdBytes, collect: () => this.rest.collectGarbage() }),
+      memoryPressure.monitor({ measure, collect: () => this.rest.collectGarbage() }),
       memoryPressure.onShortage(() => {
         this.store.compact(HISTORY, SHORT_HISTORY_BYTES)
         restDecoded()

@@ -8,8 +8,7 @@ function monitored(memory: { live: number; caches: number; garbage: number }) {
   const pressure = new MemoryPressure()
   const state = { collections: 0, time: 0 }
   pressure.monitor({
-    thresholdBytes: () => 100,
-    measure: (threshold) => (memory.live + memory.caches + memory.garbage) / threshold,
+    measure: () => (memory.live + memory.caches + memory.garbage) / 100,
     collect() {
       state.collections++
       memory.garbage = 0

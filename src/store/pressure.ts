@@ -10,12 +10,10 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { getHeapStatistics } from 'node:v8'
 
 export interface PressureOptions {
-  /** Bytes of heap and buffers above which memory is short. */
-  thresholdBytes(): number
   /** Runs a full garbage collection. */
   collect(): void
-  /** Returns the used share of the threshold; 1 is all of it. @default this process's heap and buffers */
-  measure?(thresholdBytes: number): number
+  /** Returns the used share of the threshold above which memory is short; 1 is all of it. */
+  measure(): number
   /** Monotonic milliseconds. @default performance.now */
   now?(): number
 }
@@ -79,8 +77,7 @@ export class MemoryPressure {
   }
 
   async #check(options: PressureOptions): Promise<void> {
-    const { thresholdBytes, collect, measure = measureProcess, now = () => performance.now() } = options
-    const read = (): number => measure(thresholdBytes())
+    const { collect, measure: read, now = () => performance.now() } = options
     const share = read()
     if (share <= (this.#short === undefined ? 1 : RELIEVED)) return void (this.#short = undefined)
     if (this.#short !== undefined && share < this.#short.share + GROWTH && now() - this.#short.time < RETRY_MS) return
@@ -97,7 +94,8 @@ export class MemoryPressure {
   }
 }
 
-function measureProcess(thresholdBytes: number): number {
+/** Returns the share of a threshold that the heap and the buffers of this process take. */
+export function measureProcess(thresholdBytes: number): number {
   const { used_heap_size: heap, external_memory: buffers, heap_size_limit: heapLimit } = getHeapStatistics()
   return Math.max((heap + buffers) / thresholdBytes, heap / (heapLimit * HEAP_SHARE))
 }

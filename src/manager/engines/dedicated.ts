@@ -22,6 +22,7 @@ import type { Named, Used } from '../../apiserver/usage/contract.ts'
 import type { Connection } from '../../client/connection.ts'
 import { StatusError, type Status } from '../../machinery/status.ts'
 import { Turns } from '../../machinery/turns.ts'
+import { memoryPressure } from '../../store/pressure.ts'
 import { NO_USAGE, type Usage } from '../../store/usage.ts'
 import type { ControlPlane, ControlPlaneSpec, Engine } from '../contract.ts'
 import type { MemoryBudget } from '../memory/budget.ts'
@@ -243,7 +244,11 @@ export class DedicatedEngine implements Engine {
       connections: connections(spec.uid),
       serviceHost: serviceHost(spec.uid),
       now: () => clock.now(),
-      onUsage: (usage) => account.report(usage),
+      onUsage: (usage) => {
+        // The syncer's caches in this process grow with it.
+        memoryPressure.allocated(Math.abs(usage.storedBytes - account.storedBytes))
+        account.report(usage)
+      },
       onRenewal: () => {
         text = readFileSync(kubeconfig, 'utf8')
         this.#options.onRenewal(spec.uid)

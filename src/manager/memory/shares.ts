@@ -8,7 +8,7 @@
 
 const MIB = 1 << 20
 /** What the manager needs without any tenant: the program, its threads and the host's caches. */
-const MANAGER_BYTES = 192 * MIB
+export const MANAGER_BYTES = 192 * MIB
 /** The private memory of an idle dedicated control plane. */
 const PROCESS_BYTES = 32 * MIB
 /** Any virtual cluster may hold this much. A new one holds less. */
