@@ -160,7 +160,11 @@ export class DedicatedEngine implements Engine {
     const sizeOf = (name: string): number => statSync(join(dataDir, name), { throwIfNoEntry: false })?.size ?? 0
     if (sizeOf('tenantry.db') + sizeOf('tenantry.db-wal') < MEASURE_FROM_BYTES) return NO_USAGE
     const state = await openStore({ store: this.#options.store ?? 'sqlite', dataDir })
-    return state.measure(ONLY_CLUSTER).finally(() => state.close())
+    try {
+      return await state.measure(ONLY_CLUSTER)
+    } finally {
+      await state.close()
+    }
   }
 
   #dir(uid: string): string {
