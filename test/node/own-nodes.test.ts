@@ -32,16 +32,17 @@ for (const engine of ['packed', 'dedicated'])
     const host = ['--kubeconfig', join(node.logs, 'host.kubeconfig')]
     assert.equal(await node.run('kubectl', [...host, 'get', 'pods,nodes', '--all-namespaces', '--output=name']), '')
 
-    // The same for kubeadm, which finds all that it asks a cluster for.
-    const [program, ...words] = (await plane!.tenantry('node-token', 'team-a')).trim().split(' ')
-    const dry = ['--dry-run', '--ignore-preflight-errors=all', '--node-name=node-2']
-    assert.match(await node.run(program!, [...words, ...dry]), /This node has joined the cluster/)
-
-    if (engine !== 'packed') return
+    // The second node joins as the manual says: with the printed command and the real kubeadm.
+    const command = await plane!.tenantry('node-token', 'team-a')
+    if (engine !== 'packed') {
+      await node.join('node-2', undefined, command)
+      assert.deepEqual(await pair(kubectl), ['node-1', 'node-2'])
+      return
+    }
     await node.killKubelet()
     // It takes a minute until one is missed: time for the other to come.
     await Promise.all([
-      node.join('node-2'),
+      node.join('node-2', undefined, command),
       kubectl.run('wait --for=condition=Ready=Unknown node/node-1 --timeout=300s'),
       kubectl.run('wait --for=condition=Ready=False pod/shell --timeout=300s'),
     ])

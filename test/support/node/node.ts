@@ -4,7 +4,7 @@
  * can join, on a machine beside it.
  */
 import type { ChildProcess, SpawnOptions } from 'node:child_process'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatKubeconfig, parseKubeconfig } from '../../../src/client/kubeconfig.ts'
 import { startControlPlane, type Site } from '../control-plane.ts'
@@ -14,6 +14,7 @@ import { ContainerRuntime } from './container-runtime.ts'
 import { dnsObjects } from './dns.ts'
 import { Door } from './door.ts'
 import { addOnImages, archiveOf, defaultImages } from './images.ts'
+import { joinWithKubeadm } from './kubeadm.ts'
 import { kubeletConfiguration, proxyConfiguration } from './kubelet.ts'
 import { Machine, type RunOptions } from './machine.ts'
 import { bringUp, connect, inUrl, NETWORK, type Family, type Position } from './network.ts'
@@ -144,13 +145,15 @@ export class RealNode implements AsyncDisposable {
   /**
    * Starts a second node, on a machine of its own beside the first one's; resolves when it is Ready. It ends with the first.
    * @param other a control plane on the first one's machine that it joins, which brings it its network. @default that of the first
+   * @param kubeadm a `kubeadm join` command that configures its kubelet; needs `addOns`. @default the fixture configures it
    * @throws Error when there is one already
    */
-  async join(name = 'node-2', other?: Plane): Promise<RealNode> {
+  async join(name = 'node-2', other?: Plane, kubeadm?: string): Promise<RealNode> {
     const { machine: first, door, position } = this.#parts
     const plane = other ?? this.#parts.plane
     if (position !== 0 || this.#second !== undefined) throw new Error('a cluster has two nodes at most')
     const { addOns = other !== undefined } = this.#options
+    if (kubeadm !== undefined && !addOns) throw new Error('kubeadm writes to /etc, which only a node with addOns has to itself')
     const options = { ...this.#options, name, addOns }
     this.#second = Machine.start(name)
     const machine = await this.#second
@@ -160,7 +163,7 @@ export class RealNode implements AsyncDisposable {
       const processes = new Processes(machine)
       const runtime = await startRuntime(machine, processes, options, 1)
       const node = new RealNode(options, { machine, processes, runtime, plane, door, position: 1 })
-      await node.#register()
+      await node.#register(kubeadm)
       await node.#wait('--for=condition=Ready', `node/${name}`)
       return node
     } catch (error) {
@@ -170,9 +173,14 @@ export class RealNode implements AsyncDisposable {
   }
 
   /** Starts kubelet and kube-proxy; resolves when the cluster knows the node. */
-  async #register(): Promise<void> {
+  async #register(kubeadm?: string): Promise<void> {
     this.#configure()
-    this.startKubelet()
+    if (kubeadm === undefined) this.startKubelet()
+    else {
+      const { machine, processes, runtime } = this.#parts
+      const settings = JSON.parse(readFileSync(join(machine.dir, 'kubelet.json'), 'utf8')) as object
+      await joinWithKubeadm({ command: kubeadm, machine, processes, socket: runtime.socket, address: this.address, settings })
+    }
     // A kube-proxy that starts before there is the node ends when it comes.
     await this.#wait('--for=create', `node/${this.name}`)
     if (this.#options.addOns === true) return

@@ -22,7 +22,7 @@ const TOOLS = {
 }
 
 /** Beside these, for nodes that get their network as add-ons. */
-const ADD_ONS = { programs: ['kube-router'], tools: { 'xtables-nft-multi': 'iptables', ipset: 'ipset' } }
+const ADD_ONS = { programs: ['kube-router', 'kubeadm'], tools: { 'xtables-nft-multi': 'iptables', ipset: 'ipset' } }
 
 /** Where a program is on PATH. */
 export function findTool(name: string): string | undefined {
