@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import type { Client } from '../../src/client/contract.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { silent } from '../../src/cluster/log.ts'
@@ -18,7 +19,7 @@ import { Tenantry } from '../support/tenantry.ts'
 const STANDARD = { isolation: {}, sandboxClass: '', storeLimit: '256Mi' }
 
 /** Returns what a manager with these options logs as warnings. */
-async function warningsOf(host: any, options: object = {}): Promise<string> {
+async function warningsOf(host: Client, options: object = {}): Promise<string> {
   const warnings: string[] = []
   await reconcilePolicy({
     host,
@@ -75,7 +76,10 @@ test('a manager warns on a host that does not serve ValidatingAdmissionPolicy', 
     get: host.client.get.bind(host.client),
     raw: async () => JSON.stringify({ resources: [{ name: 'validatingwebhookconfigurations' }] }),
   }
-  assert.match(await warningsOf(older), /does not serve ValidatingAdmissionPolicy \(Kubernetes 1\.30 or later\)/)
+  assert.match(
+    await warningsOf(older as unknown as Client),
+    /does not serve ValidatingAdmissionPolicy \(Kubernetes 1\.30 or later\)/,
+  )
 })
 
 test('an installation has the policy from Kubernetes 1.30 on, also with clusterctl', () => {

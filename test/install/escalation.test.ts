@@ -4,7 +4,7 @@ import { after, before, suite, test } from 'node:test'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
-import { createCluster } from '../../src/index.ts'
+import { createCluster, type StatusError } from '../../src/index.ts'
 import { applyAll } from '../../src/install/apply.ts'
 import { isEscalationPolicy } from '../../src/install/kinds.ts'
 import { objectsOf } from '../../src/install/objects.ts'
@@ -138,7 +138,7 @@ for (const [server, start, skip] of HOSTS)
     const edit = (name: string, body: object) =>
       user.patch(resources.virtualclusters, name, { type: 'merge', body }, dry)
     const denied = (request: Promise<unknown>, field: string) =>
-      assert.rejects(request, (error: any) => {
+      assert.rejects(request, (error: StatusError) => {
         assert.equal(error.reason, 'Forbidden', error.message)
         assert.match(error.message, new RegExp(`denied request: (.*, )?${field}[,: ].*the verb "escalate"`))
         return true

@@ -33,7 +33,7 @@ test('kill -9 and start again', async () => {
   const before = await eventually('nothing changes any more', async () => {
     const now = await picture(dataDir, kubeconfigs)
     await syncAll(dataDir, kubeconfigs)
-    const ready = now.host.every(({ status }: any) => status.containerStatuses?.[0].ready === true)
+    const ready = now.host.every(({ status }) => (status as KubeObject)['containerStatuses']?.[0].ready === true)
     return ready && isDeepStrictEqual(await picture(dataDir, kubeconfigs), now) && now
   })
   assert.equal(before.host.length, 6)

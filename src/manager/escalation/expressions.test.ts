@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { KubeObject } from '../../machinery/object.ts'
 import { controlPlaneDefinitions } from '../cluster-api/definitions.ts'
 import { definition } from '../schema.ts'
 import { describesDefaults, formatCelLiteral } from './defaults.ts'
@@ -32,12 +33,16 @@ const HARMLESS = {
   controlPlaneEndpoint: 'the manager overwrites it',
 }
 
-const specOf = (crd: any) => crd.spec.versions[0].schema.openAPIV3Schema.properties.spec
+interface Schema {
+  readonly properties?: Readonly<Record<string, Schema>>
+}
+
+const specOf = (crd: KubeObject): Schema => crd['spec'].versions[0].schema.openAPIV3Schema.properties.spec
 const expressions = [...MATCH_CONDITIONS, ...VARIABLES, ...VALIDATIONS].map(({ expression }) => expression)
 
 /** Stops at classified fields, and otherwise at fields without properties. */
-function listFields(schema: any, prefix = ''): string[] {
-  return Object.entries<any>(schema.properties).flatMap(([name, inner]) => {
+function listFields(schema: Schema, prefix = ''): string[] {
+  return Object.entries(schema.properties!).flatMap(([name, inner]) => {
     const path = prefix + name
     if (path === 'virtualCluster') return listFields(inner)
     const isClassified = CHECKED.includes(path) || path in HARMLESS
@@ -46,7 +51,7 @@ function listFields(schema: any, prefix = ''): string[] {
 }
 
 test('every field of VirtualCluster and TenantryControlPlane is classified for the escalation policy', () => {
-  const fields = new Set([definition, controlPlaneDefinitions[0]].flatMap((crd) => listFields(specOf(crd))))
+  const fields = new Set([definition, controlPlaneDefinitions[0]!].flatMap((crd) => listFields(specOf(crd))))
   assert.deepEqual(
     [...fields].toSorted(),
     [...CHECKED, ...Object.keys(HARMLESS)].toSorted(),

@@ -28,7 +28,14 @@ export interface KubeadmJoin {
 }
 
 /** Resolves when the kubelet has its certificate. @throws Error with the output of kubeadm */
-export async function joinWithKubeadm({ command, machine, processes, socket, address, settings }: KubeadmJoin): Promise<void> {
+export async function joinWithKubeadm({
+  command,
+  machine,
+  processes,
+  socket,
+  address,
+  settings,
+}: KubeadmJoin): Promise<void> {
   const patches = join(machine.dir, 'kubeadm-patches')
   const own = Object.entries(settings).filter(([name]) => !CLUSTER_SETTINGS.has(name))
   mkdirSync(patches)

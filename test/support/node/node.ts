@@ -153,7 +153,8 @@ export class RealNode implements AsyncDisposable {
     const plane = other ?? this.#parts.plane
     if (position !== 0 || this.#second !== undefined) throw new Error('a cluster has two nodes at most')
     const { addOns = other !== undefined } = this.#options
-    if (kubeadm !== undefined && !addOns) throw new Error('kubeadm writes to /etc, which only a node with addOns has to itself')
+    if (kubeadm !== undefined && !addOns)
+      throw new Error('kubeadm writes to /etc, which only a node with addOns has to itself')
     const options = { ...this.#options, name, addOns }
     this.#second = Machine.start(name)
     const machine = await this.#second
@@ -179,7 +180,14 @@ export class RealNode implements AsyncDisposable {
     else {
       const { machine, processes, runtime } = this.#parts
       const settings = JSON.parse(readFileSync(join(machine.dir, 'kubelet.json'), 'utf8')) as object
-      await joinWithKubeadm({ command: kubeadm, machine, processes, socket: runtime.socket, address: this.address, settings })
+      await joinWithKubeadm({
+        command: kubeadm,
+        machine,
+        processes,
+        socket: runtime.socket,
+        address: this.address,
+        settings,
+      })
     }
     // A kube-proxy that starts before there is the node ends when it comes.
     await this.#wait('--for=create', `node/${this.name}`)
