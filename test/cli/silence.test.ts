@@ -10,7 +10,7 @@ import { Tenantry } from '../support/tenantry.ts'
 suite('a host without a manager', () => {
   const cli = new Tenantry()
   const file = join(cli.home, 'host')
-  const since = /^no manager answers since \d{4}-\S+Z \(\w+\): /m
+  const since = /^no manager has been running since \d{4}-\S+Z \(\w+\): /m
   let host: ManagedHost
   before(async () => {
     host = await ManagedHost.start()
