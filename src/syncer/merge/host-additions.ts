@@ -79,7 +79,7 @@ function bodyOf(kind: SyncedKind, object: KubeObject): Body {
   const body = Object.fromEntries(Object.entries(object).filter(([key]) => !NOT_BODY.has(key))) as Body
   if (kind !== 'Service') return body
   const spec = Object.fromEntries(Object.entries(object['spec']).filter(([key]) => !ALLOCATED.includes(key)))
-  spec['ports'] = object['spec'].ports?.map(({ nodePort: _, ...port }: Body) => port)
+  spec['ports'] = object['spec'].ports?.map(({ nodePort: _nodePort, ...port }: Body) => port)
   return { spec }
 }
 
