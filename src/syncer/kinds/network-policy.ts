@@ -262,12 +262,16 @@ type EgressRule = NonNullable<PolicySpec['egress']>[number]
 function serverRules(rule: EgressRule, namespace: string, view: TenantView): readonly object[] {
   // It lets everything through as it is.
   if (view.walls.networkPolicy === undefined && (rule.to ?? []).length + (rule.ports ?? []).length === 0) return []
+  const allowsEverywhere = (protocol: string, port: number): boolean =>
+    view.walls.networkPolicy === undefined &&
+    (rule.to ?? []).length === 0 &&
+    (rule.ports ?? []).some((one) => (one.protocol ?? 'TCP') === protocol && one.port === port)
   return view.servers
     .filter((server) => meansPort(rule.ports, server) && meansPeer(rule.to, server, namespace, view))
     .flatMap(({ answers, addresses, clusterIPs, protocol, port }) => [
       { to: [MANAGER_PODS, ...addresses.map(toPeer)], ports: [{ protocol, port }] },
       // The Amazon VPC CNI checks egress before the cluster IP is translated. An empty list of peers would allow all.
-      ...(clusterIPs.length === 0
+      ...(clusterIPs.length === 0 || allowsEverywhere(protocol, SERVICE_PORTS[answers])
         ? []
         : [{ to: clusterIPs.map(toPeer), ports: [{ protocol, port: SERVICE_PORTS[answers] }] }]),
     ])
