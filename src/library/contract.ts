@@ -218,7 +218,7 @@ export interface HostCluster extends TestCluster {
 }
 
 /** The class of what `createCluster` returns. All members are own properties, so that a host can be destructured. */
-export const HostCluster = class HostCluster {
+export const HostCluster = class {
   constructor(members: object) {
     Object.assign(this, members)
   }

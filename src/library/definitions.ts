@@ -79,7 +79,8 @@ async function readManifest(file: string, skipped: string[]): Promise<Definition
 }
 
 /** Drops what an API server adds, so that the output of `kubectl get crd -o yaml` can be applied to another cluster. */
-function toDefinition(file: string, { status: _, metadata, ...rest }: KubeObject): Definition {
+function toDefinition(file: string, document: KubeObject): Definition {
+  const { status: _, metadata, ...rest } = document
   if (typeof metadata?.name !== 'string') throw new Error(`a ${KIND} in ${file} has no metadata.name`)
   const { name, labels, annotations, finalizers } = metadata
   const kept = {

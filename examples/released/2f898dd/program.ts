@@ -22,7 +22,8 @@ import type {
 const at = { namespace: 'default' }
 const configmaps: Resource = resources.configmaps
 
-async function exercise({ client }: TestCluster | { client: Client }): Promise<void> {
+async function exercise(cluster: Pick<TestCluster, 'client'>): Promise<void> {
+  const client: Client = cluster.client
   const informer: Informer = client.informer(configmaps, at)
   const events: InformerEvent[] = []
   informer.onEvent((event) => events.push(event))
