@@ -10,12 +10,15 @@ import { BY_NODE, indexByNode, isTerminal } from '../pods.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import { AddressPool, nodeAddress, podCidr } from './addresses.ts'
 import { isSimulatedBy, podRangeOf, type Simulator } from './annotations.ts'
+import { ConfigWaits, isWaiting } from './config-waits.ts'
 import { HostPorts } from './host-ports.ts'
 import { type Placement, rejected, statusAt, stopped, terminationTime } from './status.ts'
 import { hostPortsOf } from '../scheduler/pod-facts.ts'
 
 /** Milliseconds before a pod is rejected: who makes it again and again does so about once a second. */
 const REJECTION = 1000
+/** A pod and its ConfigMaps or Secrets are often created together, so a new pod waits this long before it reports an error. */
+const CONFIG_GRACE_MS = 1000
 
 /** Keys are pods. Runs those of the simulator's nodes. */
 export function simulatedKubelet(simulator: Simulator): ControllerFactory {
@@ -31,6 +34,9 @@ class SimulatedKubelet implements Controller {
   readonly #recorder: EventRecorder
   readonly #pools = new Map<string, AddressPool>()
   readonly #ports = new HostPorts()
+  readonly #config: ConfigWaits
+  /** The mount errors that were last reported, by uid. */
+  readonly #reportedMounts = new Map<string, readonly string[]>()
   /** When pods were begun with, more exactly than their status tells; by uid. */
   readonly #started = new Map<string, number>()
 
@@ -39,6 +45,7 @@ class SimulatedKubelet implements Controller {
     this.#simulator = simulator
     this.#pods = context.client.informer<Pod>(resources.pods, { unmanaged: true })
     this.#nodes = context.client.informer<Node>(resources.nodes)
+    this.#config = new ConfigWaits(context)
     this.#recorder = createRecorder(context, 'kubelet', { apiVersion: 'v1', kind: 'Pod' })
   }
 
@@ -83,6 +90,8 @@ class SimulatedKubelet implements Controller {
     pool.release(uid)
     this.#ports.release(node, uid)
     this.#started.delete(uid)
+    this.#config.forget(uid)
+    this.#reportedMounts.delete(uid)
   }
 
   /** What runs already keeps what it has. */
@@ -96,6 +105,8 @@ class SimulatedKubelet implements Controller {
     // Addresses of pods that do not show yet would be given a second time.
     if (!this.#pods.synced) await this.#pods.ready()
     if (!this.#nodes.synced) await this.#nodes.ready()
+    const filling = this.#config.ready()
+    if (filling !== undefined) await filling
     const { namespace, name } = splitKey(key)
     const pod = this.#pods.get(namespace, name)
     if (pod?.spec.nodeName === undefined) return
@@ -107,7 +118,13 @@ class SimulatedKubelet implements Controller {
     const place = this.#placementOf(pod, pool)
     if (place === undefined) throw new Error(`no address is left on node ${pod.spec.nodeName}`)
     const now = this.#context.now()
-    const { status, next } = statusAt(pod, place, now)
+    const config = this.#config.check(pod, now)
+    if (config !== undefined && isWaiting(config) && pod.status?.startTime === undefined) {
+      const grace = place.started + CONFIG_GRACE_MS - now
+      if (grace > 0) return this.#context.enqueue(key, grace)
+    }
+    const { status, next } = statusAt(pod, { ...place, config }, now)
+    if (config !== undefined) this.#reportMounts(pod, config.mountErrors)
     if (!sameValue(status, pod.status)) {
       await this.#write(pod, status)
       this.#tell(pod, status)
@@ -187,7 +204,26 @@ class SimulatedKubelet implements Controller {
     await ifThere(this.#context.client.update(resources.pods, { ...pod, status }, where))
   }
 
+  #reportMounts(pod: Pod, errors: readonly string[]): void {
+    const uid = pod.metadata.uid!
+    for (const error of errors)
+      if (this.#reportedMounts.get(uid)?.includes(error) !== true) this.#recorder.event(pod, 'Warning', 'FailedMount', error)
+    if (errors.length === 0) this.#reportedMounts.delete(uid)
+    else this.#reportedMounts.set(uid, errors)
+  }
+
+  #reportConfigErrors(pod: Pod, status: PodStatus): void {
+    for (const list of ['initContainerStatuses', 'containerStatuses'] as const)
+      for (const [i, { state }] of (status[list] ?? []).entries()) {
+        if (state?.waiting?.reason !== 'CreateContainerConfigError') continue
+        const { message } = state.waiting
+        if (message !== pod.status?.[list]?.[i]?.state?.waiting?.message)
+          this.#recorder.event(pod, 'Warning', 'Failed', `Error: ${message}`)
+      }
+  }
+
   #tell(pod: Pod, status: PodStatus): void {
+    this.#reportConfigErrors(pod, status)
     for (const { name, image, state, restartCount } of status.containerStatuses ?? []) {
       const before = pod.status?.containerStatuses?.find((one) => one.name === name)
       if (state?.running !== undefined) {

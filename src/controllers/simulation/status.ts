@@ -3,6 +3,7 @@ import { findCondition } from '../conditions.ts'
 import type { Condition, Container, ContainerState, ContainerStatus, Pod, PodStatus } from '../objects.ts'
 import { flagAnnotation, numberAnnotation } from './annotations.ts'
 import { behaviourOf } from './behaviour.ts'
+import type { ConfigState } from './config-waits.ts'
 import { type Moment, momentOf, type Restart, type Run } from './timeline.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
@@ -11,6 +12,8 @@ export interface Placement {
   readonly hostIP: string
   /** When the node began with the pod: milliseconds since the epoch. */
   readonly started: number
+  /** Absent if the pod has never waited for a ConfigMap or Secret. */
+  readonly config?: ConfigState | undefined
 }
 
 export interface Simulated {
@@ -30,13 +33,16 @@ interface One {
 export function statusAt(pod: Pod, place: Placement, now: number): Simulated {
   const deadline = (pod.spec.activeDeadlineSeconds ?? Infinity) * 1000 + place.started
   if (now >= deadline) return afterDeadline(pod, place, now)
-  const begin = place.started + (numberAnnotation(pod, 'start-delay-seconds') ?? 0) * 1000
+  const { config } = place
+  const mounted = config === undefined || config.mountErrors.length === 0
+  const sandboxAt = mounted ? Math.max(place.started, config?.mountedAt ?? 0) : Infinity
+  const begin = sandboxAt + (numberAnnotation(pod, 'start-delay-seconds') ?? 0) * 1000
   const restart = (pod.spec.restartPolicy ?? 'Always') as Restart
-  const init = initAt(pod, begin, restart, now)
+  const init = initAt(pod, begin, restart, now, config)
   const main = pod.spec.containers.map((container) =>
     init.done === undefined || now < init.done
       ? waiting(container, init.any ? 'PodInitializing' : 'ContainerCreating')
-      : containerAt(pod, container, init.done, restart, false, now),
+      : containerAt(pod, container, init.done, restart, false, now, config),
   )
   const next = Math.min(
     deadline,
@@ -45,14 +51,14 @@ export function statusAt(pod: Pod, place: Placement, now: number): Simulated {
   )
   const phase = init.failed ? 'Failed' : phaseOf(main, restart, init.done !== undefined && now >= init.done)
   const containerStatuses = main.map(({ status }) => (phase === 'Running' ? status : { ...status, ready: false }))
-  const initialized = init.done !== undefined && now >= init.done
+  const initialized = init.done !== undefined && (now >= init.done || (!mounted && !init.any))
   return {
     next: phase === 'Failed' || phase === 'Succeeded' ? Infinity : next,
     status: {
       ...base(pod, place, phase),
       ...(init.containers.length === 0 ? {} : { initContainerStatuses: init.containers.map(({ status }) => status) }),
       containerStatuses,
-      conditions: conditionsOf(pod, { phase, initialized, containers: containerStatuses, init: init.containers }, now),
+      conditions: conditionsOf(pod, { phase, initialized, mounted, containers: containerStatuses, init: init.containers }, now),
     },
   }
 }
@@ -66,13 +72,12 @@ function base(pod: Pod, place: Placement, phase: string): PodStatus {
     phase,
     hostIP: place.hostIP,
     hostIPs: [{ ip: place.hostIP }],
-    podIP: network,
-    podIPs: [{ ip: network }],
+    ...((place.config?.mountErrors.length ?? 0) === 0 && { podIP: network, podIPs: [{ ip: network }] }),
     startTime: timestamp(place.started),
   }
 }
 
-function initAt(pod: Pod, begin: number, restart: Restart, now: number) {
+function initAt(pod: Pod, begin: number, restart: Restart, now: number, config: ConfigState | undefined) {
   const containers: One[] = []
   let start: number | undefined = begin
   let failed = false
@@ -84,10 +89,11 @@ function initAt(pod: Pod, begin: number, restart: Restart, now: number) {
     }
     const sidecar = container.restartPolicy === 'Always'
     const policy = sidecar ? 'Always' : restart === 'Never' ? 'Never' : 'OnFailure'
-    const one = containerAt(pod, container, start, policy, true, now)
+    const one = containerAt(pod, container, start, policy, true, now, config)
     containers.push(one)
-    const state = one.moment!.state
-    if (sidecar) {
+    const state = one.moment?.state
+    if (state === undefined) start = undefined
+    else if (sidecar) {
       if (state.type === 'unpullable') start = undefined
     } else if (state.type === 'exited' && state.run.code === 0) {
       start = state.run.end
@@ -99,12 +105,18 @@ function initAt(pod: Pod, begin: number, restart: Restart, now: number) {
   return { containers, failed, done: failed ? undefined : start, any: containers.length > 0 }
 }
 
-function waiting(container: Container, reason: string): One {
-  return { status: containerStatus(container, { waiting: { reason } }, 0), moment: undefined, next: Infinity }
+function waiting(container: Container, reason: string, message?: string): One {
+  const state = { waiting: { reason, ...(message !== undefined && { message }) } }
+  return { status: containerStatus(container, state, 0), moment: undefined, next: Infinity }
 }
 
-function containerAt(pod: Pod, container: Container, start: number, restart: Restart, init: boolean, now: number): One {
-  const moment = momentOf(behaviourOf(pod, container, init), start, restart, now)
+function containerAt(pod: Pod, container: Container, start: number, restart: Restart, init: boolean, now: number, config: ConfigState | undefined): One {
+  const behaviour = behaviourOf(pod, container, init)
+  const environment = config?.containers.get(container.name) ?? 0
+  // The kubelet pulls the image before it builds the environment.
+  if (typeof environment === 'string' && behaviour.type !== 'unpullable')
+    return waiting(container, 'CreateContainerConfigError', environment)
+  const moment = momentOf(behaviour, typeof environment === 'string' ? start : Math.max(start, environment), restart, now)
   const { state, restarts, last } = moment
   const id = containerId(pod, container, restarts)
   const lastState =
@@ -205,6 +217,8 @@ function phaseOf(main: readonly One[], restart: Restart, initialized: boolean): 
 interface Summary {
   readonly phase: string
   readonly initialized: boolean
+  /** Whether the volumes are set up. @default true */
+  readonly mounted?: boolean
   readonly containers: readonly ContainerStatus[]
   readonly init: readonly One[]
 }
@@ -231,7 +245,7 @@ function conditionsOf(pod: Pod, summary: Summary, now: number): Condition[] {
   }
   const gate = { reason: 'ReadinessGatesNotReady', message: 'the status of pod readiness gate is not "True"' }
   const fresh: [type: string, ok: boolean, why: { reason?: string; message?: string }][] = [
-    ['PodReadyToStartContainers', phase === 'Running' || phase === 'Pending', {}],
+    ['PodReadyToStartContainers', summary.mounted !== false && (phase === 'Running' || phase === 'Pending'), {}],
     ['Initialized', initialized, notInitialized],
     ['Ready', containersReady && gates.length === 0, containersReady ? gate : why],
     ['ContainersReady', containersReady, why],

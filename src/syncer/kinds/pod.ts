@@ -9,6 +9,7 @@ import { avoidClosedNodes, pinTo, restrictAffinity } from './pod/affinity.ts'
 import { getAutoscalerAnnotations, warnOfKarpenter } from './pod/autoscaling.ts'
 import { awaitedResources, isBoundHere, waitsForScheduler } from './pod/binding.ts'
 import { isElsewhere, podChange, podParts, podSubresources } from './pod/changes.ts'
+import { translateConfigErrors } from './pod/config-errors.ts'
 import { claimDevices, tellClaims } from './pod/devices.ts'
 import { translateDownwardApi } from './pod/downward.ts'
 import { nameHost } from './pod/hostname.ts'
@@ -173,6 +174,7 @@ export const pods: Descriptor = {
     if (out.bind !== undefined && isOnlyScheduled(host)) return out
     const status = tenantStatus(pod, host)
     tellClaims(status, pod, view.tenant.placement)
+    translateConfigErrors(status, host, pod, view.tenant)
     if (!equalJson(status, pod['status'])) {
       if (isNews(pod, host)) out.status = status
       else out.statusPatch = statusPatch(pod['status'], status)
