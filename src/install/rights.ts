@@ -208,6 +208,13 @@ export const RIGHTS: readonly Right[] = [
     why: "has the host make volumes for tenants' claims",
   },
   {
+    group: '',
+    resources: ['persistentvolumes'],
+    verbs: ['get', 'patch'],
+    why: 'moves a retained volume when its tenant claims it in another namespace',
+    wide: true,
+  },
+  {
     group: 'storage.k8s.io',
     resources: ['storageclasses', 'volumeattributesclasses'],
     verbs: ['list', 'watch'],

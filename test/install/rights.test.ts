@@ -37,6 +37,7 @@ import {
 } from '../support/kubernetes.ts'
 import { installSnapshots } from '../support/snapshots.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
+import { moveRetainedVolume } from '../support/volumes.ts'
 
 const kubectl = findKubectl()
 const ACCOUNT = 'system:serviceaccount:tenantry:tenantry'
@@ -130,6 +131,7 @@ function rights(programs: string | undefined, current: boolean): void {
     await t.test('every kind, with objects of others in the way', () => everyKind(host, tenants.blue))
     await t.test('grants between namespaces', () => grants(host, tenants.red))
     await t.test('a namespace of others in the way', () => namespaceInTheWay(host, tenants.red))
+    await t.test('a retained volume in another namespace', () => moveRetainedVolume(host, tenants.red))
     await t.test('connections into pods', () => connections(host, tenants.red, resizes))
     await t.test('a virtual cluster that fails again and again', () => failing(host))
     await t.test('a virtual cluster behind a gateway', () => behindGateway(host))

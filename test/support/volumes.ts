@@ -1,5 +1,8 @@
 /** Claims and volumes of a virtual cluster, and what its host stores for them. */
+import assert from 'node:assert/strict'
 import type { Client } from '../../src/client/contract.ts'
+import { HttpsClient } from '../../src/client/https.ts'
+import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
 import { eventually } from './eventually.ts'
@@ -106,5 +109,20 @@ export class VolumeUser {
       namespace: metadata.namespace!,
     })
     return claim['spec'].volumeName as string
+  }
+}
+
+/** Retains a volume of the tenant with this kubeconfig, and claims it in another namespace. */
+export async function moveRetainedVolume(host: Client, kubeconfig: string): Promise<void> {
+  const client = new HttpsClient(parseKubeconfig(kubeconfig))
+  try {
+    await host.create(resources.storageclasses, storageClassOf('fast'))
+    await eventually('the class is mirrored', () => client.get(resources.storageclasses, 'fast'))
+    const user = new VolumeUser(client, host)
+    const retained = await user.retain('retained')
+    await client.patch(volumes, retained.volume, { type: 'merge', body: { spec: { claimRef: null } } })
+    assert.deepEqual(await user.bind(claimOf('moved', { volumeName: retained.volume }), 'kube-public'), retained)
+  } finally {
+    await client.close()
   }
 }

@@ -30,9 +30,18 @@ for (const where of ['host', 'virtual cluster'])
     const client = (): Client => (where === 'host' ? host.client : tenant.client)
     const createPod = (name: string, spec: object) =>
       eventually(`pod ${name} is created`, () =>
-        client().create(pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { terminationGracePeriodSeconds: 0, ...spec } }, at))
+        client().create(
+          pods,
+          { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { terminationGracePeriodSeconds: 0, ...spec } },
+          at,
+        ),
+      )
     const create = (resource: typeof secrets, name: string) =>
-      client().create(resource, { apiVersion: 'v1', kind: resource.kind, metadata: { name }, data: { other: 'eA==' } }, at)
+      client().create(
+        resource,
+        { apiVersion: 'v1', kind: resource.kind, metadata: { name }, data: { other: 'eA==' } },
+        at,
+      )
     const addKey = (resource: typeof secrets, name: string) =>
       client().patch(resource, name, { type: 'merge', body: { data: { key: 'eA==' } } }, at)
     const statusWhen = (name: string, check: (status: KubeObject['status']) => boolean) =>
@@ -44,7 +53,11 @@ for (const where of ['host', 'virtual cluster'])
     const warned = (name: string, reason: string, message: string) =>
       eventually(`${reason} on ${name}: ${message}`, async () =>
         (await client().list(resources.events, at)).items.some(
-          (event) => event['involvedObject'].name === name && event['type'] === 'Warning' && event['reason'] === reason && event['message'] === message,
+          (event) =>
+            event['involvedObject'].name === name &&
+            event['type'] === 'Warning' &&
+            event['reason'] === reason &&
+            event['message'] === message,
         ),
       )
 
@@ -54,7 +67,10 @@ for (const where of ['host', 'virtual cluster'])
       await warned('variable', 'Failed', 'Error: configmap "settings" not found')
       await create(configmaps, 'settings')
       const message = "couldn't find key key in ConfigMap default/settings"
-      const status = await statusWhen('variable', (now) => now.containerStatuses?.[0].state.waiting?.message === message)
+      const status = await statusWhen(
+        'variable',
+        (now) => now.containerStatuses?.[0].state.waiting?.message === message,
+      )
       assert.equal(status.phase, 'Pending')
       assert.equal(status.containerStatuses[0].state.waiting.reason, 'CreateContainerConfigError')
       assert.ok(status.containerStatuses[1].state.running)
@@ -73,8 +89,18 @@ for (const where of ['host', 'virtual cluster'])
     })
 
     for (const [name, resource, volume, missingKey] of [
-      ['files', secrets, { secret: { secretName: 'files', items: [{ key: 'key', path: 'k' }] } }, 'references non-existent secret key: key'],
-      ['projected', configmaps, { projected: { sources: [{ configMap: { name: 'projected', items: [{ key: 'key', path: 'k' }] } }] } }, 'configmap references non-existent config key: key'],
+      [
+        'files',
+        secrets,
+        { secret: { secretName: 'files', items: [{ key: 'key', path: 'k' }] } },
+        'references non-existent secret key: key',
+      ],
+      [
+        'projected',
+        configmaps,
+        { projected: { sources: [{ configMap: { name: 'projected', items: [{ key: 'key', path: 'k' }] } }] } },
+        'configmap references non-existent config key: key',
+      ],
     ] as const)
       test(`a pod with a missing ${resource.kind} volume gets no address and no container`, async () => {
         await createPod(name, mounting(volume))
@@ -83,7 +109,10 @@ for (const where of ['host', 'virtual cluster'])
         await create(resource, name)
         await warned(name, 'FailedMount', `${failed}${missingKey}`)
         const status = await statusWhen(name, (now) => now.containerStatuses !== undefined)
-        assert.deepEqual([status.phase, status.podIP, status.containerStatuses[0].state], ['Pending', undefined, { waiting: { reason: 'ContainerCreating' } }])
+        assert.deepEqual(
+          [status.phase, status.podIP, status.containerStatuses[0].state],
+          ['Pending', undefined, { waiting: { reason: 'ContainerCreating' } }],
+        )
         await addKey(resource, name)
         assert.ok((await runs(name)).podIP)
       })
@@ -95,7 +124,10 @@ for (const where of ['host', 'virtual cluster'])
         env: [{ name: 'A', valueFrom: { secretKeyRef: { ...none, key: 'key' } } }],
         volumeMounts: [{ name: 'v', mountPath: '/v' }],
       }
-      const volumes = [{ name: 'v', configMap: none }, { name: 'unused', secret: { secretName: 'none' } }]
+      const volumes = [
+        { name: 'v', configMap: none },
+        { name: 'unused', secret: { secretName: 'none' } },
+      ]
       await createPod('optional', { containers: [container('c', more)], volumes, imagePullSecrets: [{ name: 'none' }] })
       await runs('optional')
     })

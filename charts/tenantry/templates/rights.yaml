@@ -199,6 +199,13 @@ rules:
       - patch
       - delete
   - apiGroups:
+      - ''
+    resources:
+      - persistentvolumes
+    verbs:
+      - get
+      - patch
+  - apiGroups:
       - storage.k8s.io
     resources:
       - storageclasses

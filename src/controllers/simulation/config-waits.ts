@@ -84,7 +84,8 @@ export class ConfigWaits {
   #await(pod: Pod, needed: readonly string[]): void {
     const uid = pod.metadata.uid!
     this.#awaited.set(uid, needed)
-    for (const key of needed) this.#waiters.set(key, (this.#waiters.get(key) ?? new Map<string, string>()).set(uid, keyOf(pod)))
+    for (const key of needed)
+      this.#waiters.set(key, (this.#waiters.get(key) ?? new Map<string, string>()).set(uid, keyOf(pod)))
     if (this.#watching) return
     // Writes to ConfigMaps and Secrets cost the simulation nothing until a pod has to wait.
     this.#watching = true

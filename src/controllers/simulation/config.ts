@@ -72,7 +72,11 @@ function checkMounted(kind: ConfigKind, reference: Reference | undefined, find: 
 }
 
 /** Returns the message of the `CreateContainerConfigError` that a container gets. */
-export function findEnvironmentError(container: ConfigContainer, namespace: string, find: FindConfig): string | undefined {
+export function findEnvironmentError(
+  container: ConfigContainer,
+  namespace: string,
+  find: FindConfig,
+): string | undefined {
   const check = (kind: ConfigKind, reference: Reference | undefined): string | undefined => {
     if (reference === undefined || reference.optional === true) return undefined
     const { name = '', key } = reference

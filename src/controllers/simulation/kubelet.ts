@@ -207,7 +207,8 @@ class SimulatedKubelet implements Controller {
   #reportMounts(pod: Pod, errors: readonly string[]): void {
     const uid = pod.metadata.uid!
     for (const error of errors)
-      if (this.#reportedMounts.get(uid)?.includes(error) !== true) this.#recorder.event(pod, 'Warning', 'FailedMount', error)
+      if (this.#reportedMounts.get(uid)?.includes(error) !== true)
+        this.#recorder.event(pod, 'Warning', 'FailedMount', error)
     if (errors.length === 0) this.#reportedMounts.delete(uid)
     else this.#reportedMounts.set(uid, errors)
   }

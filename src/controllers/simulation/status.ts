@@ -58,7 +58,11 @@ export function statusAt(pod: Pod, place: Placement, now: number): Simulated {
       ...base(pod, place, phase),
       ...(init.containers.length === 0 ? {} : { initContainerStatuses: init.containers.map(({ status }) => status) }),
       containerStatuses,
-      conditions: conditionsOf(pod, { phase, initialized, mounted, containers: containerStatuses, init: init.containers }, now),
+      conditions: conditionsOf(
+        pod,
+        { phase, initialized, mounted, containers: containerStatuses, init: init.containers },
+        now,
+      ),
     },
   }
 }
@@ -110,13 +114,26 @@ function waiting(container: Container, reason: string, message?: string): One {
   return { status: containerStatus(container, state, 0), moment: undefined, next: Infinity }
 }
 
-function containerAt(pod: Pod, container: Container, start: number, restart: Restart, init: boolean, now: number, config: ConfigState | undefined): One {
+function containerAt(
+  pod: Pod,
+  container: Container,
+  start: number,
+  restart: Restart,
+  init: boolean,
+  now: number,
+  config: ConfigState | undefined,
+): One {
   const behaviour = behaviourOf(pod, container, init)
   const environment = config?.containers.get(container.name) ?? 0
   // The kubelet pulls the image before it builds the environment.
   if (typeof environment === 'string' && behaviour.type !== 'unpullable')
     return waiting(container, 'CreateContainerConfigError', environment)
-  const moment = momentOf(behaviour, typeof environment === 'string' ? start : Math.max(start, environment), restart, now)
+  const moment = momentOf(
+    behaviour,
+    typeof environment === 'string' ? start : Math.max(start, environment),
+    restart,
+    now,
+  )
   const { state, restarts, last } = moment
   const id = containerId(pod, container, restarts)
   const lastState =

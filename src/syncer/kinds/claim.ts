@@ -138,7 +138,11 @@ export const claims: Descriptor = {
     if (isBound(host) && host['status']?.phase === 'Bound') {
       const volume = volumeView(claim, host, view.class('StorageClass', host['spec'].storageClassName ?? ''))
       if (differs(view.volume(volume.metadata.name!), volume)) out.volume = volume
-      if (claim['spec'].volumeName === undefined) spec['volumeName'] = volume.metadata.name!
+      if (claim['spec'].volumeName === undefined) {
+        spec['volumeName'] = volume.metadata.name!
+        // Clients wait for the phase Bound and then read the volume name, so the status follows in the next sync.
+        delete out.status
+      }
     }
     if (Object.keys(spec).length > 0) out.patch = { spec }
     return out

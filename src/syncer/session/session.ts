@@ -170,7 +170,9 @@ export class Session extends View {
     this.#stops.push(
       claims.onEvent((event) => {
         const { type, object } = event
-        if (type === 'delete') events.volume(object['spec'].volumeName ?? viewName(object))
+        const { volumeName } = object['spec']
+        if (type === 'delete' || (type === 'update' && event.old['spec'].volumeName !== volumeName))
+          events.volume(volumeName ?? viewName(object))
         if (type === 'update' && ownVolumeOf(event.old, this) === undefined && ownVolumeOf(object, this) !== undefined)
           this.#lookAtUsers(object, events)
       }),

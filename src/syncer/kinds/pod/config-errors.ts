@@ -8,7 +8,12 @@ const LISTS = ['initContainerStatuses', 'containerStatuses', 'ephemeralContainer
 const hasConfigError = ({ state }: KubeObject): boolean => state?.waiting?.reason === 'CreateContainerConfigError'
 
 /** @param status of the tenant's pod; its lists are replaced, not changed */
-export function translateConfigErrors(status: Record<string, unknown>, host: KubeObject, pod: KubeObject, tenant: Tenant): void {
+export function translateConfigErrors(
+  status: Record<string, unknown>,
+  host: KubeObject,
+  pod: KubeObject,
+  tenant: Tenant,
+): void {
   for (const list of LISTS) {
     const containers = status[list] as readonly KubeObject[] | undefined
     if (containers?.some(hasConfigError) !== true) continue
