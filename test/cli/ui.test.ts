@@ -149,6 +149,6 @@ test(
 )
 
 function pod(name: string, more: object): KubeObject {
-  const spec = { containers: [{ name: 'c', image: 'busybox' }], ...more }
+  const spec = { containers: [{ name: 'c', image: 'nginx' }], ...more }
   return { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec }
 }
