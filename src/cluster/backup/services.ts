@@ -29,7 +29,8 @@ export function withoutAddresses(saved: KubeObject): KubeObject {
   }
   delete spec.healthCheckNodePort
   delete spec.loadBalancerIP
-  if (spec.ports !== undefined) spec.ports = spec.ports.map(({ nodePort: _, ...port }: Record<string, unknown>) => port)
+  if (spec.ports !== undefined)
+    spec.ports = spec.ports.map(({ nodePort: _nodePort, ...port }: Record<string, unknown>) => port)
   const kept =
     annotations && Object.fromEntries(Object.entries(annotations).filter(([key]) => !ADDRESS_ANNOTATIONS.has(key)))
   return {
