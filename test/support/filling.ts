@@ -1,6 +1,7 @@
 /** Helpers for tests that fill virtual clusters with data. */
 import assert from 'node:assert/strict'
 import type { Client } from '../../src/client/contract.ts'
+import { ConnectionError } from '../../src/client/failure.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
@@ -38,16 +39,18 @@ export async function fill(
   client: Client,
   { bytes, most, writers = 1, namespace = 'default', prefix = 'fill' }: FillOptions,
 ): Promise<{ count: number; message: string }> {
-  let [next, count, message] = [0, 0, '']
+  let [next, count, failures, message] = [0, 0, 0, '']
   const write = async (): Promise<void> => {
     for (;;) {
       try {
         await client.create(resources.secrets, buildSecret(`${prefix}-${next++}`, bytes), { namespace })
       } catch (error) {
-        if (!(error instanceof StatusError) || ![403, 429, 504].includes(error.code)) throw error
-        // On a busy machine a request may wait too long for its turn.
-        if (error.code !== 403) continue
-        return void (message = error.message)
+        if (error instanceof StatusError && error.code === 403) return void (message = error.message)
+        // On a busy machine a request may time out. A server that has died fails all of them.
+        const isTransient =
+          error instanceof ConnectionError || (error instanceof StatusError && [429, 504].includes(error.code))
+        if (!isTransient || ++failures > 4 * writers) throw error
+        continue
       }
       assert.ok(++count <= most, `more than ${most} Secrets were accepted`)
     }
