@@ -1,13 +1,12 @@
 /**
- * Runs every benchmark, each in a process of its own, and writes docs/benchmarks.md.
+ * Runs every benchmark, each in a process of its own, and prints the results as Markdown. Progress goes to standard error.
+ * docs/reference/benchmarks.md quotes the main figures.
  *
- *   node bench/all.ts [WORDS …]        with words: those whose commands have one of them; the others' parts stay
+ *   node bench/all.ts [WORDS …]        with words: only the benchmarks whose commands contain one of them
  */
 import { execFileSync, spawn } from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
 import { cpus, totalmem } from 'node:os'
 import { join } from 'node:path'
-import { notes } from './notes.ts'
 import { format, met, type Result } from './report.ts'
 
 const RUNS = [
@@ -29,7 +28,6 @@ const RUNS = [
 ] as const
 
 const root = join(import.meta.dirname, '..')
-const page = join(root, 'docs/benchmarks.md')
 const words = process.argv.slice(2)
 
 async function run(command: readonly string[]): Promise<Result[]> {
@@ -41,7 +39,7 @@ async function run(command: readonly string[]): Promise<Result[]> {
   let output = ''
   child.stdout.on('data', (piece: Buffer) => {
     output += piece.toString()
-    process.stdout.write(piece)
+    process.stderr.write(piece)
   })
   const code = await new Promise((resolve) => child.on('exit', resolve))
   if (code !== 0) throw new Error(`${command.join(' ')} ended with ${String(code)}`)
@@ -55,21 +53,9 @@ const commit = execFileSync('git', ['rev-parse', '--short', 'HEAD'], { cwd: root
 const machine = `${cpus().length} cores (${cpus()[0]!.model}), ${Math.round(totalmem() / 2 ** 30)} GiB`
 const taken = `${machine}, Node ${process.version}, commit ${commit.trim()}`
 
-let text = `# Benchmarks
-
-Written by \`node bench/all.ts\` (in a clone: \`node bin/run.js bench/all.ts\`). Everything is taken with
-durable SQLite where it is not said otherwise. Each part can be run by itself with the command above its table, where its
-machine and commit stand, too: times of one machine say little of another, ratios more. In the parts
-about virtual clusters and pods, host and tenants are in one process, so processor times are of both together.
-
-`
-const before = words.length === 0 ? '' : readFileSync(page, 'utf8')
+let text = ''
 for (const { title, command } of RUNS) {
-  if (words.length > 0 && !words.some((word) => command.some((part) => part.includes(word)))) {
-    const start = before.indexOf(`## ${title}\n`)
-    if (start >= 0) text += before.slice(start, before.indexOf('\n## ', start) + 1)
-    continue
-  }
+  if (words.length > 0 && !words.some((word) => command.some((part) => part.includes(word)))) continue
   const results = await run(command)
   text += `## ${title}\n\n\`node ${command.join(' ')}\` on ${taken}\n\n| what | measured | goal | beside it, in the same run |\n|---|---:|---|---|\n`
   for (const r of results) {
@@ -79,4 +65,4 @@ for (const { title, command } of RUNS) {
   }
   text += '\n'
 }
-writeFileSync(page, text + notes)
+process.stdout.write(text)

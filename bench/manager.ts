@@ -1,6 +1,6 @@
 /**
  * The manager by itself, as an installation has it, with its host in another process: what it needs for each virtual cluster,
- * pod and node, and what it asks of the host. docs/scale.md says what follows from that.
+ * pod and node, and what it asks of the host. docs/operations/sizing.md says what follows from that.
  *
  *   node bench/manager.ts [VIRTUAL CLUSTERS] [PODS IN EACH] [NODES]        durable SQLite
  */

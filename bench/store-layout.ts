@@ -1,5 +1,5 @@
 // How the ranges of a process should lie on disk, and what the chosen store then does. Numbers go to standard output;
-// docs/store.md explains them. Usage: node bench/store-layout.ts [directory]
+// docs/development/store.md describes the resulting design. Usage: node bench/store-layout.ts [directory]
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, openSync, closeSync, fdatasyncSync, rmSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'

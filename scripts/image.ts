@@ -1,5 +1,5 @@
 /**
- * Builds the image of a container: no engine is needed, and one commit gives the same bytes everywhere. docs/image.md tells
+ * Builds the image of a container: no engine is needed, and one commit gives the same bytes everywhere. docs/guides/install-and-upgrade.md tells
  * what is in it.
  *
  *   npm run image -- FILE.tar [--name NAME] [--platform linux/amd64|linux/arm64] [--debian URL]

@@ -18,7 +18,7 @@
  *   --sample    so many of the generated cases, always the same ones, and the whole corpus
  *   --gate      fails only for cases that differ and are not in test/parity/open.txt, the list of what is left to do
  *   --write-open writes that list anew (after a whole run; it must get shorter)
- *   --by-group  one line for each API group in the table (as in docs/parity.md)
+ *   --by-group  one line for each API group in the table
  *
  * To work on a kind: `node scripts/parity.ts --cached --kind Ingress --show`, a few seconds a round.
  *

@@ -1,6 +1,7 @@
-/** Writes docs/reference.md; the output is committed. test/house/reference.test.ts compares it. */
+/** Writes the generated pages of docs/reference. They are committed, and test/house/reference.test.ts compares them. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { referencePage } from './reference/page.ts'
+import { buildReferencePages } from './reference/page.ts'
 
-writeFileSync(join(import.meta.dirname, '../docs/reference.md'), await referencePage())
+for (const [name, text] of Object.entries(await buildReferencePages()))
+  writeFileSync(join(import.meta.dirname, '../docs/reference', name), text)

@@ -1,4 +1,4 @@
-/** What the conditions of a VirtualCluster can say, by type and reason. docs/reference.md is made of it. */
+/** What the conditions of a VirtualCluster can say, by type and reason. docs/reference/conditions-and-events.md is made of it. */
 import type { Condition } from './virtual-cluster.ts'
 
 export const REASONS = {
@@ -42,3 +42,17 @@ export const REASONS = {
 } as const satisfies Record<Condition['type'], Readonly<Record<string, string>>>
 
 export type Reason<T extends Condition['type']> = keyof (typeof REASONS)[T]
+
+/** The reasons of events on a VirtualCluster. */
+export const EVENT_REASONS = {
+  Running: 'the API server has started',
+  Paused: 'the pods and the API server have stopped',
+  Failed: 'a reconciliation failed; the message gives the cause',
+  'StateLost, StateOutdated, Restoring, InsufficientMemory': 'the virtual cluster waits; see the condition Ready',
+  NotExposed: 'the host rejected what `spec.expose` requires',
+  'Unverified, WrongCertificate': 'the check of the external endpoint keeps failing; see the condition Exposed',
+  EndpointNotResolved: "the endpoint's DNS name does not resolve; private nodes keep the previous addresses",
+  InClusterClientsUnsupported: 'pods on private nodes cannot reach an Ingress or Gateway endpoint by its cluster IP',
+  AddressChanged: 'a deleted host Service of the control plane was recreated at another address',
+  QuotaExceeded: '`spec.isolation.quota` was lowered below the current usage',
+} as const

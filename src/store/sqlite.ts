@@ -29,7 +29,7 @@ export interface SqliteOptions extends StoreOptions {
 
 /**
  * A store in one SQLite file for all ranges. One worker thread owns the file; all that is written while a commit is
- * under way goes into the next one. docs/store.md says why.
+ * under way goes into the next one. docs/development/store.md says why.
  * @throws StoreError (`locked`, `format`, `full`, `failed`)
  */
 export async function sqliteStore(options: SqliteOptions): Promise<Store> {

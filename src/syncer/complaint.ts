@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import type { KubeObject } from '../machinery/object.ts'
 import { timestamp } from '../machinery/codec/times.ts'
 
-/** Reasons of its events, with what they mean. docs/reference.md is made of it. */
+/** Reasons of its events, with what they mean. docs/reference/conditions-and-events.md is made of it. */
 export const COMPLAINTS = {
   ChangedByHost: 'of type Normal: admission or a controller of the host has replaced the values that the message names',
   NotSynced: 'the object is not on the host; the message says what keeps it back, and what to do',

@@ -62,7 +62,7 @@ suite('without a host', () => {
       ],
       [
         'up --rules {"exclusiveHosts":"yes"}',
-        'tenantry: --rules: exclusiveHosts is true or false\ndocs/rules.md has them all.\n',
+        'tenantry: --rules: exclusiveHosts is true or false\ndocs/reference/host-rules.md has them all.\n',
       ],
       [
         'create a --timeout soon',

@@ -19,7 +19,7 @@ const anchors = (page: string): Set<string> =>
 
 test('each link leads to a file, and to a heading in it', () => {
   const lost: string[] = []
-  for (const page of globSync(['*.md', 'docs/*.md'], { cwd: root })) {
+  for (const page of globSync(['*.md', 'docs/**/*.md'], { cwd: root })) {
     for (const [, link] of readFileSync(join(root, page), 'utf8').matchAll(/\]\(([^)\s]+)\)/g)) {
       if (/^[a-z]+:/.test(link!)) continue
       const [path = '', anchor] = link!.split('#')

@@ -1,11 +1,13 @@
-/** docs/reference.md is what scripts/reference.ts makes of the program's own tables. */
+/** The generated pages of docs/reference match the program. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { referencePage } from '../../scripts/reference/page.ts'
+import { buildReferencePages } from '../../scripts/reference/page.ts'
 
-test('the reference is current', async () => {
-  const there = readFileSync(join(import.meta.dirname, '../../docs/reference.md'), 'utf8')
-  assert.equal(there, await referencePage(), 'run: node scripts/reference.ts')
+test('the generated reference pages are current', async () => {
+  for (const [name, text] of Object.entries(await buildReferencePages())) {
+    const committed = readFileSync(join(import.meta.dirname, '../../docs/reference', name), 'utf8')
+    assert.equal(committed, text, `docs/reference/${name} is outdated; run: node scripts/reference.ts`)
+  }
 })

@@ -19,7 +19,7 @@ async function start(): Promise<readonly [HostCluster, ManagementCluster]> {
   return [host, new ManagementCluster(host.client, at.namespace)]
 }
 
-/** A kubeconfig with no rights but those that docs/cluster-api.md names. */
+/** A kubeconfig with no rights but those that docs/guides/cluster-api.md names. */
 async function keeper(host: HostCluster): Promise<string> {
   const group = 'rbac.authorization.k8s.io'
   const metadata = { name: 'keeper' }

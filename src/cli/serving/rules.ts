@@ -10,7 +10,8 @@ export const rulesOptions: Command['options'] = {
   rules: {
     type: 'string',
     value: 'FILE|{…}',
-    description: 'policy for what is synced to the host, as YAML: {ingressClasses: [public]}; see docs/rules.md',
+    description:
+      'policy for what is synced to the host, as YAML: {ingressClasses: [public]}; see docs/reference/host-rules.md',
   },
   isolation: {
     type: 'string',
@@ -52,14 +53,14 @@ async function defaultsOf(given = 'shared'): Promise<IsolationDefaults> {
   ])
   const isFile = !PROFILE_NAMES.includes(given) && (existsSync(given) || /^[^:{]*[./][^:]*$/.test(given))
   const check = (value: unknown): IsolationDefaults => checkDefaults(quoteIsolation(value))
-  return readFlag('isolation', given, isFile, check, 'docs/operations.md has them all.')
+  return readFlag('isolation', given, isFile, check, 'docs/concepts/isolation.md has them all.')
 }
 
 async function hostRules(given: string | undefined): Promise<{ readonly rules?: Partial<HostRules> }> {
   if (given === undefined) return {}
   const { checkRules } = await import('../../syncer/rules/rules.ts')
   const isFile = !given.trimStart().startsWith('{')
-  return { rules: await readFlag('rules', given, isFile, checkRules, 'docs/rules.md has them all.') }
+  return { rules: await readFlag('rules', given, isFile, checkRules, 'docs/reference/host-rules.md has them all.') }
 }
 
 /** Decodes and checks a flag whose value is YAML or the name of a YAML file. @throws CliError */

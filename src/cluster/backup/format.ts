@@ -1,6 +1,6 @@
 /**
  * Backups as text: for each virtual cluster a head, a line for each object in the order of keys, an end that counts them.
- * docs/backup.md promises this form; what is read and written of it stands here.
+ * docs/operations/backup-and-restore.md promises this form; what is read and written of it stands here.
  */
 import { normalize } from '../../machinery/codec/normalize.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'

@@ -1,6 +1,6 @@
 /**
  * Rows on their way between the event loop and the worker: one buffer for many rows. Cloning an object for each row
- * copies whole slabs of Node's buffer pool (numbers in docs/store.md).
+ * copies whole slabs of Node's buffer pool (`bench/store-layout.ts` measures it).
  *
  * A row: range u32, key length u32, value length i32 (or what `kinds` says), zero u32, revision f64, created f64,
  * key, value; little endian.

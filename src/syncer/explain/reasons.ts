@@ -82,7 +82,7 @@ const COLUMNS: Readonly<Record<Exclude<keyof Columns, 'refused'>, string>> = {
   carried: NAMES,
   given: 'the host decides it',
   served: 'the virtual cluster does this itself',
-  offered: "the host's operator decides which there are (docs/rules.md)",
+  offered: "the host's operator decides which there are (docs/reference/host-rules.md)",
 }
 
 /** Why the syncer writes a field otherwise than the tenant. */

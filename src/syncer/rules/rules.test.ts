@@ -53,7 +53,7 @@ test('rules that somebody wrote are checked', () => {
 })
 
 test('the manual has every rule, and no other', () => {
-  const manual = readFileSync(join(import.meta.dirname, '../../../docs/rules.md'), 'utf8')
+  const manual = readFileSync(join(import.meta.dirname, '../../../docs/reference/host-rules.md'), 'utf8')
   const listed = [...manual.matchAll(/^\| `(\w+)` \|/gm)].map(([, name]) => name!)
   assert.deepEqual(listed.toSorted(), [...Object.keys(defaultRules), 'serviceAccount'].toSorted())
 })
