@@ -51,6 +51,17 @@ test('MemoryPressure stays high without collecting again and again, until memory
   assert.equal(pressure.isHigh, false)
 })
 
+test('MemoryPressure collects inside a long loop, but calls no listener there', () => {
+  const memory = { live: 60, caches: 10, garbage: 0 }
+  const { pressure } = monitored(memory)
+  for (let i = 0; i < 100; i++) {
+    memory.garbage += 2
+    pressure.allocated(2 << 20)
+    assert.ok(memory.garbage < 50)
+  }
+  assert.equal(memory.caches, 10)
+})
+
 test('weighDecoded weighs dense JSON more than long strings', () => {
   for (const bytes of [3000, 300_000]) {
     const text = Buffer.from(JSON.stringify({ data: 'x'.repeat(bytes) }))

@@ -20,6 +20,8 @@ export interface PressureOptions {
 
 /** Reported bytes between two measurements. */
 const MEASURE_EVERY_BYTES = 2 << 20
+/** A caller that reports this much without yielding, such as a controller that starts, has its garbage collected at once. */
+const LONG_TURN_BYTES = 16 << 20
 /** The share of the threshold that a collection must reach, so that the next one is not due at once. */
 const RELIEVED = 0.9
 /** While memory stays short, a collection is repeated after this much growth, as a share of the threshold… */
@@ -56,7 +58,12 @@ export class MemoryPressure {
   /** Reports an allocation. The measurement follows in a microtask, so listeners never run inside the caller. */
   allocated(bytes: number): void {
     this.#reportedBytes += bytes
-    if (this.#reportedBytes >= MEASURE_EVERY_BYTES) this.#schedule()
+    if (!this.#scheduled) {
+      if (this.#reportedBytes >= MEASURE_EVERY_BYTES) this.#schedule()
+    } else if (this.#reportedBytes >= LONG_TURN_BYTES) {
+      this.#reportedBytes = 0
+      if (this.#options !== undefined && this.#options.measure() > 1) this.#options.collect()
+    }
   }
 
   /** Whether memory was still short after the last collection. */
