@@ -112,7 +112,7 @@ suite('over the host’s API server alone', { skip }, () => {
     })
     let said = ''
     child.stderr.on('data', (piece: Buffer) => (said += piece.toString()))
-    await eventually('it is connected', () => said.includes('as long as this command runs'))
+    await eventually('it is connected', () => said.includes('until this command exits'))
     assert.ok(await reached())
     assert.equal(await end(child, 'SIGINT'), 0)
     assert.match(said, /context "tenantry-team-a" removed from/)
