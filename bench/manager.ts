@@ -10,7 +10,7 @@ import { HttpsClient } from '../src/client/https.ts'
 import { parseKubeconfig } from '../src/client/kubeconfig.ts'
 import { resources } from '../src/client/resources.ts'
 import type { KubeObject } from '../src/machinery/object.ts'
-import type { VirtualCluster } from '../src/manager/virtual-cluster.ts'
+import type { VirtualCluster } from '../src/manager/api/virtual-cluster.ts'
 import { end, Tenantry } from '../test/support/tenantry.ts'
 import { pause, report, rssOf } from './report.ts'
 

@@ -44,7 +44,7 @@ export function mean(values: readonly number[]): number {
 export const pause = (milliseconds: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, milliseconds))
 
-/** Resident MiB of this process after a full collection, as a manager at rest does it (src/cluster/rest.ts). Needs --expose-gc. */
+/** Resident MiB of this process after a full collection, as a manager at rest does it (src/cluster/runtime/idle-gc.ts). Needs --expose-gc. */
 export async function settledRss(): Promise<number> {
   for (let i = 0; i < 4; i++) {
     // Others leave pages with V8, which gives them back after some seconds.

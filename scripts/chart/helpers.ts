@@ -1,5 +1,5 @@
 /** The named templates of the Helm chart. test/clients/chart.test.ts compares their results with those of `tenantry install`. */
-import { PROFILE_NAMES } from '../../src/manager/walls/isolation.ts'
+import { PROFILE_NAMES } from '../../src/manager/isolation/profiles.ts'
 
 /** `tenantry.cel` is `formatCelLiteral`, and `tenantry.managerDefaults` is `readManagerDefaults` formatted by it. */
 export const HELPERS = `{{- define "tenantry.cel" -}}

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ConnectionError } from '../client/failure.ts'
+import { ConnectionError } from '../client/errors.ts'
 import { invalid } from '../machinery/field.ts'
 import { errors } from '../machinery/status.ts'
 import { explain } from './errors.ts'

@@ -1,6 +1,6 @@
 /** How a command fails: with a message for a person and an exit code for a script. */
-import { OUTDATED_EXIT } from '../cluster/seen.ts'
-import { ConnectionError, ForeignAnswer } from '../client/failure.ts'
+import { OUTDATED_EXIT } from '../cluster/storage/revision-check.ts'
+import { ConnectionError, ForeignAnswer } from '../client/errors.ts'
 import { StatusError, type Status } from '../machinery/status.ts'
 import { escapeForTerminal, escapeMessage } from './terminal-text.ts'
 

@@ -5,7 +5,7 @@
 import type { Client, Resource } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
-import type { VirtualCluster } from '../manager/virtual-cluster.ts'
+import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { text, type Input } from './command.ts'
 import type { OpenHost } from './host.ts'
 import { say } from './output.ts'

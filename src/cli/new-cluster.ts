@@ -1,11 +1,11 @@
 /** Putting a VirtualCluster on a host whose answers may get lost on the way. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { ConnectionError, isAway } from '../client/failure.ts'
+import { ConnectionError, isAway } from '../client/errors.ts'
 import { queryString, resourcePath } from '../client/path.ts'
 import { resources } from '../client/resources.ts'
 import { equalJson } from '../machinery/equality.ts'
 import { isReason } from '../machinery/status.ts'
-import type { VirtualCluster } from '../manager/virtual-cluster.ts'
+import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { say } from './output.ts'
 import type { Host } from './virtual-clusters.ts'
 

@@ -1,6 +1,6 @@
 /** Setting whether a virtual cluster is paused, and waiting until it is so. */
 import { resources } from '../client/resources.ts'
-import type { Phase, VirtualCluster } from '../manager/virtual-cluster.ts'
+import type { Phase, VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { runForEach } from './batch.ts'
 import { seconds, type Input } from './command.ts'
 import { CliError, exitCodes, explain } from './errors.ts'

@@ -2,7 +2,7 @@
 import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { humanDuration } from '../machinery/duration.ts'
-import { LEASE, type Lease } from '../manager/tenure/tenure.ts'
+import { LEASE, type Lease } from '../manager/leader-election/elector.ts'
 
 /** Milliseconds by which this machine's clock may differ from the managers'. */
 const SKEW = 60_000

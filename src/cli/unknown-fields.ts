@@ -1,6 +1,6 @@
 /** Explains the fields of a VirtualCluster that its schema does not have, with the field that was probably meant. */
 import { StatusError } from '../machinery/status.ts'
-import { definition } from '../manager/schema.ts'
+import { definition } from '../manager/api/crd.ts'
 import { CliError, exitCodes } from './errors.ts'
 import { similar } from './similar.ts'
 

@@ -2,7 +2,7 @@
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
 import { humanDuration } from '../machinery/duration.ts'
-import { KUBECONFIG_KEY, kubeconfigSecretName, type VirtualCluster } from '../manager/virtual-cluster.ts'
+import { KUBECONFIG_KEY, kubeconfigSecretName, type VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { text, type Input } from './command.ts'
 import { CliError, exitCodes, isUnserved } from './errors.ts'
 import type { OpenHost } from './host.ts'

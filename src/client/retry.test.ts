@@ -4,7 +4,7 @@ import type { KubeObject } from '../machinery/object.ts'
 import { errors } from '../machinery/status.ts'
 import type { Client } from './contract.ts'
 import { resources } from './resources.ts'
-import { ConnectionError, failureOf } from './failure.ts'
+import { ConnectionError, failureOf } from './errors.ts'
 import { insist, updateWithRetry } from './retry.ts'
 
 function server(conflicts: number) {

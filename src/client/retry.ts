@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { KubeObject } from '../machinery/object.ts'
 import { isReason, StatusError } from '../machinery/status.ts'
 import type { Client, Resource, WriteQuery } from './contract.ts'
-import { isAway } from './failure.ts'
+import { isAway } from './errors.ts'
 
 export interface RetryOptions {
   /** How often at most. @default 5 for conflicts, 8 for a server that is away */

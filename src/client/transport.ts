@@ -8,7 +8,7 @@ import { Credentials } from './credentials/credentials.ts'
 import type { Credential } from './credentials/credentials.ts'
 import { exchange, MESSAGE, NotSent, textOf, Withheld } from './exchange.ts'
 import type { Answer } from './exchange.ts'
-import { ConnectionError, failureOf, secondsOf } from './failure.ts'
+import { ConnectionError, failureOf, secondsOf } from './errors.ts'
 import { Pools } from './pools.ts'
 import type { PoolOptions } from './pools.ts'
 

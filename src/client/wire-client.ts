@@ -15,7 +15,7 @@ import type {
   WriteQuery,
 } from './contract.ts'
 import { MESSAGE } from './exchange.ts'
-import { ConnectionError, ForeignAnswer } from './failure.ts'
+import { ConnectionError, ForeignAnswer } from './errors.ts'
 import { SharedInformers } from './informer/informer.ts'
 import type { ReflectorOptions } from './informer/reflector.ts'
 import { queryString, resourcePath } from './path.ts'

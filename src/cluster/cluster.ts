@@ -17,7 +17,7 @@ import type { Client } from '../client/contract.ts'
 import type { Sleeper } from '../controllers/contract.ts'
 import { firstAddress } from '../machinery/ip.ts'
 import type { Range } from '../store/contract.ts'
-import { saved } from './backup/take.ts'
+import { saved } from './backup/create.ts'
 import { builtinResources } from './builtin.ts'
 import {
   dueOf,
@@ -29,18 +29,18 @@ import {
   writeIdentity,
   type ClusterIdentity,
   type NewIdentity,
-} from './identity.ts'
-import { furniture } from './furniture.ts'
-import { kubeconfig } from './kubeconfig.ts'
-import { catchUp } from './seen.ts'
-import { PacedClient } from './paced.ts'
-import { PatientClient } from './patient.ts'
-import { portsFor } from './port.ts'
-import { openRange } from './range.ts'
-import { prepareResume } from './resume.ts'
+} from './pki/identity.ts'
+import { furniture } from './startup/initial-objects.ts'
+import { kubeconfig } from './pki/kubeconfig.ts'
+import { catchUp } from './storage/revision-check.ts'
+import { PacedClient } from '../client/middleware/throttled.ts'
+import { PatientClient } from '../client/middleware/lazy.ts'
+import { portsFor } from './startup/ports.ts'
+import { openRange } from './storage/keyspace.ts'
+import { prepareResume } from './storage/resume.ts'
 import type { Cluster, ClusterFacts, ClusterOptions, Preparation } from './contract.ts'
-import { assemble, proxyAuthorities, trusted, type Parts } from './parts.ts'
-import { Sleepers } from './sleepers.ts'
+import { assemble, proxyAuthorities, trusted, type Parts } from './apiserver.ts'
+import { Sleepers } from './startup/lazy-controllers.ts'
 
 /** @throws OutdatedError */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {

@@ -22,9 +22,9 @@ import type { AggregatedResources, DiscoveredResource } from '../controllers/dis
 import type { KubeObject } from '../machinery/object.ts'
 import type { Range } from '../store/contract.ts'
 import type { Incoming } from './backup/restore.ts'
-import type { About } from './backup/take.ts'
-import type { Seen } from './seen.ts'
-import type { Runtime } from './runtime.ts'
+import type { About } from './backup/create.ts'
+import type { Seen } from './storage/revision-check.ts'
+import type { Runtime } from './runtime/runtime.ts'
 
 /** Of service account tokens. Others may not have it. */
 export const ISSUER = 'https://kubernetes.default.svc.cluster.local'
@@ -37,7 +37,7 @@ export interface ClusterOptions {
   readonly seen?: Seen
   /** A backup that its state is made of before anything else. @default the state as it is */
   readonly incoming?: Incoming
-  /** The cluster resumes from a pause that began at this time, in milliseconds since the epoch: see resume.ts. */
+  /** The cluster resumes from a pause that began at this time, in milliseconds since the epoch: see storage/resume.ts. */
   readonly pausedAt?: number
   /** Name in certificates and kubeconfigs. */
   readonly name: string

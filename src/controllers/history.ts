@@ -1,6 +1,6 @@
 /** ControllerRevisions: the templates that a set has had, for roll-outs and roll-backs. */
 import type { Client, Informer, Resource } from '../client/contract.ts'
-import { ifThere } from '../client/failure.ts'
+import { ifThere } from '../client/errors.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { labelSelectorOf } from '../machinery/selector/labels.ts'
 import { isReason } from '../machinery/status.ts'

@@ -1,5 +1,5 @@
 /** Pod garbage collection: finished pods beyond a threshold, pods of nodes that are gone, pods that nobody will end. */
-import { ifThere } from '../client/failure.ts'
+import { ifThere } from '../client/errors.ts'
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
 import { forEachLimited } from './batches.ts'

@@ -1,10 +1,10 @@
 /** Puts an installation's objects on a cluster, and takes away what it no longer has. Nothing of others is touched. */
 import type { Client } from '../client/contract.ts'
-import { ifThere } from '../client/failure.ts'
+import { ifThere } from '../client/errors.ts'
 import { equalMembers } from '../machinery/equality.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { isReason } from '../machinery/status.ts'
-import { INSTALLATION } from '../manager/virtual-cluster.ts'
+import { INSTALLATION } from '../manager/api/virtual-cluster.ts'
 import { isEscalationPolicy, KINDS, kindOf, titleOf, type InstalledKind } from './kinds.ts'
 import { OWN_LABELS } from './options.ts'
 

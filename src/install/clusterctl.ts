@@ -7,7 +7,7 @@ import type { KubeObject } from '../machinery/object.ts'
 import { CLUSTER_API, kinds } from '../manager/cluster-api/contract.ts'
 import { infrastructureDefinitions } from '../manager/cluster-api/definitions.ts'
 import { KUBERNETES_VERSION } from '../cluster/version.ts'
-import type { VirtualClusterSpec } from '../manager/virtual-cluster.ts'
+import type { VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
 import { objectsOf } from './objects.ts'
 import type { Options } from './values.ts'
 

@@ -1,7 +1,7 @@
 /** Reads the manager's defaults from the options of an installation. scripts/chart/helpers.ts does the same for Helm. */
 import { decodeYaml } from '../machinery/codec/yaml/read.ts'
 import type { PolicyDefaults } from '../manager/escalation/defaults.ts'
-import { PROFILE_NAMES } from '../manager/walls/isolation.ts'
+import { PROFILE_NAMES } from '../manager/isolation/profiles.ts'
 import type { Options } from './values.ts'
 
 export function readManagerDefaults(options: Options): PolicyDefaults {

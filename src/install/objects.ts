@@ -12,8 +12,8 @@ import {
   POLICY_MINOR_VERSION,
   POLICY_NAME,
 } from '../manager/escalation/policy.ts'
-import { LEASE } from '../manager/tenure/tenure.ts'
-import { definition } from '../manager/schema.ts'
+import { LEASE } from '../manager/leader-election/elector.ts'
+import { definition } from '../manager/api/crd.ts'
 import type { Options } from './values.ts'
 import { readManagerDefaults } from './manager-defaults.ts'
 import { daemon, NODE_SERVICES, priorityQuota } from './node-services.ts'

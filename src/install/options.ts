@@ -3,8 +3,8 @@
  * schema, and the documentation. The default says what an option is without a word of the user; an empty one means
  * "left out" unless `about` says else.
  */
-import { BYTES_PATTERN, DEFAULT_STORE_LIMIT } from '../manager/memory/store-limit.ts'
-import { INSTALLATION } from '../manager/virtual-cluster.ts'
+import { BYTES_PATTERN, DEFAULT_STORE_LIMIT } from '../manager/api/store-limit.ts'
+import { INSTALLATION } from '../manager/api/virtual-cluster.ts'
 import type { Json } from './template.ts'
 
 export type OptionType =

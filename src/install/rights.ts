@@ -6,7 +6,7 @@
 
 import { CLUSTER_API } from '../manager/cluster-api/contract.ts'
 import { BINDINGS, POLICIES, POLICY_NAME } from '../manager/escalation/policy.ts'
-import { LEASE } from '../manager/tenure/tenure.ts'
+import { LEASE } from '../manager/leader-election/elector.ts'
 
 export interface Right {
   readonly group: string

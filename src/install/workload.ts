@@ -1,6 +1,6 @@
 /** The manager's pod and what keeps it: a StatefulSet of one, which never runs two pods on one volume. */
 import type { KubeObject } from '../machinery/object.ts'
-import { INSTALLATION } from '../manager/virtual-cluster.ts'
+import { INSTALLATION } from '../manager/api/virtual-cluster.ts'
 import { OWN_LABELS } from './options.ts'
 import {
   all,

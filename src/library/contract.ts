@@ -17,8 +17,8 @@ import type {
   WriteQuery,
 } from '../client/contract.ts'
 import type { KubeObject, ObjectMeta } from '../machinery/object.ts'
-import type { VirtualCluster, VirtualClusterSpec } from '../manager/virtual-cluster.ts'
-import type { HostRules } from '../syncer/rules/rules.ts'
+import type { VirtualCluster, VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
+import type { HostRules } from '../syncer/policy/host-rules.ts'
 
 /** An object literal with the fields that the server may add. Interfaces and classes declare their own fields. */
 type Extended<T> = T extends readonly (infer Item)[]

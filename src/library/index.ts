@@ -30,11 +30,11 @@ import { connectManager } from './remote-manager.ts'
 export { HostCluster } from './contract.ts'
 export { resources } from '../client/resources.ts'
 export { StatusError } from '../machinery/status.ts'
-export { defaultRules, type HostRules } from '../syncer/rules/rules.ts'
+export { defaultRules, type HostRules } from '../syncer/policy/host-rules.ts'
 export type { Informer, InformerEvent, Resource, WatchEvent } from '../client/contract.ts'
 export type { ReachOptions } from '../apiserver/dial/reach.ts'
 export type { KubeObject, KubeList, ObjectMeta } from '../machinery/object.ts'
-export type { VirtualCluster, VirtualClusterSpec } from '../manager/virtual-cluster.ts'
+export type { VirtualCluster, VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
 export type {
   AddedUser,
   Client,

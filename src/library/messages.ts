@@ -1,7 +1,7 @@
 /** What a test's process and that of its clusters say to each other. Plain JSON: their versions of Node differ. */
 import type { Call } from '../client/transport.ts'
 import type { Status } from '../machinery/status.ts'
-import type { VirtualCluster } from '../manager/virtual-cluster.ts'
+import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import type {
   ControlPlane,
   CreateClusterOptions,

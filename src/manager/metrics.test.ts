@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Registry } from '../apiserver/metrics/registry.ts'
-import type { Tenant } from '../syncer/contract.ts'
+import type { Tenant } from '../syncer/types.ts'
 import { syncerMetrics } from './metrics.ts'
 
 test('waits are counted for each tenant and direction, and forgotten with the tenant', () => {

@@ -1,7 +1,7 @@
 /** The manager's own metrics: how long the syncer's work waits, and how much data virtual clusters store. */
 import type { Registry } from '../apiserver/metrics/registry.ts'
-import type { Tenant } from '../syncer/contract.ts'
-import type { Direction } from '../syncer/pace/queues.ts'
+import type { Tenant } from '../syncer/types.ts'
+import type { Direction } from '../syncer/engine/queues.ts'
 import type { MemoryBudget } from './memory/budget.ts'
 
 /** Seconds. */

@@ -4,7 +4,7 @@
  * the process is at rest; what falls out is decoded again when somebody reads it.
  *
  * A state that was replaced gives its own up. After a load, when the loop is at rest, one full collection gives the
- * heap's room back (`cluster/rest.ts`).
+ * heap's room back (`cluster/runtime/idle-gc.ts`).
  */
 import { getHeapStatistics } from 'node:v8'
 import type { Entry } from './contract.ts'

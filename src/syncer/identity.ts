@@ -1,6 +1,6 @@
 /** The labels and annotations by which host objects are recognised: written and read here only. */
 import type { KubeObject, StringMap } from '../machinery/object.ts'
-import type { Tenant } from './contract.ts'
+import type { Tenant } from './types.ts'
 
 /** Keys of this domain say whose host objects are. */
 export const DOMAIN = 'tenantry.dev'
@@ -23,7 +23,7 @@ export const annotations = {
   revision: `${DOMAIN}/revision`,
   /** Hash of what was last applied. */
   applied: `${DOMAIN}/applied`,
-  /** Hashes of the parts of that which others may change, too: see applied.ts. */
+  /** Hashes of the parts of that which others may change, too: see translate/last-applied.ts. */
   parts: `${DOMAIN}/parts`,
   /** Keys of the tenant's labels and annotations on host objects of the first form. */
   managedLabels: `${DOMAIN}/managed-labels`,
@@ -33,7 +33,7 @@ export const annotations = {
   view: `${DOMAIN}/view`,
 } as const
 
-/** A tenant's object that shows one of the host has the label {@link annotations.view} with this value: see shown.ts. */
+/** A tenant's object that shows one of the host has the label {@link annotations.view} with this value: see from-host/objects.ts. */
 export const SHOWN = 'shown'
 
 export const isShown = ({ metadata }: KubeObject): boolean => metadata.labels?.[annotations.view] === SHOWN

@@ -1,6 +1,6 @@
 /** Quota use of a virtual cluster, for `tenantry status` and the page. */
 import { compareQuantities, parseQuantity } from '../machinery/quantity.ts'
-import type { VirtualCluster } from '../manager/virtual-cluster.ts'
+import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import type { QuotaRow } from './contract.ts'
 
 /** Returns a row for each resource of the quota in force, sorted by name. */

@@ -10,7 +10,7 @@ import { after, before, suite, test } from 'node:test'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
-import type { VirtualCluster } from '../../src/manager/virtual-cluster.ts'
+import type { VirtualCluster } from '../../src/manager/api/virtual-cluster.ts'
 import { startControlPlane, type ControlPlane } from '../support/control-plane.ts'
 import { eventually } from '../support/eventually.ts'
 import { findControlPlane, findKubectl, KUBERNETES_VERSION, olderControlPlane, OLDER_VERSIONS, skipWithout } from '../support/kubernetes.ts' // prettier-ignore

@@ -9,7 +9,7 @@ import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { isReason } from '../../src/machinery/status.ts'
-import { TakenError } from '../../src/manager/tenure/tenure.ts'
+import { TakenError } from '../../src/manager/leader-election/elector.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, deploy, ManagedHost, web, type AuditEvent } from '../support/managers.ts'
 

@@ -8,7 +8,7 @@ import {
   type HostCluster,
   type VirtualCluster,
 } from '../../src/index.ts'
-import { kubeconfigSecretName } from '../../src/manager/virtual-cluster.ts'
+import { kubeconfigSecretName } from '../../src/manager/api/virtual-cluster.ts'
 import { eventually } from '../support/eventually.ts'
 
 const at = { namespace: 'tenantry' }

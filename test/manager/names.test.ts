@@ -9,7 +9,7 @@ import { questionOf, tell } from '../../src/dns/told.ts'
 import { createCluster, resources, type KubeObject } from '../../src/index.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
-import { withServer } from '../../src/cluster/kubeconfig.ts'
+import { withServer } from '../../src/cluster/pki/kubeconfig.ts'
 import { eventually } from '../support/eventually.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
 

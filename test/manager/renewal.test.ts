@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
-import { KUBECONFIG_KEY, type VirtualCluster } from '../../src/manager/virtual-cluster.ts'
+import { KUBECONFIG_KEY, type VirtualCluster } from '../../src/manager/api/virtual-cluster.ts'
 import { eventually } from '../support/eventually.ts'
 import { titled } from '../support/titled.ts'
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startCluster } from '../../src/cluster/cluster.ts'
-import { Runtime } from '../../src/cluster/runtime.ts'
+import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { startWebhooks } from './webhooks/server.ts'
 import { readAnswers, runStory } from './webhooks/story.ts'

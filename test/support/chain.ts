@@ -8,7 +8,7 @@ import {
   type KubeObject,
   type TestVirtualCluster,
 } from '../../src/index.ts'
-import { placement, type Placement } from '../../src/syncer/placement.ts'
+import { placement, type Placement } from '../../src/syncer/translate/placement.ts'
 import { eventually } from './eventually.ts'
 
 export const at = { namespace: 'default' }

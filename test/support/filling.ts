@@ -1,13 +1,13 @@
 /** Helpers for tests that fill virtual clusters with data. */
 import assert from 'node:assert/strict'
 import type { Client } from '../../src/client/contract.ts'
-import { ConnectionError } from '../../src/client/failure.ts'
+import { ConnectionError } from '../../src/client/errors.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
 import { StatusError } from '../../src/machinery/status.ts'
-import type { Condition, VirtualCluster } from '../../src/manager/virtual-cluster.ts'
+import type { Condition, VirtualCluster } from '../../src/manager/api/virtual-cluster.ts'
 import { eventually } from './eventually.ts'
 import { at, type ManagedHost } from './managers.ts'
 

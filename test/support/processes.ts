@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 
-/** Below the ports that clusters take (src/cluster/port.ts), and those that systems give to connections. */
+/** Below the ports that clusters take (src/cluster/startup/ports.ts), and those that systems give to connections. */
 const [FIRST_PORT, PORTS] = [11_000, 9_000]
 const given = new Set<number>()
 

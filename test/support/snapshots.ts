@@ -6,7 +6,7 @@ import {
   volumeSnapshotClasses,
   volumeSnapshotContents,
   volumeSnapshots,
-} from '../../src/syncer/storage/snapshot-api.ts'
+} from '../../src/syncer/resources/storage/snapshot-api.ts'
 import { eventually } from './eventually.ts'
 
 export async function installSnapshots(client: Client): Promise<void> {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { workloads } from '../../src/controllers/resources.ts'
 import { resources, type KubeObject } from '../../src/index.ts'
-import { explainObject } from '../../src/syncer/explain/look.ts'
+import { explainObject } from '../../src/syncer/explain/inspect.ts'
 import { at, podOf, startChain, type Chain } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'
 

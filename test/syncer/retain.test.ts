@@ -5,7 +5,7 @@ import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
 import type { HostCluster, KubeObject, Resource, TestVirtualCluster } from '../../src/index.ts'
-import { SNAPSHOTS, volumeSnapshotClasses, volumeSnapshotContents, volumeSnapshots } from '../../src/syncer/storage/snapshot-api.ts' // prettier-ignore
+import { SNAPSHOTS, volumeSnapshotClasses, volumeSnapshotContents, volumeSnapshots } from '../../src/syncer/resources/storage/snapshot-api.ts' // prettier-ignore
 import { eventually } from '../support/eventually.ts'
 import { installSnapshots } from '../support/snapshots.ts'
 import { claimOf, podWithClaim, storageClassOf, VolumeUser } from '../support/volumes.ts'

@@ -11,7 +11,7 @@ import {
   type KubeObject,
   type TestVirtualCluster,
 } from '../../src/index.ts'
-import { placement } from '../../src/syncer/placement.ts'
+import { placement } from '../../src/syncer/translate/placement.ts'
 import { Syncer } from '../../src/syncer/syncer.ts'
 import { eventually } from '../support/eventually.ts'
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { createCluster, createVirtualCluster, resources, type HostCluster, type KubeObject, type Resource, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore
-import { SNAPSHOTS, volumeSnapshotClasses, volumeSnapshotContents, volumeSnapshots } from '../../src/syncer/storage/snapshot-api.ts' // prettier-ignore
+import { SNAPSHOTS, volumeSnapshotClasses, volumeSnapshotContents, volumeSnapshots } from '../../src/syncer/resources/storage/snapshot-api.ts' // prettier-ignore
 import { eventually } from '../support/eventually.ts'
 import { installSnapshots } from '../support/snapshots.ts'
 

@@ -12,8 +12,8 @@ import {
   type KubeObject,
   type TestVirtualCluster,
 } from '../../src/index.ts'
-import type { Tenant } from '../../src/syncer/contract.ts'
-import { placement } from '../../src/syncer/placement.ts'
+import type { Tenant } from '../../src/syncer/types.ts'
+import { placement } from '../../src/syncer/translate/placement.ts'
 import { Syncer } from '../../src/syncer/syncer.ts'
 import { eventually } from '../support/eventually.ts'
 

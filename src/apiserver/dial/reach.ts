@@ -5,7 +5,7 @@
  * connection comes from the very address that it goes to, which the kernel gives for this machine's own alone, and
  * names are those of the hosts file. What the operator allows is called elsewhere, and issuers of identity tokens,
  * which the operator names. At addresses of simulated nodes and pods nobody is: the dialler refuses them itself. A
- * Service of a tenant is reached as the host's Service that the syncer made of it (`manager/services.ts`): of what a
+ * Service of a tenant is reached as the host's Service that the syncer made of it (`manager/pod-proxy/service-resolver.ts`): of what a
  * tenant writes about endpoints this process dials nothing but what the host has taken.
  */
 import { isInRange, maskAddress, parseAddress, parsePrefix } from '../../machinery/ip.ts'

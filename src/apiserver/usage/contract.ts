@@ -2,7 +2,7 @@
  * What pods and nodes use, of a cluster whose pods run in another one.
  *
  * metrics.k8s.io of a virtual cluster has its own pods and nodes, with what the host's metrics API says of their twins
- * (`manager/usage.ts`); an answer of the host is good for five seconds, whoever asks. A metrics server that a tenant
+ * (`manager/pod-proxy/resource-metrics.ts`); an answer of the host is good for five seconds, whoever asks. A metrics server that a tenant
  * registers itself comes first.
  */
 

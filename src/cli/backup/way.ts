@@ -8,14 +8,14 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { json } from 'node:stream/consumers'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
-import { hashOf, sealOf, type Announcement } from '../../manager/transfer/door.ts'
+import { hashOf, sealOf, type Announcement } from '../../manager/backup/server.ts'
 import {
   DOOR,
   KUBECONFIG_KEY,
   kubeconfigSecretName,
   TRANSFER,
   type VirtualCluster,
-} from '../../manager/virtual-cluster.ts'
+} from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes } from '../errors.ts'
 import type { OpenHost } from '../host.ts'
 import { say } from '../output.ts'

@@ -1,6 +1,6 @@
 import { PassThrough, type Writable } from 'node:stream'
 import { resources } from '../../client/resources.ts'
-import type { VirtualCluster } from '../../manager/virtual-cluster.ts'
+import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { openOutput, writeChunk } from '../backup/output-file.ts'
 import { summaries, type Summary } from '../backup/summary.ts'
 import { openWay, takeBack, ticket } from '../backup/way.ts'

@@ -9,9 +9,9 @@ import type { HostLoops } from '../../controllers/sets.ts'
 import { isCidr, parsePrefix } from '../../machinery/ip.ts'
 import type { PodGuard } from '../../apiserver/admission/pod-guard.ts'
 import type { ClusterFacts } from '../../cluster/contract.ts'
-import { OutdatedError } from '../../cluster/seen.ts'
-import { ONLY_CLUSTER, openStore } from '../../cluster/store.ts'
-import type { PodRules } from '../../syncer/rules/walls.ts'
+import { OutdatedError } from '../../cluster/storage/revision-check.ts'
+import { ONLY_CLUSTER, openStore } from '../../cluster/storage/store.ts'
+import type { PodRules } from '../../syncer/policy/isolation.ts'
 import { integer, text, type Command } from '../command.ts'
 import { authenticationOf, authenticationOptions } from '../serving/authentication.ts'
 import { auditOf, auditOptions } from '../serving/audit.ts'
@@ -181,7 +181,7 @@ export const command: Command = {
     ] = await Promise.all([
       import('../../cluster/cluster.ts'),
       import('../../cluster/contract.ts'),
-      import('../../cluster/runtime.ts'),
+      import('../../cluster/runtime/runtime.ts'),
       import('../../controllers/sets.ts'),
       import('../../cluster/simulated.ts'),
     ])
@@ -341,6 +341,6 @@ function serviceRange(range: string | undefined, hosted: boolean): string | unde
 
 /** Loaded where it is needed. */
 async function podGuardOf(rules: PodRules): Promise<PodGuard> {
-  const { guardOf } = await import('../../syncer/rules/walls.ts')
+  const { guardOf } = await import('../../syncer/policy/isolation.ts')
   return guardOf(rules)
 }

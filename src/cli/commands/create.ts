@@ -1,5 +1,5 @@
 import { isReason } from '../../machinery/status.ts'
-import type { VirtualCluster } from '../../manager/virtual-cluster.ts'
+import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { readManifest } from '../cluster-manifest.ts'
 import { hostOptions, outputOption, seconds, text, type Command } from '../command.ts'
 import { runClientDryRun, runServerDryRun } from '../dry-run.ts'

@@ -1,7 +1,7 @@
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
-import type { VirtualCluster } from '../../manager/virtual-cluster.ts'
+import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { annotations, labels } from '../../syncer/identity.ts'
 import { hostOptions, outputOption, text, type Command } from '../command.ts'
 import { exitCodes, explain } from '../errors.ts'

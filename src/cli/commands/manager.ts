@@ -2,14 +2,14 @@ import { systemClock } from '../../client/clock.ts'
 import type { Server } from 'node:http'
 import { resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { ConfinedClient } from '../../client/confined.ts'
+import { ConfinedClient } from '../../client/middleware/multi-namespace.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { Store } from '../../store/contract.ts'
 import { hostCheck, storeCheck } from '../serving/checks.ts'
 import { integer, text, texts, type Command } from '../command.ts'
 import { CliError, exitCodes, explain } from '../errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
-import type { ManagerSetup } from '../../manager/local.ts'
+import type { ManagerSetup } from '../../manager/setup.ts'
 import { createStderrLog, say } from '../output.ts'
 import { defaultDataDir, makeDataDir } from '../paths.ts'
 import { dnsOptions, readDnsPortRange } from '../serving/dns.ts'
@@ -112,9 +112,9 @@ export const command: Command = {
             systemClock.steady,
           )
     const [{ Runtime }, { openStore }, { createManager }] = await Promise.all([
-      import('../../cluster/runtime.ts'),
-      import('../../cluster/store.ts'),
-      import('../../manager/local.ts'),
+      import('../../cluster/runtime/runtime.ts'),
+      import('../../cluster/storage/store.ts'),
+      import('../../manager/setup.ts'),
     ])
     const log = createStderrLog('info')
     makeDataDir(dataDir)

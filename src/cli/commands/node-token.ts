@@ -1,7 +1,7 @@
 import { createHash, randomInt, X509Certificate } from 'node:crypto'
 import type { Client } from '../../client/contract.ts'
 import { formatKubeconfig, parseKubeconfig } from '../../client/kubeconfig.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { DEFAULT_SERVICE_CIDR } from '../../apiserver/bootstrap/entries.ts'
 import { toldRange } from '../../controllers/nodes/ranges.ts'

@@ -1,6 +1,6 @@
 import { resources } from '../../client/resources.ts'
 import type { Client } from '../../client/contract.ts'
-import { STATE, type VirtualCluster } from '../../manager/virtual-cluster.ts'
+import { STATE, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { labels } from '../../syncer/identity.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { QuotaRow } from '../../ui/contract.ts'

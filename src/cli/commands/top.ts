@@ -1,4 +1,4 @@
-import type { VirtualCluster } from '../../manager/virtual-cluster.ts'
+import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { hostOptions, outputOption, text, type Command } from '../command.ts'
 import { exitCodes, explain } from '../errors.ts'
 import { openHost } from '../host.ts'

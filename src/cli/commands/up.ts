@@ -13,7 +13,7 @@ import { applyHttp2Option, runOptions } from '../serving/run-options.ts'
 import { interrupted } from '../signals.ts'
 import { readState, removeState, writeState } from '../state.ts'
 import { DEFAULT_NAMESPACE } from '../virtual-clusters.ts'
-import type { LocalHost } from '../../manager/local.ts'
+import type { LocalHost } from '../../manager/setup.ts'
 
 export const command: Command = {
   name: 'up',
@@ -79,7 +79,7 @@ export async function startUp(input: Input, dataDir = dataDirOf(input)): Promise
       'Use it, or choose another directory with --data-dir.',
     )
   }
-  const { LocalHost } = await import('../../manager/local.ts')
+  const { LocalHost } = await import('../../manager/setup.ts')
   makeDataDir(dataDir)
   const log = createStderrLog('warn')
   const rules = await rulesOf(input)

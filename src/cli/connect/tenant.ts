@@ -2,7 +2,7 @@
 import type { Client } from '../../client/contract.ts'
 import { HttpsClient } from '../../client/https.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
-import type { VirtualCluster } from '../../manager/virtual-cluster.ts'
+import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import type { OpenHost } from '../host.ts'
 import { kubeconfigOf } from '../virtual-clusters.ts'
 import { openPort } from './over-host.ts'

@@ -7,7 +7,7 @@ import { after, before, suite, test, type TestContext } from 'node:test'
 import { resources } from '../../client/resources.ts'
 import { createCluster, type HostCluster } from '../../index.ts'
 import { createCa, issueCertificate } from '../../machinery/pki/certificate.ts'
-import type { VirtualCluster } from '../../manager/virtual-cluster.ts'
+import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { look, podBehind, reach, wayTo } from './way.ts'
 
 const now = Date.now()

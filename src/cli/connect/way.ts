@@ -7,7 +7,7 @@ import type { ForwardTarget } from '../../client/port-forward/forward.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import type { VirtualCluster } from '../../manager/virtual-cluster.ts'
+import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { DEFAULT_NAMESPACE } from '../virtual-clusters.ts'
 import { hostOf } from '../../client/url-host.ts'
 

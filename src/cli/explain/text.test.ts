@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../machinery/object.ts'
-import { translated } from '../../syncer/down.ts'
+import { translated } from '../../syncer/engine/to-host.ts'
 import { explanationOf, type Known } from '../../syncer/explain/explanation.ts'
 import { tenantPod, tenantView, type ViewOptions } from '../../syncer/fixture.ts'
-import { descriptors, type SyncedKind } from '../../syncer/kinds.ts'
+import { descriptors, type SyncedKind } from '../../syncer/resources/registry.ts'
 import { explanationText } from './text.ts'
 
 const NOW = Date.parse('2026-01-01T00:05:00Z')

@@ -4,7 +4,7 @@ import {
   formatPortRange,
   parsePortRange,
   type PortRange,
-} from '../../manager/reach/dns-ports.ts'
+} from '../../manager/networking/dns-ports.ts'
 import { text, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
 

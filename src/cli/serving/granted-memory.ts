@@ -1,7 +1,7 @@
 /** The memory of a dedicated control plane, as its manager grants it: see manager/memory/grant.ts. */
 import type { StoreLimits } from '../../apiserver/registry/store-limit.ts'
 import type { Cluster } from '../../cluster/contract.ts'
-import type { Runtime } from '../../cluster/runtime.ts'
+import type { Runtime } from '../../cluster/runtime/runtime.ts'
 import type { Grant } from '../../manager/memory/grant.ts'
 import { limitDecoded } from '../../store/decoded.ts'
 import type { Usage } from '../../store/usage.ts'

@@ -1,6 +1,6 @@
 /** The flags that bound the memory of a manager. */
-import type { ManagerSetup } from '../../manager/local.ts'
-import { DEFAULT_STORE_LIMIT, parseBytes } from '../../manager/memory/store-limit.ts'
+import type { ManagerSetup } from '../../manager/setup.ts'
+import { DEFAULT_STORE_LIMIT, parseBytes } from '../../manager/api/store-limit.ts'
 import { text, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
 import { readCgroupLimit } from './heap.ts'

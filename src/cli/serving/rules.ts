@@ -2,9 +2,9 @@
 import { existsSync } from 'node:fs'
 import { text, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
-import type { IsolationDefaults } from '../../manager/walls/isolation.ts'
-import type { ManagerSetup } from '../../manager/local.ts'
-import type { HostRules } from '../../syncer/rules/rules.ts'
+import type { IsolationDefaults } from '../../manager/isolation/profiles.ts'
+import type { ManagerSetup } from '../../manager/setup.ts'
+import type { HostRules } from '../../syncer/policy/host-rules.ts'
 
 export const rulesOptions: Command['options'] = {
   rules: {
@@ -48,8 +48,8 @@ export async function rulesOf(input: Input): Promise<Pick<ManagerSetup, 'rules' 
 async function defaultsOf(given = 'shared'): Promise<IsolationDefaults> {
   if (given === 'shared') return { profile: given }
   const [{ checkDefaults, PROFILE_NAMES }, { quoteIsolation }] = await Promise.all([
-    import('../../manager/walls/isolation.ts'),
-    import('../../manager/quantities.ts'),
+    import('../../manager/isolation/profiles.ts'),
+    import('../../manager/api/quantities.ts'),
   ])
   const isFile = !PROFILE_NAMES.includes(given) && (existsSync(given) || /^[^:{]*[./][^:]*$/.test(given))
   const check = (value: unknown): IsolationDefaults => checkDefaults(quoteIsolation(value))
@@ -58,7 +58,7 @@ async function defaultsOf(given = 'shared'): Promise<IsolationDefaults> {
 
 async function hostRules(given: string | undefined): Promise<{ readonly rules?: Partial<HostRules> }> {
   if (given === undefined) return {}
-  const { checkRules } = await import('../../syncer/rules/rules.ts')
+  const { checkRules } = await import('../../syncer/policy/host-rules.ts')
   const isFile = !given.trimStart().startsWith('{')
   return { rules: await readFlag('rules', given, isFile, checkRules, 'docs/reference/host-rules.md has them all.') }
 }

@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { KubeList, KubeObject } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'
 import type { Client, InformerOptions, Resource, WatchEvent } from '../contract.ts'
-import { ConnectionError, isAway } from '../failure.ts'
+import { ConnectionError, isAway } from '../errors.ts'
 
 /** Where the state goes. */
 export interface Sink<T extends KubeObject> {

@@ -6,7 +6,7 @@ import { normalize } from '../../machinery/codec/normalize.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import { compareKeys } from '../../store/key.ts'
-import { checkIdentity, IDENTITY } from '../identity.ts'
+import { checkIdentity, IDENTITY } from '../pki/identity.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 const FORMAT = 'tenantry-backup'

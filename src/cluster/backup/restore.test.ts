@@ -10,9 +10,9 @@ import { encoder } from '../../apiserver/registry/stored.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Range, StoreEvent, Write } from '../../store/contract.ts'
 import { memoryStore } from '../../store/memory.ts'
-import { readIdentity } from '../identity.ts'
+import { readIdentity } from '../pki/identity.ts'
 import { restore } from './restore.ts'
-import { saved } from './take.ts'
+import { saved } from './create.ts'
 
 const base = bootstrapEntries()
 const dir = mkdtempSync(join(tmpdir(), 'tenantry-restore-'))

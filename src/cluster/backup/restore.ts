@@ -13,7 +13,7 @@ import { compareKeys } from '../../store/key.ts'
 import { partsOf } from './file.ts'
 import { broken, INTERNAL, type Item } from './format.ts'
 import { broughtBack, survivesRestore, type Manner } from './objects.ts'
-import { isBase } from './take.ts'
+import { isBase } from './create.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 export interface Incoming extends Manner {

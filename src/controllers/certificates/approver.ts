@@ -1,5 +1,5 @@
 /** Approves that kubelets get certificates as clients, if who asks for one may have it: nodes join by themselves. */
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { readRequest } from '../../machinery/pki/request.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { ControllerContext, ControllerFactory } from '../contract.ts'

@@ -1,6 +1,6 @@
 /** Removes CertificateSigningRequests that nobody will come back for. */
 import { X509Certificate } from 'node:crypto'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { parseTime } from '../meta.ts'
 import { workloads } from '../resources.ts'

@@ -1,6 +1,6 @@
 /** Signs approved CertificateSigningRequests of Kubernetes' own signers with the cluster's certificate authority. */
 import { X509Certificate } from 'node:crypto'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { loadCa } from '../../machinery/pki/certificate.ts'
 import { readRequest, signRequest } from '../../machinery/pki/request.ts'
 import type { Authority } from '../authority.ts'

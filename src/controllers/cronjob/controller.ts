@@ -1,6 +1,6 @@
 /** The CronJob controller: makes Jobs when they are due, and removes old ones. */
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { isReason } from '../../machinery/status.ts'
 import { isZone } from '../../machinery/schedule/zone.ts'
 import type { Controller, ControllerContext } from '../contract.ts'

@@ -1,7 +1,7 @@
 /** The DaemonSet controller: one pod on each node that the set is for. */
 import { NODES, OWN } from '../../apiserver/home.ts'
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
 import { claim } from '../claim.ts'

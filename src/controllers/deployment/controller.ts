@@ -1,6 +1,6 @@
 /** The Deployment controller: moves pods from one template to the next through ReplicaSets. */
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { isEverything, labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
 import { isReason } from '../../machinery/status.ts'

@@ -1,5 +1,5 @@
 /** The disruption controller: keeps the status of PodDisruptionBudgets, from which evictions are allowed. */
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { labelSelectorOf, matchesLabels, nothing, type LabelSelector } from '../../machinery/selector/labels.ts'
 import type { Controller, ControllerContext } from '../contract.ts'

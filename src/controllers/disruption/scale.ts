@@ -1,6 +1,6 @@
 /** How many pods the controllers of some pods want. */
 import type { Client, Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
 import { discover } from '../discovery.ts'

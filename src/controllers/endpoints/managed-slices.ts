@@ -1,6 +1,6 @@
 /** The EndpointSlices that one controller manages. Keys are those of the services that they belong to. */
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { ControllerContext } from '../contract.ts'

@@ -1,6 +1,6 @@
 /** Tells in the status of FlowSchemas whether their priority level is there. */
 import type { Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import type { Condition } from '../objects.ts'

@@ -1,6 +1,6 @@
 /** The garbage collector: objects go with their owners, in background, in foreground, or not at all. */
 import type { Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'

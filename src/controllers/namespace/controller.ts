@@ -1,6 +1,6 @@
 /** Deletion of namespaces: after a while the pods, then everything else, then the namespace. */
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { apiVersionOf, type KubeList } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'

@@ -1,7 +1,7 @@
 /** Tells in the status of validating admission policies what type checking makes of their expressions. */
 import { drive } from '../../apiserver/registry/steps.ts'
 import type { Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { parseApiVersion } from '../../machinery/object.ts'
 import type { Controller, ControllerContext } from '../contract.ts'

@@ -1,6 +1,6 @@
 /** Puts a finalizer on objects and takes it off again. */
 import type { Client, Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 
 /** A finalizer that keeps objects of a resource while they are in use. */

@@ -4,7 +4,7 @@
  */
 import { isShown } from '../../apiserver/allowance/contract.ts'
 import type { Informer, Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { written } from '../../machinery/quota/charge.ts'

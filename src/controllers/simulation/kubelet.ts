@@ -1,6 +1,6 @@
 /** The simulated kubelet: what happens to pods on simulated nodes, without any program running. */
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { Controller, ControllerContext, ControllerFactory } from '../contract.ts'

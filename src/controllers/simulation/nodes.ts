@@ -1,5 +1,5 @@
 /** Simulated nodes: Node objects that look alive, with leases. Their pods are the simulated kubelet's. */
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'

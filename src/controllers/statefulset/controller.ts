@@ -1,6 +1,6 @@
 /** The StatefulSet controller: pods with names, order and storage of their own. */
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
 import { isReason } from '../../machinery/status.ts'

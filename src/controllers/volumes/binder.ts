@@ -2,7 +2,7 @@
 import { newestDefault } from '../../apiserver/admission/defaults/class.ts'
 import { SHOWN } from '../../apiserver/allowance/contract.ts'
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import type { Controller, ControllerContext } from '../contract.ts'

@@ -1,5 +1,5 @@
 /** Conditions of objects of the Cluster API. */
-import { withConditions } from '../conditions.ts'
+import { withConditions } from '../api/conditions.ts'
 import type { Condition } from './contract.ts'
 
 export type Told = readonly [type: string, status: boolean, reason: string, message?: string]

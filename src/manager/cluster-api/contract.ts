@@ -7,7 +7,7 @@
  */
 import type { Resource } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import type { VirtualClusterSpec } from '../virtual-cluster.ts'
+import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 
 export const CLUSTER_API = { group: 'cluster.x-k8s.io', version: 'v1beta2' } as const
 

@@ -1,6 +1,6 @@
 /** One step of a TenantryControlPlane's life. */
 import type { Client } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { isReason } from '../../machinery/status.ts'
@@ -10,7 +10,7 @@ import {
   kubeconfigSecretName,
   MAX_NAME,
   type VirtualCluster,
-} from '../virtual-cluster.ts'
+} from '../api/virtual-cluster.ts'
 import { tell, type Told } from './conditions.ts'
 import {
   clusterOf,

@@ -1,7 +1,7 @@
 /** The definitions of Tenantry's kinds of the Cluster API. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Resource } from '../../client/contract.ts'
-import { conditions, definition } from '../schema.ts'
+import { conditions, definition } from '../api/crd.ts'
 import { CLUSTER_API, kinds } from './contract.ts'
 
 interface Schema {

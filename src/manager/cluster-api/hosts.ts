@@ -3,7 +3,7 @@
  * namespace than the control plane is nothing to it, and its kubeconfig needs no right to that.
  */
 import { createHash } from 'node:crypto'
-import { ConfinedClient } from '../../client/confined.ts'
+import { ConfinedClient } from '../../client/middleware/multi-namespace.ts'
 import type { Client } from '../../client/contract.ts'
 import { HttpsClient } from '../../client/https.ts'
 import { parseKubeconfig, readConfig } from '../../client/kubeconfig.ts'

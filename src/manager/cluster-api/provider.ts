@@ -11,8 +11,8 @@ import type { Log } from '../../controllers/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import { followKubeconfigs } from '../kubeconfig-secret.ts'
-import type { VirtualCluster } from '../virtual-cluster.ts'
+import { followKubeconfigs } from '../controller/kubeconfig-secret.ts'
+import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import {
   CLUSTER_API,
   clusterOf,

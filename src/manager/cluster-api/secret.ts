@@ -2,8 +2,8 @@
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
-import { TYPE } from '../kubeconfig-secret.ts'
-import { CLUSTER_NAME } from '../virtual-cluster.ts'
+import { TYPE } from '../controller/kubeconfig-secret.ts'
+import { CLUSTER_NAME } from '../api/virtual-cluster.ts'
 import { kinds, SECRET_KEY, SECRET_TYPE, type ControlPlane } from './contract.ts'
 
 /** Makes it, or puts it right. @throws Error when the name is taken */

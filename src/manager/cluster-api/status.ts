@@ -1,6 +1,6 @@
 /** What a TenantryControlPlane says of its virtual cluster. */
-import { partsOf } from '../reach/address.ts'
-import type { VirtualCluster } from '../virtual-cluster.ts'
+import { partsOf } from '../networking/address.ts'
+import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import type { Told } from './conditions.ts'
 import type { ControlPlaneSpec, ControlPlaneStatus } from './contract.ts'
 

@@ -1,5 +1,5 @@
 /** The control planes that an engine has running: each is started once, however many ask, and stopped once. */
-import type { ControlPlane, ControlPlaneSpec } from '../contract.ts'
+import type { ControlPlane, ControlPlaneSpec } from './engine.ts'
 
 export class RunningPlanes<R extends { readonly plane: ControlPlane }> {
   readonly #start: (spec: ControlPlaneSpec) => Promise<R>

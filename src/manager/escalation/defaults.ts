@@ -1,8 +1,8 @@
 /** The manager's defaults as the escalation policy holds them: one CEL literal. */
 import { parseJson } from '../../machinery/codec/json.ts'
 import { equalJson } from '../../machinery/equality.ts'
-import { parseBytes } from '../memory/store-limit.ts'
-import { checkDefaults } from '../walls/isolation.ts'
+import { parseBytes } from '../api/store-limit.ts'
+import { checkDefaults } from '../isolation/profiles.ts'
 
 export interface PolicyDefaults {
   /** The value of `--isolation`. Absent if the installer cannot read it: then any `spec.isolation` needs `escalate`. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../machinery/object.ts'
 import { controlPlaneDefinitions } from '../cluster-api/definitions.ts'
-import { definition } from '../schema.ts'
+import { definition } from '../api/crd.ts'
 import { describesDefaults, formatCelLiteral } from './defaults.ts'
 import { MATCH_CONDITIONS, VALIDATIONS, VARIABLES } from './expressions.ts'
 

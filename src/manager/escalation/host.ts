@@ -1,14 +1,14 @@
 /** Inspects the escalation policy on a host, and keeps it current for a manager that may write it. */
 import type { Client, Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/failure.ts'
+import { ifThere } from '../../client/errors.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import { includes, installedIn } from '../definition.ts'
-import { DEFAULT_STORE_LIMIT } from '../memory/store-limit.ts'
-import { INSTALLATION } from '../virtual-cluster.ts'
-import type { IsolationDefaults } from '../walls/isolation.ts'
+import { includes, installedIn } from '../api/install-crd.ts'
+import { DEFAULT_STORE_LIMIT } from '../api/store-limit.ts'
+import { INSTALLATION } from '../api/virtual-cluster.ts'
+import type { IsolationDefaults } from '../isolation/profiles.ts'
 import { describesDefaults, formatCelLiteral, type PolicyDefaults } from './defaults.ts'
 import {
   BINDING_SPEC,

@@ -7,8 +7,8 @@
 import { formatBytes, type StoreLimits } from '../../apiserver/registry/store-limit.ts'
 import type { Clock } from '../../client/clock.ts'
 import { NO_USAGE, type Usage } from '../../store/usage.ts'
-import { Undecided } from '../state/decision.ts'
-import type { VirtualClusterSpec } from '../virtual-cluster.ts'
+import { Undecided } from '../state/recovery.ts'
+import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import {
   BUDGET_SHARE,
   computeLoadableBytes,
@@ -21,7 +21,7 @@ import {
   type Totals,
 } from './shares.ts'
 import { describeStore, type StoreStatus } from './status.ts'
-import { parseBytes } from './store-limit.ts'
+import { parseBytes } from '../api/store-limit.ts'
 
 export interface BudgetOptions {
   /** The memory of the manager and its child processes together. */

@@ -4,7 +4,7 @@ import { EVENT_SHARE, formatBytes, MAX_HEADROOM_SHARE } from '../../apiserver/re
 import { partsOf } from '../../cluster/backup/file.ts'
 import type { Incoming } from '../../cluster/backup/restore.ts'
 import { UsageCounter, type Usage } from '../../store/usage.ts'
-import type { VirtualClusterSpec } from '../virtual-cluster.ts'
+import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import type { MemoryBudget } from './budget.ts'
 
 /** Added to each bound, because headroom and the bound for events have minimum sizes. */

@@ -1,10 +1,10 @@
 /** Creates the memory budget of a manager and connects it to the process: its limit, its monitor and its metrics. */
 import { totalmem } from 'node:os'
-import type { Runtime } from '../../cluster/runtime.ts'
+import type { Runtime } from '../../cluster/runtime/runtime.ts'
 import { memoryPressure } from '../../store/pressure.ts'
 import { budgetMetrics } from '../metrics.ts'
 import { MemoryBudget, type BudgetOptions } from './budget.ts'
-import { DEFAULT_STORE_LIMIT, parseBytes } from './store-limit.ts'
+import { DEFAULT_STORE_LIMIT, parseBytes } from '../api/store-limit.ts'
 
 export function createBudget(
   runtime: Runtime,

@@ -1,7 +1,7 @@
 /** What the status of a VirtualCluster says about its stored data. */
 import { formatBytes } from '../../apiserver/registry/store-limit.ts'
-import type { Finding } from '../notes.ts'
-import type { VirtualClusterStatus } from '../virtual-cluster.ts'
+import type { Finding } from '../controller/status-writer.ts'
+import type { VirtualClusterStatus } from '../api/virtual-cluster.ts'
 
 export interface StoreStatus {
   readonly store: NonNullable<VirtualClusterStatus['store']>

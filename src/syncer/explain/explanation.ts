@@ -3,16 +3,16 @@
  * says nothing else than what is done.
  */
 import type { KubeObject } from '../../machinery/object.ts'
-import type { Descriptor, TenantView } from '../contract.ts'
-import type { Translated } from '../down.ts'
+import type { Descriptor, TenantView } from '../types.ts'
+import type { Translated } from '../engine/to-host.ts'
 import { DOMAIN, identityOf } from '../identity.ts'
-import { toTenantEvent } from '../kinds/event.ts'
-import type { SyncedKind } from '../kinds.ts'
-import { labelKey } from '../metadata.ts'
-import { isOwnershipKey } from '../rules/host-keys.ts'
-import { matches } from '../rules/rules.ts'
+import { toTenantEvent } from '../resources/event.ts'
+import type { SyncedKind } from '../resources/registry.ts'
+import { labelKey } from '../translate/metadata.ts'
+import { isOwnershipKey } from '../policy/host-keys.ts'
+import { matches } from '../policy/host-rules.ts'
 import { differences, inner, type Difference } from './differences.ts'
-import { holdsOf, type There } from './holds.ts'
+import { holdsOf, type There } from './blockers.ts'
 import { givenFields, reasonOf } from './reasons.ts'
 
 /** What both clusters have of it. */

@@ -1,14 +1,14 @@
 /** Why a field of the host object is not as the tenant wrote it: by the tables of fields, and in more words where these say little. */
 import { typeTable } from '../../machinery/types/index.ts'
-import type { SyncedKind } from '../kinds.ts'
-import { CLAIM_FIELDS } from '../kinds/claim.ts'
-import { DEVICE_CLAIM_FIELDS } from '../kinds/device-claim.ts'
-import { ENDPOINT_SLICE_FIELDS } from '../kinds/endpoint-slice.ts'
-import { INGRESS_FIELDS } from '../kinds/ingress.ts'
-import { NETWORK_POLICY_FIELDS } from '../kinds/network-policy.ts'
-import { POD_FIELDS } from '../kinds/pod/fields.ts'
-import { SERVICE_FIELDS } from '../kinds/service.ts'
-import { shortName, type Columns, type Fields } from '../rules/fields.ts'
+import type { SyncedKind } from '../resources/registry.ts'
+import { CLAIM_FIELDS } from '../resources/storage/claim.ts'
+import { DEVICE_CLAIM_FIELDS } from '../resources/resource-claim.ts'
+import { ENDPOINT_SLICE_FIELDS } from '../resources/endpoint-slice.ts'
+import { INGRESS_FIELDS } from '../resources/ingress.ts'
+import { NETWORK_POLICY_FIELDS } from '../resources/network-policy.ts'
+import { POD_FIELDS } from '../resources/pod/fields.ts'
+import { SERVICE_FIELDS } from '../resources/service/service.ts'
+import { shortName, type Columns, type Fields } from '../policy/fields.ts'
 
 /** The table of a kind, and the type of what stands at `at`. */
 interface Table {

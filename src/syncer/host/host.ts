@@ -5,22 +5,30 @@ import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
-import { isFormer } from '../applied.ts'
-import type { Descriptor, Tenant } from '../contract.ts'
+import { isFormer } from '../translate/last-applied.ts'
+import type { Descriptor, Tenant } from '../types.ts'
 import { annotations, identityOf, labels, MANAGED_SELECTOR } from '../identity.ts'
-import { endpointSlices } from '../kinds/endpoint-slice.ts'
-import { isWallPolicy } from '../kinds/network-policy.ts'
-import type { LinkedService } from '../kinds/pod/variables.ts'
-import { lacksRenamedLabels } from '../metadata.ts'
-import { extendedOf } from '../nodes/resources.ts'
-import type { Limiter } from '../pace/limiter.ts'
-import { descriptors, GATEWAY_KINDS, KINDS, kindsOf, mayGo, type Kinds, type SyncedKind } from '../kinds.ts'
+import { endpointSlices } from '../resources/endpoint-slice.ts'
+import { isWallPolicy } from '../resources/network-policy.ts'
+import type { LinkedService } from '../resources/pod/variables.ts'
+import { lacksRenamedLabels } from '../translate/metadata.ts'
+import { extendedOf } from '../from-host/nodes/resources.ts'
+import type { Limiter } from '../throttle/concurrency-limiter.ts'
+import {
+  descriptors,
+  GATEWAY_KINDS,
+  KINDS,
+  kindsOf,
+  mayGo,
+  type Kinds,
+  type SyncedKind,
+} from '../resources/registry.ts'
 import { NodesOfPods } from './nodes-of-pods.ts'
-import { NOTHING, OptionalInformer } from './optional.ts'
+import { NOTHING, OptionalInformer } from './optional-informer.ts'
 import { statesOf } from './pairs.ts'
-import { referencesOf } from '../references.ts'
-import type { HostRules } from '../rules/rules.ts'
-import { HostStorage, isStorageKind } from '../storage/host-storage.ts'
+import { referencesOf } from '../resources/pod/references.ts'
+import type { HostRules } from '../policy/host-rules.ts'
+import { HostStorage, isStorageKind } from '../resources/storage/host-storage.ts'
 
 const BY_CLUSTER = 'cluster'
 /** Pods of the first form by what they refer to: `ConfigMap/namespace/name`. */

@@ -11,11 +11,11 @@
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import { isHeldUp } from './ending.ts'
+import { isHeldUp } from './namespace-termination.ts'
 import type { Host } from './host.ts'
 import { annotations, labels, MANAGER } from '../identity.ts'
-import { Inhabitants } from './inhabitants.ts'
-import type { Session } from '../session/session.ts'
+import { Inhabitants } from './foreign-objects.ts'
+import type { Session } from '../tenant/session.ts'
 
 /** Milliseconds after which a host namespace that had something of others in it is looked at again. */
 const LOOK_AGAIN = 60 * 60_000

@@ -1,6 +1,6 @@
 import type { CachedState, Informer } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import type { SyncedKind } from '../kinds.ts'
+import type { SyncedKind } from '../resources/registry.ts'
 
 /** Revisions of host objects by those of their tenant objects. */
 export type Revisions = Map<number, number>

@@ -1,7 +1,7 @@
 /** What is not yet as it should be between tenants and their host. */
 import type { KubeObject } from '../../../src/machinery/object.ts'
 import { equalJson } from '../../../src/machinery/equality.ts'
-import { referencesOf } from '../../../src/syncer/references.ts'
+import { referencesOf } from '../../../src/syncer/resources/pod/references.ts'
 
 type Lists = ReadonlyMap<string, readonly KubeObject[]>
 

@@ -5,9 +5,9 @@ import { systemClock } from '../../../src/client/clock.ts'
 import { HttpsClient } from '../../../src/client/https.ts'
 import { parseKubeconfig } from '../../../src/client/kubeconfig.ts'
 import { jsonLog } from '../../../src/cluster/log.ts'
-import { Runtime } from '../../../src/cluster/runtime.ts'
-import { openStore } from '../../../src/cluster/store.ts'
-import { createManager } from '../../../src/manager/local.ts'
+import { Runtime } from '../../../src/cluster/runtime/runtime.ts'
+import { openStore } from '../../../src/cluster/storage/store.ts'
+import { createManager } from '../../../src/manager/setup.ts'
 
 const [userAgent, kubeconfig, dataDir, seconds] = process.argv.slice(2) as [string, string, string, string]
 const log = jsonLog((line) => process.stderr.write(line), 'info')

@@ -6,8 +6,8 @@
  */
 import { PerformanceObserver } from 'node:perf_hooks'
 import { startCluster } from '../../../src/cluster/cluster.ts'
-import { Runtime } from '../../../src/cluster/runtime.ts'
-import { openStore } from '../../../src/cluster/store.ts'
+import { Runtime } from '../../../src/cluster/runtime/runtime.ts'
+import { openStore } from '../../../src/cluster/storage/store.ts'
 import { slowness } from '../../../src/machinery/time-fixture.ts'
 import { restDecoded } from '../../../src/store/decoded.ts'
 

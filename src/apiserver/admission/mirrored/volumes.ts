@@ -1,6 +1,6 @@
 /**
  * A tenant may change the metadata and the policy of a mirrored PersistentVolume or VolumeSnapshotContent, and its reference
- * once the claim or snapshot is gone. syncer/storage/retention.ts acts on these changes.
+ * once the claim or snapshot is gone. syncer/resources/storage/retention.ts acts on these changes.
  */
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'

@@ -1,6 +1,6 @@
 /** Puts add-ons into a virtual cluster, or brings them up to its version. What tenants have changed in them stays. */
 import type { Client } from '../../../client/contract.ts'
-import { ifThere } from '../../../client/failure.ts'
+import { ifThere } from '../../../client/errors.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { Named } from '../objects.ts'

@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict'
+import { X509Certificate } from 'node:crypto'
+import { test } from 'node:test'
+import { memoryStore } from '../../store/memory.ts'
+import { ownCertificates, readIdentity, writeIdentity } from './identity.ts'
+
+const YEAR = 365 * 24 * 3_600_000
+
+test('certificates are renewed years before they end, and those of before go on working', async () => {
+  const range = await memoryStore().open('a')
+  const began = Date.UTC(2030, 0)
+  const at = (years: number) => readIdentity(range, { name: 'a', addresses: ['127.0.0.1'], now: began + years * YEAR })
+  const first = at(0)
+  await writeIdentity(range, first.identity)
+  assert.deepEqual(at(7), { identity: first.identity, changed: false })
+  const { identity, changed } = at(8.5)
+  assert.equal(changed, true)
+  const old = first.identity
+  const [before, own] = [ownCertificates(old, () => began), ownCertificates(identity, () => began + 8.5 * YEAR)]
+  const parse = ({ certificate }: { readonly certificate: string }) => new X509Certificate(certificate)
+  for (const [authority, leaves] of [
+    [
+      [old.ca, identity.ca],
+      [old.admin, identity.admin, old.server, identity.server, before.kubelets, own.kubelets],
+    ],
+    [
+      [old.frontProxy.ca, identity.frontProxy.ca],
+      [before.frontProxy, own.frontProxy],
+    ],
+  ] as const)
+    for (const ca of authority.map(parse))
+      for (const leaf of leaves.map(parse)) assert.ok(leaf.checkIssued(ca) && leaf.verify(ca.publicKey))
+  for (const one of [
+    identity.ca,
+    identity.server,
+    identity.admin,
+    identity.frontProxy.ca,
+    own.frontProxy,
+    own.kubelets,
+  ])
+    assert.ok(parse(one).validToDate.getTime() > began + 18 * YEAR)
+  assert.equal(identity.serviceAccountKey, old.serviceAccountKey)
+  await writeIdentity(range, identity)
+  assert.equal(at(9).changed, false)
+})

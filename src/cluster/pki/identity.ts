@@ -1,0 +1,226 @@
+/**
+ * What makes a cluster itself: its certificate authority, its keys, its port. Kept in the
+ * cluster's own range under a key that no API path leads to, so that it goes where the
+ * range goes.
+ */
+import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto'
+import { FRONT_PROXY_NAME } from '../../apiserver/authn/front-proxy.ts'
+import {
+  createCa,
+  issueCertificate,
+  loadCa,
+  periodIn,
+  renewCa,
+  type Ca,
+  type Issued,
+} from '../../machinery/pki/certificate.ts'
+import { newKeyPair } from '../../machinery/pki/key-pair.ts'
+import { derOf } from '../../machinery/pki/pem.ts'
+import { ownBytes } from '../../store/bytes.ts'
+import type { Range, Write } from '../../store/contract.ts'
+import { parseJson } from '../../machinery/codec/json.ts'
+
+export const IDENTITY = 'tenantry.internal/identity//cluster'
+
+/** As stored: PEM texts. */
+export interface ClusterIdentity {
+  readonly ca: Issued
+  readonly server: Issued & { readonly addresses: readonly string[] }
+  readonly admin: Issued
+  /** Another authority, for proxies that say who asks. */
+  readonly frontProxy: { readonly ca: Issued }
+  /** Signs service account tokens. PKCS #8 PEM of a P-256 key. */
+  readonly serviceAccountKey: string
+  /** The port the cluster answered on last; 0: none yet. */
+  readonly port: number
+}
+
+/** What is made before anybody uses a cluster: enough for its admin's kubeconfig. The rest comes with the first use. */
+export type NewIdentity = Pick<ClusterIdentity, 'ca' | 'admin' | 'port'>
+
+export interface IdentityOptions {
+  /** Name in certificates. */
+  readonly name: string
+  /** Addresses that clients dial. */
+  readonly addresses: readonly string[]
+  /** Milliseconds since the epoch. */
+  readonly now: number
+}
+
+/** Milliseconds before its end at which an authority is renewed, with all that it has signed: time to fetch kubeconfigs. */
+const EARLY = 2 * 365 * 24 * 3_600_000
+
+/**
+ * Reads the identity of a range, or makes one. A server certificate without the asked addresses is issued anew; certificates
+ * that end in the next years are, by the same authorities, so that kubeconfigs work on until they end themselves.
+ */
+export function readIdentity(
+  range: Range,
+  options: IdentityOptions,
+): { readonly identity: ClusterIdentity; readonly changed: boolean } {
+  const entry = range.latest(IDENTITY)
+  const stored: Stored = entry === undefined ? create(options) : (parseJson(entry.bytes.toString('utf8')) as Stored)
+  const whole = {
+    ...stored,
+    // The first clusters have none.
+    frontProxy: stored.frontProxy ?? frontProxy(options),
+    server: stored.server ?? serverCertificate(loadCa(stored.ca), options),
+    serviceAccountKey: stored.serviceAccountKey ?? newKeyPair().key,
+  }
+  if (dueOf(stored) <= options.now) return { identity: renewed(whole, options), changed: true }
+  const identity = withNames(whole, options)
+  return { identity, changed: stored.frontProxy === undefined || identity.server !== stored.server }
+}
+
+type Stored = NewIdentity & Partial<ClusterIdentity>
+
+/** The same for a cluster that nobody has used yet; undefined: somebody has. */
+export function readNewIdentity(
+  range: Range,
+  options: IdentityOptions,
+): { readonly identity: NewIdentity; readonly changed: boolean } | undefined {
+  const entry = range.latest(IDENTITY)
+  if (entry === undefined) return range.revision > 1 ? undefined : { identity: create(options), changed: true }
+  const identity = parseJson(entry.bytes.toString('utf8')) as Stored
+  return identity.server !== undefined || dueOf(identity) <= options.now ? undefined : { identity, changed: false }
+}
+
+/** When its certificates want to be renewed, in milliseconds since the epoch. Nothing ends before the authority, the oldest. */
+export function dueOf({ ca }: Pick<ClusterIdentity, 'ca'>): number {
+  return periodIn(derOf(ca.certificate)).notAfter - EARLY
+}
+
+/**
+ * All certificates for a new time. Keys of authorities and of accounts stay: who knows the authority as it was believes
+ * the new certificates until it ends.
+ */
+export function renewed(identity: ClusterIdentity, options: IdentityOptions): ClusterIdentity {
+  const ca = renewCa(identity.ca, options)
+  const proxies = renewCa(identity.frontProxy.ca, options)
+  return {
+    ...identity,
+    ca: { certificate: ca.certificate, key: ca.key },
+    server: serverCertificate(ca, options),
+    admin: adminClient(ca, options),
+    frontProxy: { ca: { certificate: proxies.certificate, key: proxies.key } },
+  }
+}
+
+/** Of an identity that somebody brings. @throws Error when a cluster cannot start with it */
+export function checkIdentity(value: unknown): void {
+  const { ca, server, admin, frontProxy: proxy, serviceAccountKey: key, port } = value as Stored
+  loadCa(ca)
+  if (proxy !== undefined) loadCa(proxy.ca)
+  if (key !== undefined) createPrivateKey(key)
+  for (const issued of server === undefined ? [admin] : [admin, server]) {
+    createPrivateKey(issued.key)
+    if (!new X509Certificate(issued.certificate).verify(new X509Certificate(ca.certificate).publicKey))
+      throw new Error('a certificate is of another authority')
+  }
+  if (!Number.isInteger(port) || (server !== undefined && !Array.isArray(server.addresses)))
+    throw new Error('addresses or port are missing')
+}
+
+/** The same with a server certificate that is good for all the addresses. */
+export function withNames(identity: ClusterIdentity, options: IdentityOptions): ClusterIdentity {
+  if (options.addresses.every((a) => identity.server.addresses.includes(a))) return identity
+  return { ...identity, server: serverCertificate(loadCa(identity.ca), options) }
+}
+
+function frontProxy({ name, now }: IdentityOptions): ClusterIdentity['frontProxy'] {
+  const ca = createCa({ commonName: `${name}-front-proxy-ca`, now })
+  return { ca: { certificate: ca.certificate, key: ca.key } }
+}
+
+function adminClient(ca: Ca, { now }: IdentityOptions): Issued {
+  return issueCertificate(ca, {
+    commonName: 'kubernetes-admin',
+    organizations: ['system:masters'],
+    usage: 'client',
+    now,
+  })
+}
+
+/** What the server shows when it is the client itself. Made when it is first needed, anew by each process. */
+export interface OwnCertificates {
+  /** To aggregated servers. */
+  readonly frontProxy: Issued
+  /** To kubelets. */
+  readonly kubelets: Issued
+  /** Others from now on, for as long as the authorities are good. */
+  renew(): void
+}
+
+export function ownCertificates({ ca, frontProxy: proxy }: ClusterIdentity, now: () => number): OwnCertificates {
+  const frontProxy = new OnDemand(() =>
+    issueCertificate(loadCa(proxy.ca), { commonName: FRONT_PROXY_NAME, usage: 'client', now: now() }),
+  )
+  // As kubeadm names it.
+  const kubelets = new OnDemand(() =>
+    issueCertificate(loadCa(ca), {
+      commonName: 'kube-apiserver-kubelet-client',
+      organizations: ['system:masters'],
+      usage: 'client',
+      now: now(),
+    }),
+  )
+  return {
+    frontProxy,
+    kubelets,
+    renew() {
+      frontProxy.forget()
+      kubelets.forget()
+    },
+  }
+}
+
+class OnDemand implements Issued {
+  readonly #issue: () => Issued
+  #issued: Issued | undefined
+
+  constructor(issue: () => Issued) {
+    this.#issue = issue
+  }
+
+  get certificate(): string {
+    return (this.#issued ??= this.#issue()).certificate
+  }
+
+  get key(): string {
+    return (this.#issued ??= this.#issue()).key
+  }
+
+  forget(): void {
+    this.#issued = undefined
+  }
+}
+
+/** `more` is written with it, or not at all. */
+export async function writeIdentity(range: Range, identity: NewIdentity, more: readonly Write[] = []): Promise<void> {
+  const bytes = ownBytes(JSON.stringify(identity))
+  await range.write([{ type: 'put', key: IDENTITY, encode: () => ({ bytes }) }, ...more])
+}
+
+function create(options: IdentityOptions): NewIdentity {
+  const ca = createCa({ commonName: `${options.name}-ca`, now: options.now })
+  return { ca: { certificate: ca.certificate, key: ca.key }, admin: adminClient(ca, options), port: 0 }
+}
+
+const NAMES = [
+  'localhost',
+  'kubernetes',
+  'kubernetes.default',
+  'kubernetes.default.svc',
+  'kubernetes.default.svc.cluster.local',
+]
+
+function serverCertificate(ca: Ca, { addresses, now }: IdentityOptions): ClusterIdentity['server'] {
+  const ips = addresses.filter((a) => /^[\d.]+$|:/.test(a))
+  const dns = [...NAMES, ...addresses.filter((a) => !ips.includes(a))]
+  return { ...issueCertificate(ca, { commonName: 'kube-apiserver', usage: 'server', dns, ips, now }), addresses }
+}
+
+/** The key that signs service account tokens. */
+export function serviceAccountKey(identity: ClusterIdentity): KeyObject {
+  return createPrivateKey(identity.serviceAccountKey)
+}

@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Rest } from './idle-gc.ts'
+
+test('a load is many requests at a time, and begins once', () => {
+  const rest = new Rest()
+  let loads = 0
+  rest.onLoad = () => loads++
+  const ask = (times: number) => {
+    for (let i = 0; i < times; i++) rest.touch()
+  }
+  ask(100)
+  assert.equal(loads, 0)
+  ask(1000)
+  assert.equal(loads, 1)
+  rest.close()
+})

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { virtualControllers } from '../../controllers/sets.ts'
+import { resources } from '../../client/resources.ts'
+import { memoryStore } from '../../store/memory.ts'
+import type { Cluster } from '../contract.ts'
+import { startCluster } from '../cluster.ts'
+import { Runtime } from '../runtime/runtime.ts'
+
+const IDENTITY = 'tenantry.internal/identity//cluster'
+
+/** What a new virtual cluster has in its store, without what is another one in each. */
+async function stored(rests: boolean, endpoint: string, serviceIp: string): Promise<Record<string, string>> {
+  const complaints: string[] = []
+  const complain = (text: string, fields?: object): void => void complaints.push(`${text} ${JSON.stringify(fields)}`)
+  const log = { debug: () => {}, info: () => {}, warn: complain, error: complain }
+  const store = memoryStore()
+  const runtime = new Runtime({ log, store })
+  const cluster: Cluster = await startCluster({
+    runtime,
+    id: 'one',
+    name: 'one',
+    rests,
+    advertiseAddress: endpoint,
+    serviceIp,
+    sleepers: virtualControllers,
+    logs: { read: () => Promise.reject(new Error('no pods')) } as never,
+    serviceHost: { ask: () => Promise.reject(new Error('no Services')) },
+  })
+  try {
+    await cluster.client.list(resources.pods)
+    await runtime.engine.settled('one')
+    const range = await store.open('one')
+    while (range.latest('core/configmaps/kube-system/extension-apiserver-authentication') === undefined)
+      await new Promise((resolve) => setImmediate(resolve))
+    const identity = JSON.parse(range.get(IDENTITY)!.bytes.toString())
+    const own: [string | RegExp, string][] = [
+      [JSON.stringify(identity.ca.certificate), '"CA"'],
+      [JSON.stringify(identity.frontProxy.ca.certificate), '"PROXY CA"'],
+      [/"uid":"[0-9a-f-]{36}"/, '"uid":"UID"'],
+      [/"resourceVersion":"\d+"/, '"resourceVersion":"REVISION"'],
+      [/"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ"/g, '"TIME"'],
+      [new RegExp(`:${cluster.endpoint.port}\\b`, 'g'), ':PORT'],
+    ]
+    const written = range.list('').entries.filter(({ key, revision }) => revision > 1 && key !== IDENTITY)
+    assert.deepEqual(complaints, [])
+    return Object.fromEntries(
+      written.map(({ key, bytes }) => [
+        key,
+        own.reduce((text, [from, to]) => text.replace(from, to), bytes.toString()),
+      ]),
+    )
+  } finally {
+    await cluster.stop()
+    await runtime.close()
+  }
+}
+
+for (const [what, endpoint, serviceIp, count] of [
+  ['IPv4', '192.0.2.2', '10.96.0.9', 12],
+  ['IPv6', 'fd00::2', 'fd00:1::9', 12],
+  ['an address that no endpoint may have', '127.0.0.1', '10.96.0.9', 10],
+  ['a name', 'tenants.example', '10.96.0.9', 10],
+] as const)
+  test(`what is there from the first use on is what controllers make: ${what}`, async () => {
+    const made = await stored(false, endpoint, serviceIp)
+    assert.equal(Object.keys(made).length, count)
+    assert.deepEqual(await stored(true, endpoint, serviceIp), made)
+  })

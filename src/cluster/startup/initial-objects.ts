@@ -1,0 +1,140 @@
+/**
+ * What controllers make in every new virtual cluster: accounts and trust of its namespaces, and the Service `kubernetes`. It is
+ * stored in one write, as the bytes that their own writes leave (initial-objects.test.ts), so that none of them has to begin for it.
+ */
+import { isIP } from 'node:net'
+import { BOOTSTRAP_NAMESPACES } from '../../apiserver/bootstrap/entries.ts'
+import { TRUST } from '../../apiserver/aggregation/trust.ts'
+import { rootCaMap } from '../../controllers/root-ca.ts'
+import { mayBeEndpoint } from '../../machinery/kinds/core/endpoint-ip.ts'
+import type { KubeObject, ObjectMeta } from '../../machinery/object.ts'
+import { ownBytes } from '../../store/bytes.ts'
+import type { Write } from '../../store/contract.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
+
+export interface FurnitureFacts {
+  /** PEM of the cluster's authority. */
+  readonly ca: string
+  /** Data of the ConfigMap that tells whom the server trusts. */
+  readonly trust: object
+  readonly serviceIp: string
+  /** Where pods reach the server. */
+  readonly endpoint: { readonly host: string; readonly port: number }
+  /** Milliseconds since the epoch. */
+  readonly now: number
+  uuid(): string
+}
+
+/** The writes; nothing of it may be there yet. */
+export function furniture({ ca, trust, serviceIp, endpoint, now, uuid }: FurnitureFacts): Write[] {
+  const time = timestamp(now)
+  const put = (prefix: string, object: KubeObject, manager?: string, fieldsV1?: object): Write => {
+    const { name, namespace, generation, ...more } = object.metadata
+    const { apiVersion } = object
+    const managed = { manager, operation: 'Update', apiVersion, time, fieldsType: 'FieldsV1', fieldsV1 }
+    const metadata = (revision: number): ObjectMeta => ({
+      name: name!,
+      namespace: namespace!,
+      uid: uuid(),
+      resourceVersion: String(revision),
+      ...(generation !== undefined && { generation }),
+      creationTimestamp: time,
+      ...more,
+      ...(manager !== undefined && { managedFields: [managed] }),
+    })
+    return {
+      type: 'put',
+      key: `${prefix}/${namespace!}/${name!}`,
+      expect: 0,
+      encode: (revision) => ({ bytes: ownBytes(JSON.stringify({ ...object, metadata: metadata(revision) })) }),
+    }
+  }
+  const writes = BOOTSTRAP_NAMESPACES.flatMap((namespace) => {
+    const account = { kind: 'ServiceAccount', apiVersion: 'v1', metadata: { name: 'default', namespace } }
+    const map = put('core/configmaps', rootCaMap(namespace, ca), CONTROLLERS, MANAGED.rootCa)
+    return [put('core/serviceaccounts', account), map]
+  })
+  const trusted = { kind: 'ConfigMap', apiVersion: 'v1', metadata: { ...TRUST }, data: trust }
+  writes.push(put('core/configmaps', trusted, 'kube-apiserver', managedTrust(trust)))
+  const { host, port } = endpoint
+  writes.push(put('core/services', service(serviceIp, port), CONTROLLERS, MANAGED.service))
+  // What servers refuse in endpoints, the Service stays without.
+  if (isIP(host) === 0 || !mayBeEndpoint(host)) return writes
+  return [
+    ...writes,
+    put('core/endpoints', endpoints(host, port), CONTROLLERS, MANAGED.endpoints),
+    put('discovery.k8s.io/endpointslices', slice(host, port), CONTROLLERS, MANAGED.slice),
+  ]
+}
+
+const CONTROLLERS = 'kube-controller-manager'
+const PLACE = { name: 'kubernetes', namespace: 'default' }
+
+function service(clusterIP: string, port: number): KubeObject {
+  return {
+    kind: 'Service',
+    apiVersion: 'v1',
+    metadata: { ...PLACE, labels: { component: 'apiserver', provider: 'kubernetes' } },
+    spec: {
+      ports: [{ name: 'https', protocol: 'TCP', port: 443, targetPort: port }],
+      clusterIP,
+      clusterIPs: [clusterIP],
+      type: 'ClusterIP',
+      sessionAffinity: 'None',
+      ipFamilies: [family(clusterIP)],
+      ipFamilyPolicy: 'SingleStack',
+      internalTrafficPolicy: 'Cluster',
+    },
+    status: { loadBalancer: {} },
+  }
+}
+
+function endpoints(ip: string, port: number): KubeObject {
+  return {
+    kind: 'Endpoints',
+    apiVersion: 'v1',
+    metadata: { ...PLACE, labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
+    subsets: [{ addresses: [{ ip }], ports: [{ name: 'https', port, protocol: 'TCP' }] }],
+  }
+}
+
+function slice(ip: string, port: number): KubeObject {
+  return {
+    kind: 'EndpointSlice',
+    apiVersion: 'discovery.k8s.io/v1',
+    metadata: { ...PLACE, generation: 1, labels: { 'kubernetes.io/service-name': 'kubernetes' } },
+    addressType: family(ip),
+    endpoints: [{ addresses: [ip], conditions: { ready: true } }],
+    ports: [{ name: 'https', protocol: 'TCP', port }],
+  }
+}
+
+const family = (ip: string): string => (ip.includes(':') ? 'IPv6' : 'IPv4')
+
+/** `{"f:a": {}, …}`, as managed fields say who owns what. */
+const owned = (names: readonly string[], more: object = {}): object => ({
+  ...Object.fromEntries(names.map((name) => [`f:${name}`, {}])),
+  ...more,
+})
+const all = (names: readonly string[], more?: object): object => ({ '.': {}, ...owned(names, more) })
+const labelled = (...names: readonly string[]): object => ({ 'f:labels': all(names) })
+
+const managedTrust = (data: object): object => ({ 'f:data': all(Object.keys(data)) })
+
+const MANAGED = {
+  rootCa: { 'f:data': all(['ca.crt']), 'f:metadata': { 'f:annotations': all(['kubernetes.io/description']) } },
+  service: {
+    'f:metadata': labelled('component', 'provider'),
+    'f:spec': {
+      ...owned(['clusterIP', 'clusterIPs', 'internalTrafficPolicy', 'ipFamilies', 'ipFamilyPolicy']),
+      'f:ports': { '.': {}, 'k:{"port":443,"protocol":"TCP"}': all(['name', 'port', 'protocol', 'targetPort']) },
+      ...owned(['sessionAffinity', 'type']),
+    },
+  },
+  endpoints: { 'f:metadata': labelled('endpointslice.kubernetes.io/skip-mirror'), 'f:subsets': {} },
+  slice: {
+    ...owned(['addressType', 'endpoints']),
+    'f:metadata': labelled('kubernetes.io/service-name'),
+    'f:ports': {},
+  },
+}

@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { Sleeper } from '../../controllers/contract.ts'
+import type { Range } from '../../store/contract.ts'
+import { memoryStore } from '../../store/memory.ts'
+import type { ClusterFacts } from '../contract.ts'
+import { Sleepers } from './lazy-controllers.ts'
+
+type Named = Sleeper<ClusterFacts> & { readonly name: string }
+
+const sleeper = (name: string, rest: Omit<Named, 'name' | 'of'>): Named => ({ name, of: () => undefined, ...rest })
+const ALL = [
+  sleeper('jobs', { kinds: new Set(['batch/jobs/', 'core/pods/']) }),
+  sleeper('claims', { kinds: new Set(['core/persistentvolumeclaims/']) }),
+  sleeper('garbage', { words: ['"ownerReferences"'] }),
+]
+
+const put = (range: Range, key: string, text = '{}') =>
+  range.write([{ type: 'put', key, encode: () => ({ bytes: Buffer.from(text) }) }])
+
+test('a controller begins once, with the first object that gives it work', async () => {
+  const range = await memoryStore().open('one')
+  await put(range, 'core/pods/a/old')
+  const awake: string[] = []
+  const sleepers = new Sleepers(range, ALL, (one) => void awake.push((one as Named).name), range.revision + 1)
+  await put(range, 'core/pods/a/known')
+  await put(range, 'core/secrets/a/one')
+  assert.deepEqual(awake, [])
+  await put(range, 'core/pods/a/new')
+  await put(range, 'batch/jobs/a/new')
+  assert.deepEqual(awake, ['jobs'])
+  await put(range, 'core/secrets/a/two', '{"metadata":{"ownerReferences":[]}}')
+  assert.deepEqual(awake, ['jobs', 'garbage'])
+  sleepers.end()
+  await put(range, 'core/persistentvolumeclaims/a/one')
+  assert.deepEqual(awake, ['jobs', 'garbage', 'claims'])
+})
+
+test('what is there at the start may give work; nobody begins after the end', async () => {
+  const range = await memoryStore().open('one')
+  await put(range, 'core/pods/a/old')
+  const awake: string[] = []
+  const all = [...ALL, sleeper('restores', { kinds: new Set(['core/namespaces/']), restores: true })]
+  const sleepers = new Sleepers(range, all, (one) => void awake.push((one as Named).name), undefined)
+  assert.deepEqual(awake, ['jobs', 'restores'])
+  sleepers.stop()
+  await put(range, 'core/persistentvolumeclaims/a/one')
+  assert.equal(awake.length, 2)
+})
+
+test('of a kind only objects with the words may count, at the start, too', async () => {
+  const range = await memoryStore().open('one')
+  const seats = [sleeper('seats', { kinds: new Set(['core/nodes/']), words: ['"seats"'] })]
+  const awake: string[] = []
+  const begin = () => new Sleepers(range, seats, (one) => void awake.push((one as Named).name), undefined)
+  await put(range, 'core/nodes//a')
+  await put(range, 'core/pods/a/one', '{"seats":1}')
+  const first = begin()
+  await put(range, 'core/nodes//b')
+  assert.deepEqual(awake, [])
+  await put(range, 'core/nodes//c', '{"seats":1}')
+  assert.deepEqual(awake, ['seats'])
+  first.stop()
+  begin()
+  assert.deepEqual(awake, ['seats', 'seats'])
+})
+
+test('after a restart a controller begins for what somebody has written, not for what every cluster has', async () => {
+  const base = ['core/pods/a/shared', 'core/secrets/a/shared'].map((key) => ({
+    key,
+    render: () => ({ bytes: Buffer.from('{"ownerReferences":[]}') }),
+  }))
+  const awake = async (text?: string): Promise<string[]> => {
+    const range = await memoryStore().open('one', { base })
+    if (text !== undefined) await put(range, 'core/secrets/a/one', text)
+    const names: string[] = []
+    new Sleepers(range, ALL, (one) => void names.push((one as Named).name), undefined).stop()
+    return names
+  }
+  assert.deepEqual(await awake(), [])
+  assert.deepEqual(await awake('{}'), [])
+  assert.deepEqual(await awake('{"metadata":{"ownerReferences":[]}}'), ['garbage'])
+})

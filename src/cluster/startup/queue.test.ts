@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Risers } from './queue.ts'
+
+test('one rises after the other, each in a turn of its own; one that fails holds nobody up', async () => {
+  const errors: unknown[] = []
+  const risers = new Risers((error) => errors.push(error))
+  const risen: string[] = []
+  const last = Promise.withResolvers<void>()
+  let turns = 0
+  const count = (): void => {
+    turns++
+    if (risen.length < 2) setImmediate(count)
+  }
+  risers.add(() => void risen.push('a'))
+  risers.add(() => {
+    throw new Error('no')
+  })
+  const stay = risers.add(() => void risen.push('gone'))
+  risers.add(() => {
+    risen.push(`b after ${turns > 0 ? 'others' : 'nobody'}`)
+    last.resolve()
+  })
+  stay()
+  assert.deepEqual(risen, [])
+  setImmediate(count)
+  await last.promise
+  assert.deepEqual(risen, ['a', 'b after others'])
+  assert.equal(errors.length, 1)
+  const again = Promise.withResolvers<void>()
+  risers.add(again.resolve)
+  await again.promise
+})
+
+function work(milliseconds: number): void {
+  for (const end = performance.now() + milliseconds; performance.now() < end;);
+}
+
+test('while others keep the event loop busy, the next one waits longer', async () => {
+  const risers = new Risers((error) => assert.ifError(error))
+  const second = Promise.withResolvers<number>()
+  let isBusy = true
+  const others = (): void => {
+    work(2)
+    if (isBusy) setImmediate(others)
+  }
+  let first = 0
+  risers.add(() => {
+    work(5)
+    first = performance.now()
+  })
+  risers.add(() => second.resolve(performance.now()))
+  others()
+  const waited = (await second.promise) - first
+  isBusy = false
+  assert.ok(waited > 60, `it waited for ${waited} ms`)
+})
+
+test('what is urgent begins at once, other things later where it takes long', async () => {
+  const risers = new Risers((error) => assert.ifError(error))
+  const begun: string[] = []
+  const all = Promise.withResolvers<void>()
+  const ones = [{ name: 'a' }, { name: 'b' }, { name: 'c', urgent: true }, { name: 'd', urgent: true }]
+  risers.begin(ones, ({ name }) => void begun.push(name))
+  assert.deepEqual(begun.splice(0), ['c', 'd', 'a', 'b'])
+  risers.begin(ones, ({ name }) => {
+    work(30)
+    begun.push(name)
+    if (begun.length === ones.length) all.resolve()
+  })
+  assert.deepEqual(begun, ['c', 'd'])
+  await all.promise
+  assert.deepEqual(begun, ['c', 'd', 'a', 'b'])
+})

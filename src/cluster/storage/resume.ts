@@ -1,0 +1,100 @@
+/**
+ * Prepares the keyspace of a paused virtual cluster before its API server and controllers start.
+ *
+ * A pause deletes the host pods and leaves the tenant's Pod objects alone. Here those objects become unscheduled again, with
+ * their uid, so the syncer creates new host pods for them. No controller sees a deletion or a failure: pods without a
+ * controller come back, and Jobs use up no retries. The writes bypass admission, because the tenant's webhooks are not
+ * running. Running this twice is harmless: the syncer binds a pod again if its host pod exists.
+ */
+import { objectOf } from '../../apiserver/contract.ts'
+import { isHome } from '../../apiserver/home.ts'
+import { prefixOf } from '../../apiserver/registry/key.ts'
+import { encoder } from '../../apiserver/registry/stored.ts'
+import type { Pod, PodStatus } from '../../controllers/objects.ts'
+import { isTerminal } from '../../controllers/pods.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import type { Range, Write } from '../../store/contract.ts'
+
+/** Objects in one transaction. */
+const BATCH_SIZE = 250
+
+export interface Pause {
+  /** When the pause began and ended, in milliseconds since the epoch. */
+  readonly since: number
+  readonly until: number
+}
+
+/** @param mixed whether the cluster also has nodes of its own, whose pods kept running */
+export async function prepareResume(range: Range, pause: Pause, mixed: boolean): Promise<void> {
+  const getNode = (name: string): KubeObject | undefined => {
+    const entry = range.get(prefixOf('', 'nodes') + name)
+    return entry && objectOf(entry)
+  }
+  await rewriteAll(range, prefixOf('', 'pods'), (pod) =>
+    mixed && isHome(pod, getNode) ? undefined : unschedulePod(pod as Pod),
+  )
+  await rewriteAll(range, prefixOf('batch', 'jobs'), (job) => extendJobDeadline(job, pause))
+}
+
+/** Returns the pod as it was before scheduling, or undefined if it needs no change. */
+function unschedulePod(pod: Pod): Pod | undefined {
+  // The syncer completes a deletion that was in progress.
+  if (pod.metadata.deletionTimestamp !== undefined || pod.spec.nodeName === undefined) return undefined
+  const { nodeName: _, ...unbound } = pod.spec
+  // A finished pod keeps its status. Without a node it also survives when the host has deleted its host pod meanwhile.
+  if (isTerminal(pod)) return { ...pod, spec: unbound }
+  const { qosClass, resourceClaimStatuses, conditions = [] } = pod.status ?? {}
+  const gates = new Set(pod.spec.readinessGates?.map(({ conditionType }) => conditionType))
+  const tenantConditions = conditions.filter(({ type }) => gates.has(type) || type.includes('/'))
+  const status: PodStatus = {
+    phase: 'Pending',
+    ...(qosClass !== undefined && { qosClass }),
+    ...(resourceClaimStatuses !== undefined && { resourceClaimStatuses }),
+    ...(tenantConditions.length > 0 && { conditions: tenantConditions }),
+  }
+  return { ...pod, spec: namesItsNode(pod) ? pod.spec : unbound, status }
+}
+
+/** Whether the pod's author set `spec.nodeName`. A binding leaves no entry in the managed fields. */
+function namesItsNode({ metadata }: Pod): boolean {
+  const entries = (metadata.managedFields ?? []) as readonly { fieldsV1?: { 'f:spec'?: { 'f:nodeName'?: object } } }[]
+  return entries.some(({ fieldsV1 }) => fieldsV1?.['f:spec']?.['f:nodeName'] !== undefined)
+}
+
+interface JobTimes {
+  readonly spec: { readonly activeDeadlineSeconds?: number }
+  readonly status?: {
+    readonly startTime?: string
+    readonly conditions?: readonly { readonly type: string; readonly status: string }[]
+  }
+}
+
+/** `activeDeadlineSeconds` counts from `status.startTime`, which moves forward by the length of the pause. */
+function extendJobDeadline(job: KubeObject, { since, until }: Pause): KubeObject | undefined {
+  const { spec, status } = job as KubeObject & JobTimes
+  if (spec.activeDeadlineSeconds === undefined || status?.startTime === undefined) return undefined
+  if (status.conditions?.some(({ type, status }) => type !== 'Suspended' && status === 'True')) return undefined
+  const startTime = timestamp(Math.min(until, Date.parse(status.startTime) + Math.max(0, until - since)))
+  return { ...job, status: { ...status, startTime } }
+}
+
+async function rewriteAll(
+  range: Range,
+  prefix: string,
+  rewrite: (object: KubeObject) => KubeObject | undefined,
+): Promise<void> {
+  for (let start = prefix; ;) {
+    const { entries, remaining } = range.list(prefix, { start, limit: BATCH_SIZE })
+    const writes = entries.flatMap((entry): Write[] => {
+      const object = rewrite(objectOf(entry))
+      // The encoder sets the resourceVersion, and the decoded object is shared with readers.
+      return object
+        ? [{ type: 'put', key: entry.key, encode: encoder({ ...object, metadata: { ...object.metadata } }) }]
+        : []
+    })
+    if (writes.length > 0) await range.write(writes)
+    if (remaining === 0) return
+    start = `${entries.at(-1)!.key}\0`
+  }
+}

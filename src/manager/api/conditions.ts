@@ -1,0 +1,26 @@
+/** Conditions of objects that a manager writes on. */
+import { timestamp } from '../../machinery/codec/times.ts'
+
+interface Condition {
+  readonly type: string
+  readonly status: string
+  readonly reason: string
+  readonly message: string
+  readonly lastTransitionTime: string
+  readonly observedGeneration: number
+}
+
+/** Those that are told take the place of what stood there; the time changes with the status only. */
+export function withConditions<C extends Condition>(
+  before: readonly C[],
+  told: readonly (readonly [type: C['type'], status: C['status'], reason: string, message: string])[],
+  { now, generation }: { readonly now: number; readonly generation: number },
+): readonly C[] {
+  const all = new Map(before.map((one) => [one.type, one]))
+  for (const [type, status, reason, message] of told) {
+    const old = all.get(type)
+    const lastTransitionTime = old?.status === status ? old.lastTransitionTime : timestamp(now)
+    all.set(type, { type, status, reason, message, lastTransitionTime, observedGeneration: generation } as C)
+  }
+  return [...all.values()]
+}

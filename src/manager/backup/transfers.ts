@@ -1,0 +1,188 @@
+/** Backups and restores of virtual clusters: who asks for one on its VirtualCluster is told where to come. */
+import { createWriteStream, createReadStream } from 'node:fs'
+import { rm, statfs } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { timingSafeEqual } from 'node:crypto'
+import type { Client } from '../../client/contract.ts'
+import { ifThere } from '../../client/errors.ts'
+import { resources } from '../../client/resources.ts'
+import { partsOf } from '../../cluster/backup/file.ts'
+import { broken, type Head } from '../../cluster/backup/format.ts'
+import { UsageCounter, type Usage } from '../../store/usage.ts'
+import type { ControlPlane, Engine } from '../engines/engine.ts'
+import type { MemoryBudget } from '../memory/budget.ts'
+import { explainOversizedBackup } from '../memory/restore.ts'
+import { Undecided } from '../state/recovery.ts'
+import type { Identified } from '../state/identify.ts'
+import { keyOf } from '../state/registry.ts'
+import { DOOR, KUBECONFIG_KEY, kubeconfigSecretName, TRANSFER, type VirtualCluster } from '../api/virtual-cluster.ts'
+import { Arrivals, type Arrival } from './pending-restores.ts'
+import { Door, hashOf, Refused, type DoorOptions, type Guest } from './server.ts'
+
+export interface TransfersOptions extends DoorOptions {
+  readonly host: Client
+  readonly budget: MemoryBudget
+  /** Where backups are kept that states are made of. */
+  readonly dir: string
+  now(): number
+  readonly engines: Readonly<Record<VirtualCluster['spec']['engine'], Engine>>
+  /** The running control plane of a state. */
+  plane(id: string): ControlPlane | undefined
+  /** A virtual cluster has something to do. */
+  again(object: VirtualCluster): void
+}
+
+const ASKED = /^(backup|restore):([0-9a-f]{64})$/
+/** Room that a volume keeps for the state of others: this, or a tenth of it. */
+const SPARE = 1 << 30
+/** Bytes between looks at it. */
+const LOOK = 16 << 20
+
+export class Transfers {
+  readonly #options: TransfersOptions
+  readonly #door: Door
+  readonly #arrivals: Arrivals
+
+  constructor(options: TransfersOptions) {
+    this.#options = options
+    this.#door = new Door(options)
+    this.#arrivals = new Arrivals(options.dir)
+  }
+
+  /** What a state is to be made of before it is used again. */
+  incoming(id: string): Arrival | undefined {
+    return this.#arrivals.of(id)
+  }
+
+  /** Whether a virtual cluster that has no state yet is to wait for one. */
+  awaited(object: VirtualCluster): boolean {
+    return asked(object)?.verb === 'restore'
+  }
+
+  forget(id: string): Promise<void> {
+    return this.#arrivals.remove(id)
+  }
+
+  close(): Promise<void> {
+    return this.#door.close()
+  }
+
+  /** Opens the door for who asks on the object, and tells him where it is. */
+  async admit(object: VirtualCluster, state: Identified): Promise<void> {
+    const request = asked(object)
+    if (request === undefined || this.#door.expects(request.hash)) return
+    const { namespace = '', name = '' } = object.metadata
+    const guest: Guest = {
+      verb: request.verb,
+      of: keyOf(object),
+      check: (hash) => this.#check(object, state, hash),
+      give: () => this.#give(object, state),
+      take: (file, newVolumes) => this.#take(object, state, file, newVolumes),
+    }
+    const door = await this.#door.expect(request.hash, guest, (await this.#kubeconfigHash(object)) ?? '')
+    const body = { metadata: { uid: object.metadata.uid, annotations: { [DOOR]: JSON.stringify(door) } } }
+    await this.#options.host.patch(resources.virtualclusters, name, { type: 'merge', body }, { namespace })
+  }
+
+  async #check(object: VirtualCluster, { state }: Identified, hash = ''): Promise<void> {
+    const known = await this.#kubeconfigHash(object)
+    // It has never run: there are no keys yet.
+    if (known === undefined && (state !== 'kept' || object.status?.endpoint === undefined)) return
+    const given = Buffer.from(hash)
+    if (known !== undefined && known.length === given.length && timingSafeEqual(Buffer.from(known), given)) return
+    const secret = `${object.metadata.namespace!}/${kubeconfigSecretName(object.metadata)}`
+    throw new Refused(403, `who may not read the Secret ${secret} may have no backup of it`)
+  }
+
+  /** Of the Secret beside it; undefined: there is none. */
+  async #kubeconfigHash({ metadata }: VirtualCluster): Promise<string | undefined> {
+    const where = { namespace: metadata.namespace! }
+    const secret = await ifThere(this.#options.host.get(resources.secrets, kubeconfigSecretName(metadata), where))
+    return secret && hashOf((secret['data']?.[KUBECONFIG_KEY] as string | undefined) ?? '')
+  }
+
+  async #give(object: VirtualCluster, { id, state }: Identified): Promise<AsyncIterable<Uint8Array>> {
+    if (state !== 'kept' && this.#options.plane(id) === undefined)
+      throw new Refused(409, 'there is no state of it to be saved')
+    const { namespace = '', name = '', labels, annotations = {} } = object.metadata
+    const own = Object.entries(annotations).filter(([key]) => !key.startsWith('tenantry.dev/'))
+    const virtualCluster = {
+      namespace,
+      name,
+      ...(labels && { labels }),
+      ...(own.length > 0 && { annotations: Object.fromEntries(own) }),
+      spec: object.spec,
+    }
+    const about = { id, taken: new Date(this.#options.now()).toISOString(), virtualCluster }
+    try {
+      return (
+        this.#options.plane(id)?.backup(about) ?? (await this.#options.engines[object.spec.engine].backup(id, about))
+      )
+    } catch (error) {
+      throw error instanceof Undecided ? new Refused(507, error.message) : error
+    }
+  }
+
+  async #take(object: VirtualCluster, { id }: Identified, file: AsyncIterable<Uint8Array>, newVolumes: boolean) {
+    const place = this.#arrivals.place()
+    try {
+      await pipeline(file, (bytes: AsyncIterable<Uint8Array>) => roomy(bytes, place), createWriteStream(place, { mode: 0o600 })) // prettier-ignore
+      const { head, usage } = await onlyOne(place)
+      const oversized = explainOversizedBackup(this.#options.budget, id, object.spec, usage)
+      if (oversized !== undefined) throw new Refused(507, oversized)
+      const { namespace, name } = head.virtualCluster
+      const copy = `${namespace}/${name}` !== keyOf(object)
+      await this.#arrivals.take(id, copy ? 'copy' : newVolumes ? 'new-volumes' : 'same', place)
+    } finally {
+      await rm(place, { force: true })
+    }
+    this.#options.again(object)
+  }
+}
+
+function asked({ metadata }: VirtualCluster): { readonly verb: Guest['verb']; readonly hash: string } | undefined {
+  const [, verb, hash] = ASKED.exec(metadata.annotations?.[TRANSFER] ?? '') ?? []
+  return hash === undefined ? undefined : { verb: verb as Guest['verb'], hash }
+}
+
+/** Passes bytes on as long as there is room for them where they go. */
+async function* roomy(bytes: AsyncIterable<Uint8Array>, place: string): AsyncGenerator<Uint8Array> {
+  let until = 0
+  for await (const piece of bytes) {
+    if (until <= 0) {
+      await demandRoom(place, 0)
+      until = LOOK
+    }
+    until -= piece.length
+    yield piece
+  }
+}
+
+/** @throws Refused when so many bytes have no room in the volume of a file */
+async function demandRoom(place: string, bytes: number): Promise<void> {
+  const { bavail, blocks, bsize } = await statfs(dirname(place))
+  if (bavail * bsize - bytes > Math.min(SPARE, (blocks * bsize) / 10)) return
+  throw new Refused(507, "the volume of the manager's state has no room for it")
+}
+
+/** Returns the head and the size of a file that holds one complete backup. @throws BackupError, Refused */
+async function onlyOne(place: string): Promise<{ readonly head: Head; readonly usage: Usage }> {
+  const usage = new UsageCounter()
+  let head: Head | undefined
+  let bytes = 0
+  let looked = 0
+  for await (const part of partsOf(createReadStream(place))) {
+    if ('item' in part) {
+      bytes += part.item.bytes.length
+      usage.replace(part.item.key, undefined, part.item.bytes.length)
+    }
+    // A small file may hold much.
+    if (bytes - looked > LOOK) await demandRoom(place, (looked = bytes))
+    if (!('head' in part)) continue
+    if (head !== undefined) throw broken('there is more than one virtual cluster in it')
+    head = part.head
+  }
+  await demandRoom(place, bytes)
+  return { head: head!, usage }
+}

@@ -1,0 +1,94 @@
+/** Texts beside a VirtualCluster that its spec names: read when it is looked at, followed as long as it names them. */
+import type { Client, Informer } from '../../client/contract.ts'
+import { resources } from '../../client/resources.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import type { KeyReference, TextSource } from '../api/virtual-cluster.ts'
+
+/** There is no such text. */
+export class ReferenceError extends Error {}
+
+interface Followed {
+  readonly id: string
+  readonly informer: Informer
+  /** What was read last; `unread` before that. */
+  text: string | undefined | typeof UNREAD
+  readonly stop: () => void
+}
+
+const UNREAD = Symbol('unread')
+
+export class References {
+  readonly #host: Client
+  readonly #onChange: (uid: string) => void
+  /** By uid of the virtual cluster. */
+  readonly #followed = new Map<string, Followed>()
+
+  /** `onChange` is called with the uid of a virtual cluster whose text is another one now, or is there or gone. */
+  constructor(host: Client, onChange: (uid: string) => void) {
+    this.#host = host
+    this.#onChange = onChange
+  }
+
+  /** Follows what a virtual cluster names now, and nothing that it named before. @throws ReferenceError */
+  async read(uid: string, namespace: string, source: TextSource): Promise<string> {
+    const [kind, { name, key }] = whichOf(source)
+    const id = JSON.stringify([kind, namespace, name, key])
+    let followed = this.#followed.get(uid)
+    if (followed?.id !== id) {
+      this.forget(uid)
+      followed = this.#follow(uid, id, namespace, { kind, name, key })
+    }
+    const { informer } = followed
+    await informer.ready()
+    const object = informer.get(namespace, name)
+    const text = object === undefined ? undefined : textOf(object, kind, key)
+    followed.text = text
+    if (object === undefined) throw new ReferenceError(`${kind} ${JSON.stringify(name)} not found`)
+    if (text === undefined)
+      throw new ReferenceError(`${kind} ${JSON.stringify(name)} has no key ${JSON.stringify(key)}`)
+    return text
+  }
+
+  /** With a watch of its own, which ends when nobody names the object any more. */
+  #follow(uid: string, id: string, namespace: string, { kind, name, key }: Named): Followed {
+    const over = new AbortController()
+    const resource = kind === 'Secret' ? resources.secrets : resources.configmaps
+    const selection = { namespace, fieldSelector: `metadata.name=${name}`, signal: over.signal }
+    const informer = this.#host.informer(resource, selection)
+    const followed: Followed = { id, informer, text: UNREAD, stop: () => over.abort() }
+    this.#followed.set(uid, followed)
+    const unsubscribe = informer.onEvent(({ type, object }) => {
+      const { metadata } = object
+      if (metadata.namespace !== namespace || metadata.name !== name || followed.text === UNREAD) return
+      const now = type === 'delete' ? undefined : textOf(object, kind, key)
+      if (now !== followed.text) this.#onChange(uid)
+    })
+    over.signal.addEventListener('abort', unsubscribe, { once: true })
+    return followed
+  }
+
+  forget(uid: string): void {
+    this.#followed.get(uid)?.stop()
+    this.#followed.delete(uid)
+  }
+
+  close(): void {
+    for (const uid of this.#followed.keys()) this.forget(uid)
+  }
+}
+
+interface Named extends KeyReference {
+  readonly kind: 'Secret' | 'ConfigMap'
+}
+
+function whichOf({ configMapKeyRef, secretKeyRef }: TextSource): readonly ['Secret' | 'ConfigMap', KeyReference] {
+  if (secretKeyRef !== undefined && configMapKeyRef === undefined) return ['Secret', secretKeyRef]
+  if (configMapKeyRef !== undefined && secretKeyRef === undefined) return ['ConfigMap', configMapKeyRef]
+  throw new ReferenceError('exactly one of configMapKeyRef and secretKeyRef must be set')
+}
+
+function textOf(object: KubeObject, kind: 'Secret' | 'ConfigMap', key: string): string | undefined {
+  const data = (object['data'] ?? {}) as Record<string, string>
+  if (!Object.hasOwn(data, key)) return undefined
+  return kind === 'Secret' ? Buffer.from(data[key]!, 'base64').toString('utf8') : data[key]
+}

@@ -1,0 +1,121 @@
+/** The Secret beside a VirtualCluster that has its kubeconfig. */
+import { X509Certificate } from 'node:crypto'
+import type { Client } from '../../client/contract.ts'
+import { ifThere } from '../../client/errors.ts'
+import { follow } from '../../client/follow.ts'
+import { parseKubeconfig } from '../../client/kubeconfig.ts'
+import { resources } from '../../client/resources.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import { isReason } from '../../machinery/status.ts'
+import { Unacceptable } from '../api/errors.ts'
+import { KUBECONFIG_KEY, kubeconfigSecretName, type VirtualCluster } from '../api/virtual-cluster.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
+
+export const TYPE = 'tenantry.dev/kubeconfig'
+/** When copies of what stood there before the last renewal end. */
+const COPIES_END = 'tenantry.dev/copies-end'
+
+export interface KubeconfigSecret {
+  readonly name: string
+  /** When copies from before its renewal cease to work. @default they do not, or have ceased */
+  readonly copiesEnd?: string
+}
+
+/** Makes it, owned by the VirtualCluster, or puts it right. @throws Unacceptable when the name is taken */
+export async function writeKubeconfig(
+  host: Client,
+  object: VirtualCluster,
+  text: string,
+  now: number,
+): Promise<KubeconfigSecret> {
+  const name = kubeconfigSecretName(object.metadata)
+  const where = { namespace: object.metadata.namespace! }
+  const data = { [KUBECONFIG_KEY]: Buffer.from(text).toString('base64') }
+  const owner = {
+    apiVersion: 'tenantry.dev/v1alpha1',
+    kind: 'VirtualCluster',
+    name: object.metadata.name!,
+    uid: object.metadata.uid!,
+    controller: true,
+    blockOwnerDeletion: true,
+  }
+  const metadata = { name, namespace: where.namespace, ownerReferences: [owner] }
+  // One that ran has its Secret: to be refused another one costs the host more than to show it.
+  let there = object.status?.kubeconfigSecret === undefined ? undefined : await ifThere(host.get(resources.secrets, name, where)) // prettier-ignore
+  if (there === undefined) {
+    try {
+      await host.create(resources.secrets, { apiVersion: 'v1', kind: 'Secret', metadata, type: TYPE, data }, where)
+      return { name }
+    } catch (error) {
+      if (!isReason(error, 'AlreadyExists')) throw error
+    }
+    there = await host.get(resources.secrets, name, where)
+  }
+  // One of a VirtualCluster of this name that was made again is taken over.
+  const before = there['type'] === TYPE && there.metadata.ownerReferences?.[0]?.name === owner.name
+  if (!owned(there, object) && !before) {
+    throw new Unacceptable(
+      `the Secret ${where.namespace}/${name} exists and is not this virtual cluster's; delete or rename it`,
+    )
+  }
+  const old = there['data']?.[KUBECONFIG_KEY] as string | undefined
+  let copiesEnd = there.metadata.annotations?.[COPIES_END]
+  if (old !== data[KUBECONFIG_KEY] || !owned(there, object)) {
+    const ended = old === undefined ? undefined : endOfCopies(Buffer.from(old, 'base64').toString(), text)
+    if (ended !== undefined) copiesEnd = ended ?? undefined
+    const annotations = ended !== undefined && { annotations: { [COPIES_END]: ended } }
+    const body = { metadata: { uid: there.metadata.uid, ownerReferences: [owner], ...annotations }, data }
+    await host.patch(resources.secrets, name, { type: 'merge', body }, where)
+  }
+  return copiesEnd !== undefined && Date.parse(copiesEnd) > now ? { name, copiesEnd } : { name }
+}
+
+/** When a kubeconfig ends that was renewed; null: it is that of another cluster. Undefined: it still is the same. */
+function endOfCopies(old: string, text: string): string | null | undefined {
+  try {
+    const [before, after] = [parseKubeconfig(old), parseKubeconfig(text)]
+    if (before.clientCertificate === after.clientCertificate) return undefined
+    const [certificate, authority] = [before.clientCertificate!, before.ca!].map((pem) => new X509Certificate(pem))
+    const renewed = new X509Certificate(after.ca!).publicKey
+    if (!authority!.publicKey.equals(renewed)) return null
+    const end = Math.min(certificate!.validToDate.getTime(), authority!.validToDate.getTime())
+    return timestamp(end)
+  } catch {
+    // Somebody has written something else there.
+    return null
+  }
+}
+
+/**
+ * Calls back when somebody writes or deletes such a Secret, with its VirtualCluster and what stands there now. Returns the way to
+ * stop.
+ */
+export function followKubeconfigs(
+  host: Client,
+  onChange: (owner: { readonly namespace: string; readonly name: string }, text: string | undefined) => void,
+): () => void {
+  const tell = ({ metadata }: KubeObject, data?: string): void => {
+    const name = metadata.ownerReferences?.find(({ kind }) => kind === 'VirtualCluster')?.name
+    if (name === undefined) return
+    onChange({ namespace: metadata.namespace!, name }, data === undefined ? undefined : Buffer.from(data, 'base64').toString()) // prettier-ignore
+  }
+  const put = (secret: KubeObject): void => tell(secret, (secret['data']?.[KUBECONFIG_KEY] as string | undefined) ?? '')
+  return follow(host, resources.secrets, { fieldSelector: `type=${TYPE}` }, put, { onDelete: (secret) => tell(secret) })
+}
+
+/** Only our own: a Secret of that name that was there before stays. */
+export async function deleteKubeconfig(host: Client, object: VirtualCluster): Promise<void> {
+  const name = kubeconfigSecretName(object.metadata)
+  const where = { namespace: object.metadata.namespace! }
+  try {
+    const there = await host.get(resources.secrets, name, where)
+    if (!owned(there, object)) return
+    await host.delete(resources.secrets, name, { ...where, preconditions: { uid: there.metadata.uid! } })
+  } catch (error) {
+    if (!isReason(error, 'NotFound')) throw error
+  }
+}
+
+function owned(secret: KubeObject, by: VirtualCluster): boolean {
+  return secret.metadata.ownerReferences?.some((o) => o.uid === by.metadata.uid) === true
+}

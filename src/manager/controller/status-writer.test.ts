@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { resources } from '../../client/resources.ts'
+import { silent } from '../../cluster/log.ts'
+import { createCluster } from '../../index.ts'
+import { installDefinition } from '../api/install-crd.ts'
+import { Notes, type Finding } from './status-writer.ts'
+import type { Claims } from '../leader-election/ownership.ts'
+import type { VirtualCluster } from '../api/virtual-cluster.ts'
+
+const READY: Finding = ['Ready', 'True', 'Serving', 'it answers']
+const BROKEN: Finding = ['Ready', 'False', 'Error', 'it does not']
+
+test('a status is right whenever the host tells of it, and no patch is without a change', async () => {
+  await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
+  const host = cluster.client
+  await installDefinition(host, silent)
+  const at = { namespace: 'default' }
+  const first = await host.create<VirtualCluster>(resources.virtualclusters, { metadata: { name: 'a', ...at }, spec: {} } as VirtualCluster) // prettier-ignore
+  let told = first
+  const claims = { own: 'default' } as Claims
+  const notes = new Notes({ host, claims, virtualClusters: { get: () => told }, now: () => 0 })
+  const now = () => host.get<VirtualCluster>(resources.virtualclusters, 'a', at)
+
+  await notes.status(first, 'Running', { endpoint: 'https://a' }, [READY])
+  told = await now()
+  notes.heard(told)
+  // From here on the host is silent.
+  await notes.status(told, 'Failed', {}, [BROKEN])
+  await notes.standing(told, { used: { pods: '1' }, outdatedPods: 2 })
+  await notes.status(told, 'Running', { endpoint: 'https://a' }, [READY])
+  const last = await now()
+  const { phase, endpoint, used, outdatedPods, conditions } = last.status!
+  assert.deepEqual({ phase, endpoint, used, outdatedPods }, { phase: 'Running', endpoint: 'https://a', used: { pods: '1' }, outdatedPods: 2 }) // prettier-ignore
+  assert.deepEqual(conditions?.map(({ type, status }) => [type, status]), [['Ready', 'True']]) // prettier-ignore
+
+  await notes.status(first, 'Running', { endpoint: 'https://a' }, [READY])
+  await notes.standing(first, { used: { pods: '1' }, outdatedPods: 2 })
+  assert.equal((await now()).metadata.resourceVersion, last.metadata.resourceVersion)
+  await notes.standing(first, { used: { pods: '0' } })
+  const { outdatedPods: _gone, ...rest } = last.status!
+  assert.deepEqual((await now()).status, { ...rest, used: { pods: '0' } })
+})

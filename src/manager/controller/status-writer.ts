@@ -1,0 +1,167 @@
+/**
+ * What a manager writes on VirtualClusters: whose they are, which state is theirs, and how they are. Nothing else here writes on
+ * them. A status is one patch with what has changed, and none where all of it stands there already.
+ */
+import type { Client, Informer } from '../../client/contract.ts'
+import { resources } from '../../client/resources.ts'
+import { isReason } from '../../machinery/status.ts'
+import { mergeDiff } from '../../syncer/translate/merge-patch.ts'
+import { revisionOf } from '../../syncer/host/pairs.ts'
+import type { Claims } from '../leader-election/ownership.ts'
+import { withConditions } from '../api/conditions.ts'
+import type { Reason } from '../api/reasons.ts'
+import {
+  FINALIZER,
+  MANAGER,
+  STATE,
+  type Condition,
+  type Phase,
+  type VirtualCluster,
+  type VirtualClusterStatus,
+} from '../api/virtual-cluster.ts'
+
+/** A condition as it was found. */
+export type Finding = {
+  [T in Condition['type']]: readonly [type: T, status: Condition['status'], reason: Reason<T>, message: string]
+}[Condition['type']]
+
+/** It was taken from a manager that has come back. */
+export class Overtaken extends Error {}
+
+/** What is told of one that runs, as it is used. */
+export type Standing = Pick<VirtualClusterStatus, 'used' | 'outdatedPods' | 'waitMilliseconds'>
+
+export interface NotesOptions {
+  readonly host: Client
+  readonly claims: Claims
+  /** What the host has told. */
+  readonly virtualClusters: Pick<Informer<VirtualCluster>, 'get'>
+  now(): number
+}
+
+export class Notes {
+  readonly #options: NotesOptions
+  /** By uid, with the status that the host has taken and not told of yet: the next patch goes on from there. */
+  readonly #written = new Map<string, VirtualCluster>()
+
+  constructor(options: NotesOptions) {
+    this.#options = options
+  }
+
+  /** Puts our finalizer on it, the id of its state, and whose it is if it is to be ours. @throws Error when somebody else was faster */
+  async mark(object: VirtualCluster, id: string, take: boolean): Promise<VirtualCluster> {
+    const { claims } = this.#options
+    const { finalizers = [], annotations, resourceVersion, deletionTimestamp } = object.metadata
+    const before = annotations?.[MANAGER]
+    const taken = !take || before === claims.own
+    const marked = finalizers.includes(FINALIZER)
+    if (marked && annotations?.[STATE] === id && taken) return object
+    const written = await this.#patch(object, {
+      resourceVersion,
+      annotations: { [STATE]: id, ...(!taken && { [MANAGER]: claims.own }) },
+      ...(!marked && deletionTimestamp === undefined && { finalizers: [...finalizers, FINALIZER] }),
+    })
+    if (taken || before === undefined || !(await claims.returned(before))) return written
+    await this.#patch(written, {
+      resourceVersion: written.metadata.resourceVersion,
+      annotations: { [MANAGER]: before },
+    })
+    throw new Overtaken(`the manager in namespace ${before} has come back, and goes on with it`)
+  }
+
+  /** From the list as it is now: others may have put theirs on it meanwhile. */
+  async letGo(object: VirtualCluster): Promise<void> {
+    const { host } = this.#options
+    const where = { namespace: object.metadata.namespace! }
+    try {
+      const { metadata } = await host.get(resources.virtualclusters, object.metadata.name!, where)
+      if (metadata.uid !== object.metadata.uid || metadata.finalizers?.includes(FINALIZER) !== true) return
+      const finalizers = metadata.finalizers.filter((f) => f !== FINALIZER)
+      const body = { metadata: { uid: metadata.uid, resourceVersion: metadata.resourceVersion, finalizers } }
+      await host.patch(resources.virtualclusters, object.metadata.name!, { type: 'merge', body }, where)
+    } catch (error) {
+      ignoreNotFound(error)
+    }
+  }
+
+  /** Takes annotations off that have been carried out: they do not stand for the next time. */
+  async settle(object: VirtualCluster, carried: readonly string[]): Promise<void> {
+    if (carried.every((name) => object.metadata.annotations?.[name] === undefined)) return
+    await this.#patch(object, { annotations: Object.fromEntries(carried.map((name) => [name, null])) })
+  }
+
+  async status(
+    object: VirtualCluster,
+    phase: Phase,
+    more: Omit<VirtualClusterStatus, 'phase' | 'conditions'>,
+    findings: readonly Finding[],
+  ): Promise<void> {
+    const generation = object.metadata.generation ?? 1
+    const told = new Set(findings.map(([type]) => type))
+    const over = new Set<Condition['type']>([
+      ...(object.spec.expose === undefined ? (['Exposed'] as const) : []),
+      ...(this.#options.host.namespaces === undefined ? (['Limited'] as const) : []),
+      ...(phase === 'Running' ? (['Renewed', 'StorePressure'] as const) : []),
+    ])
+    const at = { now: this.#options.now(), generation }
+    const before = this.latest(object).status
+    const conditions = withConditions<Condition>(before?.conditions ?? [], findings, at)
+    const { rules: _, ...old } = before ?? {}
+    await this.#write(object, {
+      ...old,
+      phase,
+      ...more,
+      observedGeneration: generation,
+      conditions: conditions.filter(({ type }) => told.has(type) || !over.has(type)),
+    }).catch(ignoreNotFound)
+  }
+
+  /** What it does not say any more goes. */
+  async standing(object: VirtualCluster, standing: Standing): Promise<void> {
+    const { used: _used, outdatedPods: _outdated, waitMilliseconds: _wait, ...status } = this.latest(object).status!
+    try {
+      await this.#write(object, { ...status, ...standing })
+    } catch (error) {
+      // Another one has its name.
+      if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
+    }
+  }
+
+  /** The host tells of one, or of its end. */
+  heard(object: VirtualCluster): void {
+    const written = this.#written.get(object.metadata.uid!)
+    if (written !== undefined && revisionOf(object) >= revisionOf(written)) this.#written.delete(object.metadata.uid!)
+  }
+
+  /** The newest that is known of it: of two steps, the second may have begun before the host told of the first. */
+  latest(object: VirtualCluster): VirtualCluster {
+    const { name, namespace, uid } = object.metadata
+    const told = this.#options.virtualClusters.get(namespace!, name!)
+    const newest = told?.metadata.uid === uid && revisionOf(told!) > revisionOf(object) ? told! : object
+    const written = this.#written.get(uid!)
+    return written !== undefined && revisionOf(written) > revisionOf(newest) ? written : newest
+  }
+
+  async #write(object: VirtualCluster, status: VirtualClusterStatus): Promise<void> {
+    const change = mergeDiff(this.latest(object).status ?? {}, status)
+    if (change === undefined) return
+    const { name, namespace, uid } = object.metadata
+    const body = { metadata: { uid }, status: change }
+    const where = { namespace: namespace!, subresource: 'status' }
+    const written = await this.#options.host.patch<VirtualCluster>(resources.virtualclusters, name!, { type: 'merge', body }, where) // prettier-ignore
+    if (this.latest(written) === written) this.#written.set(uid!, written)
+  }
+
+  #patch(object: VirtualCluster, metadata: object): Promise<VirtualCluster> {
+    return this.#options.host.patch<VirtualCluster>(
+      resources.virtualclusters,
+      object.metadata.name!,
+      { type: 'merge', body: { metadata: { uid: object.metadata.uid, ...metadata } } },
+      { namespace: object.metadata.namespace! },
+    )
+  }
+}
+
+function ignoreNotFound(error: unknown): void {
+  if (!isReason(error, 'NotFound')) throw error
+}

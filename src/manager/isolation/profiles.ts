@@ -1,0 +1,143 @@
+/**
+ * `spec.isolation`: profiles, and the walls that they are made of.
+ *
+ * What breaks the walls the virtual cluster's API server refuses at once, in the words of Pod Security
+ * (`syncer/policy/isolation.ts`, `admission/pod-guard.ts`). The syncer looks again before a pod goes to the host
+ * (`syncer/policy/isolation.ts`) and puts it where it belongs, whatever its tenant wrote.
+ */
+import { networkPolicyRules } from '../../machinery/kinds/networking/policy.ts'
+import type { Level } from '../../machinery/podsecurity/policy.ts'
+import type { NetworkWall } from '../../syncer/policy/network-isolation.ts'
+import type { Walls } from '../../syncer/policy/isolation.ts'
+import { checkAllowance } from './quota.ts'
+import type { Owner } from '../../syncer/host/control-plane-services.ts'
+import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
+
+export type Isolation = NonNullable<VirtualClusterSpec['isolation']>
+export type Profile = NonNullable<Isolation['profile']>
+
+/** What the operator of a host decides for those who say nothing. */
+export interface IsolationDefaults extends Pick<Walls, 'quota' | 'limits' | 'networkPolicy'> {
+  /** @default 'shared' */
+  readonly profile?: Profile
+  /** See `defaultPodSecurity`. @default that of the profile */
+  readonly podSecurity?: Level
+  /** The runtime class of pods with the profile `sandboxed`. @default each VirtualCluster has to name one */
+  readonly sandbox?: string
+  /** Image of this program on hosts whose nodes run `tenantry node`. @default services are the host's matter */
+  readonly gate?: string
+}
+
+/** On nodes that are one virtual cluster's alone: a label, and a taint against all others. */
+const NODES = 'tenantry.dev/virtual-cluster'
+/** Characters of a label's value. */
+const MAX_VALUE = 63
+
+const UNSERVED =
+  'services is node, but no program is on the nodes that leads pods to Services: install Tenantry with nodeServices.enabled'
+
+/** The operator has to say more. */
+export class IsolationError extends Error {}
+
+/** @throws IsolationError */
+export function wallsOf(isolation: Isolation = {}, owner: Owner, defaults: IsolationDefaults = {}): Walls {
+  const { profile = defaults.profile ?? 'shared', quota = defaults.quota, limits = defaults.limits, ...own } = isolation
+  const podSecurity = defaultPodSecurity(profile, defaults)
+  const given = { ...(podSecurity && { podSecurity }), networkPolicy: defaults.networkPolicy, ...own }
+  const { networkPolicy, ...walls } = { ...PROFILES[profile](owner, own, defaults), ...definedOf(given) }
+  try {
+    const network = networkPolicy && checkNetwork(networkPolicy)
+    if (walls.services === 'node' && defaults.gate === undefined) throw new Error(UNSERVED)
+    return {
+      ...walls,
+      ...(network && { networkPolicy: network }),
+      ...(walls.services === 'node' && { gate: defaults.gate! }),
+      ...checkAllowance({ ...(quota && { quota }), ...(limits && { limits }) }),
+    }
+  } catch (error) {
+    throw new IsolationError(`spec.isolation.${(error as Error).message}`)
+  }
+}
+
+/**
+ * The default level replaces that of the default profile. It can only tighten another profile, and leaves `trusted`
+ * privileged. escalation/expressions.ts resolves the level in the same way.
+ */
+function defaultPodSecurity(profile: Profile, defaults: IsolationDefaults): Level | undefined {
+  if (profile === (defaults.profile ?? 'shared')) return defaults.podSecurity
+  return profile !== 'trusted' && defaults.podSecurity === 'restricted' ? 'restricted' : undefined
+}
+
+/** A field without a value is as good as none. */
+function definedOf<T extends object>(object: T): T {
+  return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined && value !== null)) as T
+}
+
+/** @throws Error that names the field. Answers nothing for a wall that is not wanted. */
+function checkNetwork(wall: NetworkWall): NetworkWall | undefined {
+  const { publicEgress: { cidr = '0.0.0.0/0', except = [] } = {}, ingress = [], egress = [] } = wall
+  const range = [{ to: [{ ipBlock: { cidr, except } }] }]
+  for (const [path, rules] of [
+    ['publicEgress', { egress: range }],
+    ['ingress', { ingress }],
+    ['egress', { egress }],
+  ] as const) {
+    const wrong = networkPolicyRules.validate!({ metadata: {}, spec: { podSelector: {}, ...rules } })
+    for (const { field, message } of wrong) {
+      const at = field.replace('spec.egress[0].to[0].ipBlock', path).replace(/^spec\./, '')
+      throw new Error(`networkPolicy.${at}: ${message}`)
+    }
+  }
+  return wall.enabled === false ? undefined : { enabled: true, ...wall }
+}
+
+const LEVELS: readonly Level[] = ['privileged', 'baseline', 'restricted']
+
+/** Validates the value of `--isolation`. @throws Error for anything but a profile or {profile, podSecurity, quota, limits, networkPolicy} */
+export function checkDefaults(given: unknown): IsolationDefaults {
+  const { profile, podSecurity, quota, limits, networkPolicy, ...others } = (
+    typeof given === 'object' ? (given ?? {}) : { profile: given }
+  ) as Isolation
+  const [unknown] = Object.keys(others)
+  if (unknown !== undefined)
+    throw new Error(`"${unknown}" is none of profile, podSecurity, quota, limits, networkPolicy`)
+  if (podSecurity !== undefined && !LEVELS.includes(podSecurity))
+    throw new Error(`podSecurity is ${JSON.stringify(podSecurity)}; it must be one of ${LEVELS.join(', ')}`)
+  if (profile !== undefined && !PROFILE_NAMES.includes(profile))
+    throw new Error(`"${String(profile)}" is no profile: it must be one of ${PROFILE_NAMES.join(', ')}`)
+  if (networkPolicy !== undefined) checkNetwork(networkPolicy)
+  return {
+    ...(profile && { profile }),
+    ...(podSecurity && { podSecurity }),
+    ...(networkPolicy && { networkPolicy }),
+    ...checkAllowance({ ...(quota && { quota }), ...(limits && { limits }) }),
+  }
+}
+
+const PROFILES: Readonly<Record<Profile, (owner: Owner, own: Isolation, defaults: IsolationDefaults) => Walls>> = {
+  shared: () => ({ podSecurity: 'baseline' }),
+  sandboxed(_, own, { sandbox }) {
+    const runtimeClass = own.runtimeClass ?? sandbox
+    if (runtimeClass === undefined)
+      throw new IsolationError(
+        'spec.isolation: the profile sandboxed needs a runtimeClass, or a manager that was started with --sandbox-class',
+      )
+    return { podSecurity: 'baseline', runtimeClass, runtimeClasses: [runtimeClass], networkPolicy: {} }
+  },
+  dedicated({ namespace, name }, own) {
+    const value = `${namespace}.${name}`
+    if (own.nodeSelector === undefined && value.length > MAX_VALUE)
+      throw new IsolationError(
+        `spec.isolation: ${value} is too long for a label of nodes; say with nodeSelector which nodes are meant`,
+      )
+    return {
+      podSecurity: 'baseline',
+      nodeSelector: { [NODES]: value },
+      tolerations: [{ key: NODES, operator: 'Equal', value }],
+      networkPolicy: {},
+    }
+  },
+  trusted: () => ({ podSecurity: 'privileged' }),
+}
+
+export const PROFILE_NAMES: readonly string[] = Object.keys(PROFILES)

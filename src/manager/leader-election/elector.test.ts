@@ -1,0 +1,117 @@
+import assert from 'node:assert/strict'
+import { after, before, test } from 'node:test'
+import { systemClock } from '../../client/clock.ts'
+import type { Client } from '../../client/contract.ts'
+import { resources } from '../../client/resources.ts'
+import type { Cluster } from '../../cluster/contract.ts'
+import { silent } from '../../cluster/log.ts'
+import { Runtime } from '../../cluster/runtime/runtime.ts'
+import { StatusError } from '../../machinery/status.ts'
+import { memoryStore } from '../../store/memory.ts'
+import { startHost } from '../setup.ts'
+import { LEASE, Tenure } from './elector.ts'
+
+let runtime: Runtime
+let host: Cluster
+before(async () => {
+  runtime = new Runtime({ log: silent, store: memoryStore() })
+  host = await startHost(runtime, { nodes: 0 })
+})
+after(async () => {
+  await host.stop()
+  await runtime.close()
+})
+
+const never = new AbortController().signal
+/** Long enough that nothing happens by itself. */
+const seconds = 3600
+
+/** A tenure whose clocks are set by hand. */
+function tenure(client: Client = host.client, life = seconds) {
+  const clock = { now: Date.now(), steady: 0 }
+  const lost: string[] = []
+  let returned = 0
+  const made = new Tenure({
+    host: client,
+    clock: { ...systemClock, now: () => clock.now, steady: () => clock.steady },
+    seconds: life,
+    log: silent,
+    onReturn: async () => void returned++,
+    onLost: (reason) => lost.push(reason),
+  })
+  return { made, clock, lost, returned: () => returned }
+}
+
+const holding = (place?: string) => ({ namespace: 'default', data: 'one', ...(place !== undefined && { place }) })
+
+test('a machine that slept, or whose clock was set, has to ask first', async () => {
+  const { made, clock, lost, returned } = tenure()
+  await made.take(holding(), never)
+  for (const which of ['now', 'steady'] as const) {
+    assert.equal(made.valid, true)
+    clock[which] += (seconds * 1000 * 5) / 6
+    assert.equal(made.valid, false)
+    assert.throws(() => made.guard(), /the right to write on the host has run out/)
+    const before = returned()
+    assert.equal(await made.within(async () => 'written'), 'written')
+    assert.equal(returned(), before + 1)
+  }
+  clock.now -= 86_400_000
+  assert.equal(made.valid, true)
+  assert.deepEqual(lost, [])
+  await made.end()
+  assert.equal(made.valid, false)
+})
+
+test('who has the same place in hand need not wait, and the one before writes nothing', async () => {
+  const [one, two] = [tenure(), tenure()]
+  await one.made.take(holding('here'), never)
+  await two.made.take(holding('here'), never)
+  one.clock.steady += seconds * 1000
+  await assert.rejects(
+    one.made.within(async () => assert.fail('it has written')),
+    /has taken over/,
+  )
+  assert.equal(one.lost.length, 1)
+  await two.made.end()
+})
+
+test('a Lease that somebody deletes is not taken back', async () => {
+  const { made, clock, lost } = tenure()
+  await made.take(holding(), never)
+  await host.client.delete(resources.leases, LEASE, { namespace: 'default' })
+  clock.now += seconds * 1000
+  await assert.rejects(
+    made.within(async () => assert.fail('it has written')),
+    /was taken away/,
+  )
+  assert.equal(lost.length, 1)
+  await made.end()
+})
+
+test('a Lease whose creation was answered by nobody is its own all the same', async () => {
+  let lost = 0
+  const create: Client['create'] = async (...words) => {
+    await host.client.create(...words)
+    lost++
+    throw new StatusError({
+      kind: 'Status',
+      apiVersion: 'v1',
+      metadata: {},
+      status: 'Failure',
+      code: 502,
+      message: 'lost',
+    })
+  }
+  const client = new Proxy(host.client, {
+    get(target, name) {
+      const value = name === 'create' ? create : (Reflect.get(target, name, target) as unknown)
+      return typeof value === 'function' ? (value.bind(target) as unknown) : value
+    },
+  })
+  const { made } = tenure(client, 1)
+  await host.client.delete(resources.leases, LEASE, { namespace: 'default' }).catch(() => undefined)
+  await made.take(holding(), never)
+  assert.equal(lost, 1)
+  await made.end()
+})

@@ -1,0 +1,19 @@
+/** Where the nodes of a virtual cluster with `nodes: own` or `mixed` reach its API server. */
+import type { ControlPlaneSpec } from '../engines/engine.ts'
+import { hostOf } from '../../client/url-host.ts'
+
+/**
+ * A control plane that is given a DNS name leaves the endpoints of the Service `kubernetes` to endpoint-publisher.ts, so it
+ * neither restarts when the name's addresses change nor fails to start when the name does not resolve.
+ *
+ * @param endpoint `status.endpoint`, or undefined if the cluster is not exposed
+ */
+export function addressOf(endpoint: string | undefined): NonNullable<ControlPlaneSpec['ownNodes']> {
+  return endpoint === undefined ? 'here' : partsOf(endpoint)
+}
+
+/** `https://[2001:db8::1]:6443` is `2001:db8::1` and 6443. */
+export function partsOf(endpoint: string): { readonly host: string; readonly port: number } {
+  const url = new URL(endpoint)
+  return { host: hostOf(url), port: Number(url.port || 443) }
+}

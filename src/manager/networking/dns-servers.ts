@@ -1,0 +1,158 @@
+/**
+ * DNS for the pods of virtual clusters. A cluster gets a DNS server and a host Service for it before its first pod is synced,
+ * so a cluster without pods has neither.
+ *
+ * The syncer writes the Service's address into pods (`syncer/resources/pod/dns.ts`). A manager that pods cannot reach serves no
+ * DNS; pods then use the host's.
+ */
+import type { Client } from '../../client/contract.ts'
+import type { Log } from '../../controllers/contract.ts'
+import type { NameServer } from '../../dns/name-server.ts'
+import { NameServers } from '../../dns/name-servers.ts'
+import type { Owner } from '../../syncer/host/control-plane-services.ts'
+import type { Placement } from '../../syncer/translate/placement.ts'
+import { DEFAULT_DNS_PORT_RANGE, DnsPorts, type PortRange } from './dns-ports.ts'
+import type { Fronts } from './host-services.ts'
+import { publishKubeDns } from './kube-dns.ts'
+import { readHostDomains, type HostDomains } from './resolv-conf.ts'
+
+export interface NamesOptions {
+  readonly fronts: Fronts
+  /** Where DNS servers listen. @default '127.0.0.1' */
+  readonly address?: string
+  /** @default DEFAULT_DNS_PORT_RANGE */
+  readonly portRange?: PortRange | undefined
+  readonly log: Log
+  now(): number
+}
+
+/** A virtual cluster whose names are served. */
+export interface Named extends Owner {
+  readonly uid: string
+  readonly placement: Placement
+  /** Whether the cluster also has nodes of its own. Their DNS add-on owns the Service `kube-dns`. */
+  readonly mixed: boolean
+  /** Returns a client of the virtual cluster, which the caller closes. */
+  newClient(): Client
+}
+
+interface Open {
+  readonly listening: Promise<{ readonly server: NameServer; readonly port: number }>
+  /** The cluster IPs of the host Service. The zone reads this array, so it is changed in place. */
+  readonly addresses: string[]
+  /** Whether the Service `kube-dns` has these addresses, or is being written. */
+  published: boolean
+}
+
+export class Names {
+  readonly #options: NamesOptions
+  readonly #open = new Map<string, Open>()
+  readonly #ports: DnsPorts
+  #hostDomains: HostDomains | undefined
+  /** Created with the first server, because it reads the machine's configuration. */
+  #servers: NameServers | undefined
+
+  constructor(options: NamesOptions) {
+    this.#options = options
+    this.#ports = new DnsPorts(options.portRange ?? DEFAULT_DNS_PORT_RANGE, options.fronts.dnsPorts)
+  }
+
+  /** The node's search domains, which pods get after those of their cluster. */
+  get searchDomains(): readonly string[] {
+    return this.#domains.search
+  }
+
+  get #domains(): HostDomains {
+    return (this.#hostDomains ??= readHostDomains())
+  }
+
+  /** Whether this or an earlier process has given the cluster's pods the address of a DNS server. */
+  has(cluster: Named): boolean {
+    const { fronts } = this.#options
+    return fronts.reachable && (this.#open.has(cluster.uid) || fronts.has(cluster, 'dns'))
+  }
+
+  /**
+   * Starts the cluster's DNS server and repairs its host Service. Returns the Service's cluster IPs, or none if pods cannot
+   * reach this process. An idle cluster stays idle.
+   * @throws FrontTaken, DnsPortsExhaustedError
+   */
+  async ensure(cluster: Named): Promise<readonly string[]> {
+    const { fronts } = this.#options
+    if (!fronts.reachable) return []
+    const front = await fronts.ensure(cluster, 'dns')
+    const open = this.#open.get(cluster.uid) ?? this.#start(cluster)
+    if (open.addresses.join() !== front.addresses.join()) {
+      open.addresses.splice(0, Infinity, ...front.addresses)
+      open.published = false
+    }
+    const { port } = await open.listening
+    await fronts.lead(cluster, front, 'dns', { dns: port, 'dns-tcp': port })
+    return front.addresses
+  }
+
+  /** Like {@link ensure}, for a cluster that is about to run a pod. */
+  async serve(cluster: Named): Promise<readonly string[]> {
+    const addresses = await this.ensure(cluster)
+    this.publish(cluster)
+    return addresses
+  }
+
+  /**
+   * Writes the Service `kube-dns` if the cluster has a DNS server. Pods do not wait for the write, which the tenant's admission
+   * webhooks can delay or deny: the zone answers the name without the Service.
+   */
+  publish(cluster: Named): void {
+    const open = this.#open.get(cluster.uid)
+    if (open === undefined || open.published || cluster.mixed) return
+    open.published = true
+    const client = cluster.newClient()
+    void publishKubeDns(client, [...open.addresses])
+      .catch((error: unknown) => {
+        open.published = false
+        const fields = { virtualCluster: `${cluster.namespace}/${cluster.name}`, error: String(error) }
+        this.#options.log.warn('cannot write the Service kube-system/kube-dns; its name still resolves', fields)
+      })
+      .then(() => client.close())
+  }
+
+  /** Stops the cluster's DNS server. Its host Service stays and reserves the port. */
+  async close(uid: string): Promise<void> {
+    const open = this.#open.get(uid)
+    this.#open.delete(uid)
+    const listening = await open?.listening.catch(() => undefined)
+    if (listening === undefined) return
+    const closed = listening.server.close()
+    // The sockets are closed already, although their callbacks are pending; a restart may need the port at once.
+    this.#ports.release(listening.port)
+    await closed
+  }
+
+  async closeAll(): Promise<void> {
+    await Promise.all([...this.#open.keys()].map((uid) => this.close(uid)))
+  }
+
+  #start(cluster: Named): Open {
+    const addresses: string[] = []
+    const open = { addresses, published: false, listening: this.#listen(cluster, addresses) }
+    this.#open.set(cluster.uid, open)
+    // The next caller tries again.
+    open.listening.catch(() => this.#open.get(cluster.uid) === open && this.#open.delete(cluster.uid))
+    return open
+  }
+
+  async #listen(cluster: Named, addresses: readonly string[]): Open['listening'] {
+    const { address, log, now } = this.#options
+    const { uid, placement, newClient } = cluster
+    const hostDomains = this.#domains.cluster
+    this.#servers ??= new NameServers({ log, now, withheld: hostDomains })
+    const server = this.#servers.add({
+      id: uid,
+      open: newClient,
+      zone: { addresses, hostDomains, ownsKubeDns: cluster.mixed },
+      hostNameOf: (namespace, service) => `${placement.name(namespace, service)}.${placement.namespace(namespace)}`,
+    })
+    const listen = (port: number) => server.listen({ port, ...(address !== undefined && { address }) })
+    return { server, port: await this.#ports.bind(`${cluster.namespace}/${cluster.name}`, listen) }
+  }
+}

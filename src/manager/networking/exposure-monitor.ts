@@ -1,0 +1,155 @@
+/** Runs the background checks of exposed virtual clusters, and derives the condition `Exposed` from their results. */
+import { isIP } from 'node:net'
+import { createLookup, type Lookup } from '../../apiserver/dial/lookup.ts'
+import { reach, type ReachOptions } from '../../apiserver/dial/reach.ts'
+import type { Clock } from '../../client/clock.ts'
+import { parseKubeconfig } from '../../client/kubeconfig.ts'
+import type { ControlPlane } from '../engines/engine.ts'
+import type { Finding } from '../controller/status-writer.ts'
+import type { VirtualCluster, VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import { partsOf } from './address.ts'
+import { EndpointProbe, type ProbeFailure } from './endpoint-probe.ts'
+import { EndpointPublisher } from './endpoint-publisher.ts'
+import type { Exposure } from './exposure.ts'
+
+export interface ExposureMonitorOptions {
+  readonly clock: Clock
+  /** Stops all checks. */
+  readonly signal: AbortSignal
+  /** Addresses that probes may connect to. @default see ReachOptions */
+  readonly reach?: ReachOptions | undefined
+  /** @default the hosts file and the machine's DNS servers */
+  readonly lookup?: Lookup
+  requeue(object: VirtualCluster, delayMs: number): void
+  event(object: VirtualCluster, type: 'Warning', reason: string, message: string): void
+}
+
+type Plane = Pick<ControlPlane, 'kubeconfig' | 'client'>
+
+interface Checks {
+  /** The endpoint and `spec.expose` that the checks were started for. */
+  readonly key: string
+  readonly probe: EndpointProbe | undefined
+  readonly publisher: EndpointPublisher | undefined
+}
+
+export class ExposureMonitor {
+  readonly #options: ExposureMonitorOptions
+  /** By the id of the virtual cluster's state. */
+  readonly #checks = new Map<string, Checks>()
+  #lookup: Lookup | undefined
+
+  constructor(options: ExposureMonitorOptions) {
+    this.#options = options
+    this.#lookup = options.lookup
+    options.signal.addEventListener('abort', () => this.#checks.forEach((_, id) => this.forget(id)), { once: true })
+  }
+
+  /** Returns the addresses that were published for a cluster's endpoint name, which its certificate must cover. */
+  listAddresses(id: string): readonly string[] {
+    return this.#checks.get(id)?.publisher?.addresses ?? []
+  }
+
+  /** Starts or stops the checks of a running cluster. Returns its condition `Exposed`, if it has one. */
+  observe(id: string, object: VirtualCluster, exposure: Exposure | undefined, plane: Plane): readonly Finding[] {
+    if (exposure?.endpoint === undefined || this.#options.signal.aborted) {
+      this.forget(id)
+      return exposure === undefined ? [] : [['Exposed', 'False', exposure.reason, exposure.message]]
+    }
+    const { endpoint } = exposure
+    const key = JSON.stringify([endpoint, object.spec.expose])
+    let checks = this.#checks.get(id)
+    if (checks?.key !== key) {
+      this.forget(id)
+      checks = { key, ...this.#start(object, endpoint, plane) }
+      this.#checks.set(id, checks)
+    }
+    const limitation = describeSniLimitation(object.spec)
+    const [status, reason, message] = judge(object, exposure, endpoint, checks.probe?.result ?? 'verified')
+    return [['Exposed', status, reason, limitation === undefined ? message : `${message}; ${limitation}`]]
+  }
+
+  forget(id: string): void {
+    const checks = this.#checks.get(id)
+    this.#checks.delete(id)
+    checks?.probe?.stop()
+    checks?.publisher?.stop()
+  }
+
+  #start(object: VirtualCluster, endpoint: string, plane: Plane): Omit<Checks, 'key'> {
+    const { clock } = this.#options
+    const lookup = (this.#lookup ??= createLookup())
+    const warn = (reason: string, message: string) => this.#options.event(object, 'Warning', reason, message)
+    const common = { ...partsOf(endpoint), clock, onChange: () => this.#options.requeue(object, 0) }
+    const limitation = describeSniLimitation(object.spec)
+    if (limitation !== undefined) warn('InClusterClientsUnsupported', limitation)
+    // kube-proxy serves a node port; no other controller is involved.
+    const needsProbe = object.spec.expose?.nodePort === undefined
+    const probe = needsProbe
+      ? new EndpointProbe({
+          ...common,
+          ca: parseKubeconfig(plane.kubeconfig).ca!,
+          reach: reach(this.#options.reach ?? {}),
+          lookup,
+          onFailure: (failure) => warn(failure.reason, describeFailure(object.spec, endpoint, failure)),
+        })
+      : undefined
+    const publisher =
+      hasOwnNodes(object.spec) && isIP(common.host) === 0
+        ? new EndpointPublisher({
+            ...common,
+            tenant: plane.client,
+            lookup: (name) => lookup(name, true),
+            onFailure: (message) => warn('EndpointNotResolved', message),
+          })
+        : undefined
+    return { probe, publisher }
+  }
+}
+
+const hasOwnNodes = ({ nodes }: VirtualClusterSpec): boolean => nodes === 'own' || nodes === 'mixed'
+
+/** `Unverified` has the status True, because clients outside the host may reach an endpoint that the manager cannot. */
+function judge(
+  { spec, status }: VirtualCluster,
+  { message }: Exposure,
+  endpoint: string,
+  result: EndpointProbe['result'],
+): readonly [status: 'True' | 'False', reason: 'Reachable' | ProbeFailure['reason'], message: string] {
+  if (typeof result !== 'string')
+    return [result.reason === 'Unverified' ? 'True' : 'False', result.reason, describeFailure(spec, endpoint, result)]
+  // After a restart the condition keeps its value until the first handshake ends.
+  const previous = status?.endpoint === endpoint ? status.conditions?.find(({ type }) => type === 'Exposed') : undefined
+  if (result === 'verified' || previous?.reason === 'Reachable') return ['True', 'Reachable', message]
+  return [
+    previous?.reason === 'WrongCertificate' ? 'False' : 'True',
+    'Unverified',
+    `the manager is checking ${endpoint}`,
+  ]
+}
+
+function describeFailure({ expose }: VirtualClusterSpec, endpoint: string, { reason, cause }: ProbeFailure): string {
+  if (reason === 'Unverified')
+    return (
+      `spec.expose: the manager cannot complete a TLS handshake with ${endpoint}: ${cause}. ` +
+      'Check the DNS record and that a controller serves the endpoint; no action is needed if only the manager is kept out'
+    )
+  const fix =
+    expose?.ingress !== undefined
+      ? 'Enable TLS passthrough in the ingress controller (ingress-nginx: --enable-ssl-passthrough)'
+      : expose?.gateway !== undefined
+        ? 'Use a Gateway listener with the TLS mode Passthrough'
+        : 'The load balancer must forward TCP without terminating TLS'
+  return `spec.expose: ${endpoint} presents a certificate that is not the virtual cluster's: ${cause}. ${fix}`
+}
+
+/** TLS passthrough selects the backend by server name, and clients that dial an IP address send none. */
+function describeSniLimitation(spec: VirtualClusterSpec): string | undefined {
+  const field = (['ingress', 'gateway'] as const).find((each) => spec.expose?.[each] !== undefined)
+  if (field === undefined || !hasOwnNodes(spec)) return undefined
+  const { host, port = 443 } = spec.expose![field]!
+  return (
+    `pods on the cluster's own nodes cannot reach the API server through the Service default/kubernetes, because spec.expose.${field} routes by server name. ` +
+    `Use spec.expose.loadBalancer or nodePort, or set KUBERNETES_SERVICE_HOST=${host} and KUBERNETES_SERVICE_PORT=${port} in those pods`
+  )
+}

@@ -1,0 +1,345 @@
+/** Ways to a virtual cluster from outside of the host: what `spec.expose` asks for, and where it leads. */
+import type { Client, Resource } from '../../client/contract.ts'
+import { ifThere } from '../../client/errors.ts'
+import { resources } from '../../client/resources.ts'
+import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import { isReason } from '../../machinery/status.ts'
+import { ANSWERS, type Owner } from '../../syncer/host/control-plane-services.ts'
+import { CLUSTER, type Front } from './host-services.ts'
+import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import type { Reason } from '../api/reasons.ts'
+import { parseJson } from '../../machinery/codec/json.ts'
+
+export type Expose = NonNullable<VirtualClusterSpec['expose']>
+type LoadBalancer = NonNullable<Expose['loadBalancer']>
+
+export interface Exposure {
+  /** `https://team-a.example:443`; undefined: nowhere yet. */
+  readonly endpoint?: string
+  /** What the server's certificate has to be good for. */
+  readonly names: readonly string[]
+  /** A second Service that needs the API server's endpoints. @default none */
+  readonly service?: string
+  /** `Reachable` means that an address exists; exposure-monitor.ts checks where it leads. */
+  readonly reason: Reason<'Exposed'>
+  /** A sentence: where it leads, what it is still waiting for, or why not. */
+  readonly message: string
+}
+
+/** A VirtualCluster, as its objects on the host refer to it. */
+export interface Exposed extends Owner {
+  readonly uid: string
+}
+
+/** On the Service: what was asked for last, so that nothing is looked up where nothing was. */
+const WAY = 'tenantry.dev/exposed'
+const MANAGER = 'tenantry-expose'
+const GATEWAY = 'gateway.networking.k8s.io'
+const HTTPS = { name: 'https', protocol: 'TCP', port: 443 } as const
+/** Part of {@link WAY}. Raising it updates the Ingresses that earlier versions wrote. */
+const INGRESS_REVISION = 2
+
+/** The host cannot do what is asked for. */
+export class ExposeError extends Error {}
+
+/** Makes and removes what leads to the front of a virtual cluster, and tells where it is reached then. */
+export async function expose(
+  host: Client,
+  owner: Exposed,
+  { name, service }: Front,
+  asked: Expose | undefined,
+): Promise<Exposure | undefined> {
+  const way = wayOf(asked)
+  const before = service.metadata.annotations?.[WAY]
+  const revision = way === 'ingress' ? ` ${INGRESS_REVISION}` : ''
+  const text = way === undefined ? undefined : `${way} ${JSON.stringify(asked![way])}${revision}`
+  const balancerName = `${name}-lb`
+  const balancer =
+    asked?.loadBalancer !== undefined && needsOwnService(asked.loadBalancer)
+      ? await ensureLoadBalancer(host, owner, balancerName, asked.loadBalancer, before !== text)
+      : undefined
+  let now = service
+  if (before !== text) {
+    if (balancer === undefined && before?.startsWith('loadBalancer ') === true)
+      await deleteLoadBalancer(host, owner, balancerName)
+    for (const other of ['ingress', 'gateway'] as const)
+      if (way !== other && before?.startsWith(`${other} `) === true) await unroute(host, owner, other, name)
+    if (way === 'ingress') await applyIngress(host, owner, name, asked!.ingress!)
+    if (way === 'gateway') await applyRoute(host, owner, name, asked!.gateway!)
+    // Last: a way that was not finished is made again.
+    now = await applyService(host, service, asked, text)
+  }
+  if (asked === undefined) return undefined
+  const reached = await addressOf(host, balancer ?? now, asked)
+  const second = balancer && { service: balancerName }
+  const names = [...(asked.names ?? []), ...(reached === undefined ? [] : [reached.host])]
+  if (reached === undefined) {
+    return way === undefined
+      ? { names, reason: 'NamesOnly', message: 'its certificate is good for more names; nothing leads to it' }
+      : { names, ...second, reason: 'Waiting', message: describeWaiting(asked) }
+  }
+  const authority = reached.host.includes(':') ? `[${reached.host}]` : reached.host
+  const endpoint = `https://${authority}:${reached.port}`
+  return { endpoint, names, ...second, reason: 'Reachable', message: `reached at ${endpoint}` }
+}
+
+function describeWaiting({ loadBalancer }: Expose): string {
+  if (loadBalancer === undefined) return 'no ready node of the host has an address; set spec.expose.nodePort.host'
+  return (
+    "the host has not assigned the load balancer an address yet. If load balancers use the nodes' ports, as on k3s, " +
+    `and port ${loadBalancer.port ?? HTTPS.port} is taken, set spec.expose.loadBalancer.port to a free one`
+  )
+}
+
+type Way = 'loadBalancer' | 'nodePort' | 'ingress' | 'gateway'
+
+function wayOf(asked: Expose | undefined): Way | undefined {
+  const ways = (['loadBalancer', 'nodePort', 'ingress', 'gateway'] as const).filter((way) => asked?.[way] !== undefined)
+  if (ways.length > 1) throw new ExposeError(`spec.expose: ${ways.join(' and ')} exclude each other`)
+  return ways[0]
+}
+
+/** Applies the type and settings that `spec.expose` asks for to the Service that pods use. */
+async function applyService(
+  host: Client,
+  service: KubeObject,
+  { loadBalancer, nodePort }: Expose = {},
+  text: string | undefined,
+): Promise<KubeObject> {
+  const { name, namespace } = service.metadata as { name: string; namespace: string }
+  const metadata = { name, namespace, annotations: { ...(text !== undefined && { [WAY]: text }) } }
+  if (loadBalancer === undefined || needsOwnService(loadBalancer)) {
+    const port = { ...HTTPS, ...(nodePort?.port && { nodePort: nodePort.port }) }
+    const spec = { type: nodePort === undefined ? 'ClusterIP' : 'NodePort', ports: [port] }
+    return apply(host, resources.services, { apiVersion: 'v1', kind: 'Service', metadata, spec })
+  }
+  const desired = buildLoadBalancer(metadata, loadBalancer)
+  // The class of an existing load balancer is immutable.
+  const loadBalancerClass =
+    loadBalancer.class ??
+    (service['spec'].type === 'LoadBalancer'
+      ? (service['spec'].loadBalancerClass as string | undefined)
+      : await findDefaultClass(host, desired))
+  if (loadBalancerClass !== undefined) desired['spec'].loadBalancerClass = loadBalancerClass
+  return apply(host, resources.services, desired)
+}
+
+function buildLoadBalancer(metadata: KubeObject['metadata'], asked: LoadBalancer): KubeObject {
+  return {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { ...metadata, annotations: { ...asked.annotations, ...metadata.annotations } },
+    spec: {
+      type: 'LoadBalancer',
+      ...(asked.class !== undefined && { loadBalancerClass: asked.class }),
+      ...(asked.sourceRanges !== undefined && { loadBalancerSourceRanges: asked.sourceRanges }),
+      ports: [{ ...HTTPS, port: asked.port ?? HTTPS.port }],
+    },
+  }
+}
+
+/**
+ * Returns the class that the host's admission gives a new load balancer. The AWS Load Balancer Controller claims Services only
+ * when they are created, and this Service exists already: its cluster IP must not change when a cluster is exposed.
+ */
+async function findDefaultClass(host: Client, desired: KubeObject): Promise<string | undefined> {
+  const { name, namespace, ...metadata } = desired.metadata
+  const trial = { ...desired, metadata: { ...metadata, generateName: `${name!}-` } }
+  try {
+    const admitted = await host.create(resources.services, trial, { namespace: namespace!, dryRun: true })
+    return admitted['spec'].loadBalancerClass as string | undefined
+  } catch (error) {
+    // The real write reports what the host has against the Service.
+    if (isReason(error, 'Invalid') || isReason(error, 'Forbidden') || isReason(error, 'BadRequest')) return undefined
+    throw error
+  }
+}
+
+/** Pods need port 443 on their Service, and a load balancer listens on every port of a Service. */
+const needsOwnService = ({ port = HTTPS.port }: LoadBalancer): boolean => port !== HTTPS.port
+
+/** Applies the separate Service of a load balancer if it is missing or `changed` is set. */
+async function ensureLoadBalancer(
+  host: Client,
+  owner: Exposed,
+  name: string,
+  asked: LoadBalancer,
+  changed: boolean,
+): Promise<KubeObject> {
+  const existing = await free(host, resources.services, owner, name)
+  if (existing !== undefined && !changed) return existing
+  const { namespace } = owner
+  const annotations = { [CLUSTER]: `${namespace}/${owner.name}` }
+  // With this label, Fronts watches the Service and deletes it with the virtual cluster.
+  const desired = buildLoadBalancer({ name, namespace, annotations, labels: { [ANSWERS]: 'api' } }, asked)
+  desired['spec'].ipFamilyPolicy = 'PreferDualStack'
+  return apply(host, resources.services, desired)
+}
+
+async function deleteLoadBalancer(host: Client, owner: Exposed, name: string): Promise<void> {
+  await deleteOwned(host, resources.services, owner, name)
+  for (const family of ['ipv4', 'ipv6']) await deleteOwned(host, resources.endpointslices, owner, `${name}-${family}`)
+}
+
+async function apply(host: Client, resource: Resource, body: KubeObject): Promise<KubeObject> {
+  const { name, namespace } = body.metadata
+  const where = { namespace: namespace!, fieldManager: MANAGER }
+  try {
+    return await host.patch(resource, name!, { type: 'apply', body, force: true }, where)
+  } catch (error) {
+    if (isReason(error, 'Invalid') || isReason(error, 'Forbidden') || isReason(error, 'NotFound'))
+      throw new ExposeError(`spec.expose: ${(error as Error).message}`)
+    throw error
+  }
+}
+
+function owned({ uid, namespace, name }: Exposed, own: string, annotations: StringMap = {}): KubeObject['metadata'] {
+  const reference = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', name, uid }
+  return {
+    name: own,
+    namespace,
+    annotations: { ...annotations, [CLUSTER]: `${namespace}/${name}` },
+    ownerReferences: [reference],
+  }
+}
+
+/** Controllers that pass TLS on ask for it by annotations; each reads its own. */
+const PASSTHROUGH: StringMap = {
+  'nginx.ingress.kubernetes.io/ssl-passthrough': 'true',
+  'nginx.ingress.kubernetes.io/backend-protocol': 'HTTPS',
+  'haproxy.org/ssl-passthrough': 'true',
+  'ingress.kubernetes.io/ssl-passthrough': 'true',
+  'route.openshift.io/termination': 'passthrough',
+}
+
+async function applyIngress(
+  host: Client,
+  owner: Exposed,
+  name: string,
+  { host: hostname, class: className, annotations }: NonNullable<Expose['ingress']>,
+): Promise<void> {
+  const backend = { service: { name, port: { name: 'https' } } }
+  await free(host, resources.ingresses, owner, name)
+  // OpenShift creates no passthrough Route from a rule with a path, or from a TLS entry that names a host but no Secret.
+  const isOpenShift = (await ifThere(host.raw('GET', '/apis/route.openshift.io'))) !== undefined
+  const path = isOpenShift ? { pathType: 'ImplementationSpecific' } : { path: '/', pathType: 'Prefix' }
+  await apply(host, resources.ingresses, {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata: owned(owner, name, { ...PASSTHROUGH, ...annotations }),
+    spec: {
+      ...(className !== undefined && { ingressClassName: className }),
+      rules: [{ host: hostname, http: { paths: [{ ...path, backend }] } }],
+      ...(!isOpenShift && { tls: [{ hosts: [hostname] }] }),
+    },
+  })
+}
+
+async function applyRoute(
+  host: Client,
+  owner: Exposed,
+  name: string,
+  gateway: NonNullable<Expose['gateway']>,
+): Promise<void> {
+  const resource = await tlsRoutes(host)
+  if (resource === undefined)
+    throw new ExposeError('spec.expose.gateway: the host has no TLSRoute; install it with the Gateway API')
+  await free(host, resource, owner, name)
+  await apply(host, resource, {
+    apiVersion: `${GATEWAY}/${resource.version}`,
+    kind: 'TLSRoute',
+    metadata: owned(owner, name),
+    spec: {
+      parentRefs: [
+        {
+          name: gateway.name,
+          ...(gateway.namespace !== undefined && { namespace: gateway.namespace }),
+          ...(gateway.section !== undefined && { sectionName: gateway.section }),
+        },
+      ],
+      hostnames: [gateway.host],
+      rules: [{ backendRefs: [{ name, port: 443 }] }],
+    },
+  })
+}
+
+/** The newest version that the host serves. */
+async function tlsRoutes(host: Client): Promise<Resource | undefined> {
+  try {
+    const group = parseJson(await host.raw('GET', `/apis/${GATEWAY}`)) as { versions: { version: string }[] }
+    for (const { version } of group.versions) {
+      const list = parseJson(await host.raw('GET', `/apis/${GATEWAY}/${version}`)) as { resources: { name: string }[] }
+      if (list.resources.some((one) => one.name === 'tlsroutes'))
+        return { group: GATEWAY, version, resource: 'tlsroutes', kind: 'TLSRoute', namespaced: true }
+    }
+  } catch (error) {
+    if (!isReason(error, 'NotFound')) throw error
+  }
+  return undefined
+}
+
+/** Returns the virtual cluster's object of this name, if it exists. @throws ExposeError if another object has the name */
+async function free(host: Client, resource: Resource, owner: Exposed, name: string): Promise<KubeObject | undefined> {
+  const there = await find(host, resource, owner, name)
+  if (there !== undefined && !isOf(there, owner))
+    throw new ExposeError(`spec.expose: the ${resource.kind} ${owner.namespace}/${name} is not this virtual cluster's`)
+  return there
+}
+
+async function unroute(host: Client, owner: Exposed, way: 'ingress' | 'gateway', name: string): Promise<void> {
+  const resource = way === 'ingress' ? resources.ingresses : await tlsRoutes(host)
+  if (resource !== undefined) await deleteOwned(host, resource, owner, name)
+}
+
+async function deleteOwned(host: Client, resource: Resource, owner: Exposed, name: string): Promise<void> {
+  const there = await find(host, resource, owner, name)
+  if (there === undefined || !isOf(there, owner)) return
+  await host.delete(resource, name, { namespace: owner.namespace, preconditions: { uid: there.metadata.uid! } })
+}
+
+async function find(
+  host: Client,
+  resource: Resource,
+  { namespace }: Owner,
+  name: string,
+): Promise<KubeObject | undefined> {
+  return ifThere(host.get(resource, name, { namespace }))
+}
+
+function isOf({ metadata }: KubeObject, { namespace, name }: Owner): boolean {
+  return metadata.annotations?.[CLUSTER] === `${namespace}/${name}`
+}
+
+interface Address {
+  readonly host: string
+  readonly port: number
+}
+
+async function addressOf(host: Client, service: KubeObject, asked: Expose): Promise<Address | undefined> {
+  const { loadBalancer, nodePort, ingress, gateway } = asked
+  if (ingress !== undefined) return { host: ingress.host, port: ingress.port ?? 443 }
+  if (gateway !== undefined) return { host: gateway.host, port: gateway.port ?? 443 }
+  if (loadBalancer !== undefined) {
+    const [first] = (service['status']?.loadBalancer?.ingress ?? []) as { ip?: string; hostname?: string }[]
+    const found = loadBalancer.host ?? first?.hostname ?? first?.ip
+    return first === undefined || found === undefined
+      ? undefined
+      : { host: found, port: loadBalancer.port ?? HTTPS.port }
+  }
+  if (nodePort === undefined) return undefined
+  const port = service['spec'].ports[0].nodePort as number
+  const found = nodePort.host ?? (await nodeAddress(host))
+  return found === undefined ? undefined : { host: found, port }
+}
+
+/** One of a node that is ready, if possible one that is reached from outside. */
+async function nodeAddress(host: Client): Promise<string | undefined> {
+  const { items } = await host.list(resources.nodes, { limit: 100 })
+  const ready = items.filter((node) =>
+    (node['status']?.conditions ?? []).some((c: KubeObject) => c['type'] === 'Ready' && c['status'] === 'True'),
+  )
+  const addresses = ready.flatMap((node) => (node['status'].addresses ?? []) as { type: string; address: string }[])
+  return ['ExternalIP', 'InternalIP']
+    .map((type) => addresses.find((one) => one.type === type)?.address)
+    .find((found) => found !== undefined)
+}

@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict'
+import { after, before, suite, test } from 'node:test'
+import { createCluster, resources, type HostCluster } from '../../index.ts'
+import { Fronts, FrontTaken } from './host-services.ts'
+
+const namespace = 'fronts'
+const where = { namespace }
+
+suite('Services in front of a virtual cluster', () => {
+  let host: HostCluster
+  before(async () => {
+    host = await createCluster({ nodes: 0 })
+    await host.client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }) // prettier-ignore
+  })
+  after(() => host[Symbol.asyncDispose]())
+
+  const start = async (...addresses: string[]) => {
+    const fronts = new Fronts(host.client, addresses)
+    await fronts.ready()
+    return fronts
+  }
+  const ports = async (name: string) =>
+    (await host.client.get(resources.endpointslices, `${name}-ipv4`, where))['ports'].map((p: { port: number }) => p.port) // prettier-ignore
+
+  test('keep their address when the manager comes back elsewhere', async () => {
+    const owner = { namespace, name: 'team-a' }
+    const first = await start('10.244.0.5')
+    const front = await first.ensure(owner, 'api')
+    assert.equal(front.name, 'team-a')
+    assert.deepEqual(front.names.slice(0, 2), ['team-a.fronts.svc', 'team-a.fronts'])
+    await first.lead(owner, front, 'api', { https: 40_001 })
+    assert.deepEqual(await ports('team-a'), [40_001])
+
+    const second = await start('10.244.0.9')
+    assert.deepEqual(await second.ensure(owner, 'api'), front)
+    await second.lead(owner, front, 'api', { https: 40_002 })
+    const slice = await host.client.get(resources.endpointslices, 'team-a-ipv4', where)
+    assert.deepEqual(slice['endpoints'][0].addresses, ['10.244.0.9'])
+    assert.deepEqual(await ports('team-a'), [40_002])
+    assert.equal(slice.metadata.labels!['kubernetes.io/service-name'], 'team-a')
+
+    await second.remove(owner)
+    for (const resource of [resources.services, resources.endpointslices])
+      assert.deepEqual((await host.client.list(resource, where)).items, [])
+  })
+
+  test('a Service of others is neither taken nor changed', async () => {
+    const theirs = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } }
+    const before = await host.client.create(resources.services, theirs, where)
+    const fronts = await start('10.244.0.5')
+    const front = await fronts.ensure({ namespace, name: 'web' }, 'api')
+    assert.equal(front.name, 'web-api')
+    await host.client.create(resources.services, { ...theirs, metadata: { name: 'web-dns' } }, where)
+    await host.client.create(resources.services, { ...theirs, metadata: { name: 'web-names' } }, where)
+    await assert.rejects(fronts.ensure({ namespace, name: 'web' }, 'dns'), FrontTaken)
+    await fronts.remove({ namespace, name: 'web' })
+    const left = (await host.client.list(resources.services, where)).items
+    assert.deepEqual(
+      left.map((s) => s.metadata.name).toSorted((a, b) => a!.localeCompare(b!)),
+      ['web', 'web-dns', 'web-names'],
+    )
+    assert.equal(left.find((s) => s.metadata.name === 'web')!.metadata.resourceVersion, before.metadata.resourceVersion)
+  })
+
+  test('names that no Service can have get another', async () => {
+    const fronts = await start()
+    assert.match((await fronts.ensure({ namespace, name: '2026.ci' }, 'api')).name, /^vc-2026-ci-[0-9a-f]{6}$/)
+  })
+
+  test('Fronts waits for the address of a deleted Service, also if its slices are gone', async () => {
+    const owner = { namespace, name: 'deleted' }
+    let pauses = 0
+    // The host releases the address during the second pause.
+    const pause = (_: number, run: () => void) => {
+      if (++pauses === 2) void host.client.delete(resources.services, 'holder', where).then(run)
+      else run()
+      return () => {}
+    }
+    const fronts = new Fronts(host.client, ['10.244.0.5'], { clock: { after: pause } })
+    await fronts.ready()
+    const { addresses } = await fronts.ensure(owner, 'api')
+    await host.client.delete(resources.services, 'deleted', where)
+    const holder = { metadata: { name: 'holder' }, spec: { clusterIP: addresses[0], ports: [{ port: 80 }] } }
+    await host.client.create(resources.services, holder, where)
+    assert.deepEqual((await fronts.ensure(owner, 'api')).addresses, addresses)
+    assert.equal(pauses, 2)
+    assert.deepEqual(fronts.takeMoves(owner), [])
+  })
+
+  test("Fronts refers to the manager's pod in endpoints", async () => {
+    const owner = { namespace, name: 'targeted' }
+    const pod = { namespace: 'tenantry', name: 'tenantry-0' }
+    const fronts = new Fronts(host.client, ['10.244.0.5'], { pod })
+    await fronts.ready()
+    await fronts.lead(owner, await fronts.ensure(owner, 'api'), 'api', { https: 40_001 })
+    const slice = await host.client.get(resources.endpointslices, 'targeted-ipv4', where)
+    assert.deepEqual(slice['endpoints'][0].targetRef, { kind: 'Pod', ...pod })
+  })
+
+  test('without an address that pods can dial they lead nowhere', async () => {
+    const fronts = await start('127.0.0.1')
+    assert.equal(fronts.reachable, false)
+    const owner = { namespace, name: 'local' }
+    await fronts.lead(owner, await fronts.ensure(owner, 'api'), 'api', { https: 40_001 })
+    assert.equal((await host.client.list(resources.endpointslices, where)).items.some((s) => s.metadata.name === 'local-ipv4'), false) // prettier-ignore
+  })
+})

@@ -1,0 +1,345 @@
+/**
+ * Services on the host in front of what the manager answers for a virtual cluster: pods and others on the host find it
+ * there. Each has a cluster IP that stays, and an EndpointSlice that says where this manager is now.
+ *
+ * They carry no owner: a VirtualCluster that is made again from a backup finds its Service, and running pods go on
+ * dialling the address that they know. {@link Fronts.remove} takes them away at the virtual cluster's end.
+ *
+ * It is named like the virtual cluster, and its cluster IP is that of `kubernetes.default` in the tenant, so that pods,
+ * programs of the host and the certificate agree. `spec.expose` opens it to the outside (`exposure.ts`); endpoint,
+ * kubeconfig and certificate follow.
+ */
+import { createHash } from 'node:crypto'
+import { isIP } from 'node:net'
+import { systemClock, type Clock } from '../../client/clock.ts'
+import type { Client, Informer } from '../../client/contract.ts'
+import { ifThere } from '../../client/errors.ts'
+import { resources } from '../../client/resources.ts'
+import { equalJson } from '../../machinery/equality.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import { isReason } from '../../machinery/status.ts'
+import { ADDRESSES, ANSWERS, type Owner } from '../../syncer/host/control-plane-services.ts'
+import type { PublishedPorts } from './dns-ports.ts'
+
+/** What is answered: the API server, or names. */
+export type Answers = 'api' | 'dns'
+
+/** `namespace/name` of the VirtualCluster. */
+export const CLUSTER = 'tenantry.dev/cluster'
+
+interface Port {
+  readonly name: string
+  readonly protocol: 'TCP' | 'UDP'
+  readonly port: number
+}
+
+export const DNS_PORTS: readonly Port[] = [
+  { name: 'dns', protocol: 'UDP', port: 53 },
+  { name: 'dns-tcp', protocol: 'TCP', port: 53 },
+]
+
+const PORTS: Readonly<Record<Answers, readonly Port[]>> = {
+  api: [{ name: 'https', protocol: 'TCP', port: 443 }],
+  dns: DNS_PORTS,
+}
+
+/** Pauses between attempts to get a deleted Service's cluster IPs again. An API server releases them after the deletion. */
+const RECLAIM_DELAYS_MS = [20, 50, 100, 200, 400, 800, 1600, 3200] as const
+
+export interface FrontsOptions {
+  /** The pod that the manager runs in. @default none */
+  readonly pod?: { readonly namespace: string; readonly name: string } | undefined
+  /** @default systemClock */
+  readonly clock?: Pick<Clock, 'after'>
+}
+
+export interface Front {
+  /** The Service's name, in the VirtualCluster's namespace. */
+  readonly name: string
+  /** Its cluster IPs, the first one first. */
+  readonly addresses: readonly [string, ...string[]]
+  /** Names under which the host's DNS knows it, the shortest first. */
+  readonly names: readonly string[]
+  /** As it is on the host. */
+  readonly service: KubeObject
+}
+
+/** Names that all belong to others: nothing of theirs is touched. */
+export class FrontTaken extends Error {}
+
+export class Fronts {
+  readonly #host: Client
+  readonly #addresses: readonly string[]
+  readonly #services: Informer
+  readonly #slices: Informer
+  readonly #options: FrontsOptions
+  /** The last cluster IPs of each Service, by `namespace/cluster/service`, in case its EndpointSlices are deleted with it. */
+  readonly #lastAddresses = new Map<string, readonly string[]>()
+  /** Unreported address changes, by `namespace/name` of the VirtualCluster. */
+  readonly #moves = new Map<string, Map<Answers, string>>()
+
+  /** The ports that the EndpointSlices of DNS Services name. */
+  readonly dnsPorts: PublishedPorts = {
+    portOf: (cluster) => this.#slices.byIndex(OWNER, cluster).flatMap(listDnsPorts)[0],
+    clustersAt: (port) => this.#slices.byIndex(DNS_PORT, String(port)).map((slice) => keyOf(ownerOf(slice)!)),
+  }
+
+  /**
+   * @param addresses where pods reach this process, one of each family; without any the Services lead nowhere, but have
+   * their own addresses
+   */
+  constructor(host: Client, addresses: readonly string[] = [], options: FrontsOptions = {}) {
+    this.#options = options
+    this.#host = host
+    this.#addresses = addresses.filter(mayBeEndpoint)
+    this.#services = host.informer(resources.services, { labelSelector: ANSWERS })
+    this.#slices = host.informer(resources.endpointslices, { labelSelector: ANSWERS })
+    for (const informer of [this.#services, this.#slices])
+      informer.addIndex(OWNER, (object) => {
+        const owner = ownerOf(object)
+        return owner === undefined ? [] : [keyOf(owner)]
+      })
+    this.#slices.addIndex(DNS_PORT, (slice) => listDnsPorts(slice).map(String))
+  }
+
+  /** The addresses that the Services forward to. */
+  get endpoints(): readonly string[] {
+    return this.#addresses
+  }
+
+  /** Returns, once, a message for each Service of a virtual cluster that was recreated at another address. */
+  takeMoves(owner: Owner): readonly string[] {
+    const moves = this.#moves.get(keyOf(owner))
+    this.#moves.delete(keyOf(owner))
+    return [...(moves?.values() ?? [])]
+  }
+
+  /** Whether others than this machine's own programs get through. */
+  get reachable(): boolean {
+    return this.#addresses.length > 0
+  }
+
+  async ready(): Promise<void> {
+    await Promise.all([this.#services.ready(), this.#slices.ready()])
+  }
+
+  /** Calls back when a Service or its endpoints were changed or taken away by somebody. Returns the way to stop. */
+  onChange(handler: (owner: Owner) => void): () => void {
+    const stops = [this.#services, this.#slices].map((informer) =>
+      informer.onEvent(({ type, object }) => {
+        const owner = ownerOf(object)
+        if (type !== 'add' && owner !== undefined) handler(owner)
+      }),
+    )
+    return () => stops.forEach((stop) => stop())
+  }
+
+  /** Whether somebody was told its address: there is the Service, or what is left of it. */
+  has(owner: Owner, answers: Answers): boolean {
+    return serviceNames(owner.name, answers).some((name) => {
+      const service = this.#services.get(owner.namespace, name)
+      return (service !== undefined && isOf(service, owner, answers)) || this.#before(owner, name) !== undefined
+    })
+  }
+
+  /** The Service, made if it is missing. @throws FrontTaken */
+  async ensure(owner: Owner, answers: Answers): Promise<Front> {
+    for (const name of serviceNames(owner.name, answers)) {
+      const service = this.#services.get(owner.namespace, name) ?? (await this.#create(owner, name, answers))
+      const addresses = isOf(service, owner, answers) ? clusterIps(service) : undefined
+      if (addresses === undefined) continue
+      this.#remember(owner, name, answers, addresses)
+      const full = `${name}.${owner.namespace}.svc`
+      const names = [full, `${name}.${owner.namespace}`, name, `${full}.cluster.local`]
+      return { name, addresses, names, service }
+    }
+    throw new FrontTaken(
+      `the Services ${serviceNames(owner.name, answers).join(' and ')} in namespace ${owner.namespace} are not this virtual cluster's; rename one of them`,
+    )
+  }
+
+  #remember(owner: Owner, name: string, answers: Answers, addresses: readonly string[]): void {
+    const previous = this.#before(owner, name)?.[0]
+    this.#lastAddresses.set(`${keyOf(owner)}/${name}`, addresses)
+    if (previous === undefined || previous === addresses[0]) return
+    const message =
+      `the Service ${owner.namespace}/${name} was deleted and its address ${previous} is no longer available; ` +
+      `the ${answers === 'api' ? 'API server' : 'DNS server'} is now at ${addresses[0]}. Running pods keep the old address: delete them so that their replacements get the new one`
+    const moves = this.#moves.get(keyOf(owner)) ?? new Map<Answers, string>()
+    this.#moves.set(keyOf(owner), moves.set(answers, message))
+  }
+
+  /** Points the Service's EndpointSlices at this process. `ports` is keyed by the names in {@link PORTS}. */
+  async lead(owner: Owner, front: Front, answers: Answers, ports: Readonly<Record<string, number>>): Promise<void> {
+    for (const address of this.#addresses) await this.#lead(owner, front, answers, ports, address)
+  }
+
+  async #lead(
+    owner: Owner,
+    { name, addresses }: Front,
+    answers: Answers,
+    ports: Readonly<Record<string, number>>,
+    address: string,
+  ): Promise<void> {
+    const addressType = address.includes(':') ? 'IPv6' : 'IPv4'
+    const { annotations, ...metadata } = marks(owner, answers, `${name}-${addressType.toLowerCase()}`)
+    const known = { ...annotations, [ADDRESSES]: addresses.join() }
+    const { pod } = this.#options
+    // Load balancer controllers that target pod IPs skip endpoints without a reference to a pod.
+    const target = pod && { targetRef: { kind: 'Pod', namespace: pod.namespace, name: pod.name } }
+    const slice: KubeObject = {
+      apiVersion: 'discovery.k8s.io/v1',
+      kind: 'EndpointSlice',
+      metadata: {
+        ...metadata,
+        annotations: known,
+        labels: {
+          [ANSWERS]: answers,
+          'kubernetes.io/service-name': name,
+          'endpointslice.kubernetes.io/managed-by': 'tenantry',
+        },
+      },
+      addressType,
+      endpoints: [{ addresses: [address], conditions: { ready: true, serving: true, terminating: false }, ...target }],
+      ports: PORTS[answers].map((port) => ({ name: port.name, protocol: port.protocol, port: ports[port.name]! })),
+    }
+    const there = this.#slices.get(owner.namespace, slice.metadata.name!)
+    const where = { namespace: owner.namespace }
+    if (there === undefined) {
+      try {
+        await this.#host.create(resources.endpointslices, slice, where)
+        return
+      } catch (error) {
+        if (!isReason(error, 'AlreadyExists')) throw error
+      }
+    } else if (
+      equalJson(there['endpoints'], slice['endpoints']) &&
+      equalJson(there['ports'], slice['ports']) &&
+      there.metadata.annotations?.[ADDRESSES] === known[ADDRESSES]
+    )
+      return
+    const body = { metadata: { annotations: known }, endpoints: slice['endpoints'], ports: slice['ports'] }
+    await this.#host.patch(resources.endpointslices, slice.metadata.name!, { type: 'merge', body }, where)
+  }
+
+  /** Takes away all that was made for a virtual cluster, and nothing else. */
+  async remove(owner: Owner): Promise<void> {
+    this.#moves.delete(keyOf(owner))
+    for (const name of [...serviceNames(owner.name, 'api'), ...serviceNames(owner.name, 'dns')])
+      this.#lastAddresses.delete(`${keyOf(owner)}/${name}`)
+    const where = { namespace: owner.namespace }
+    for (const [resource, informer] of [
+      [resources.endpointslices, this.#slices],
+      [resources.services, this.#services],
+    ] as const) {
+      for (const object of informer.byIndex(OWNER, keyOf(owner))) {
+        try {
+          const preconditions = { uid: object.metadata.uid! }
+          await this.#host.delete(resource, object.metadata.name!, { ...where, preconditions })
+        } catch (error) {
+          if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
+        }
+      }
+    }
+  }
+
+  /** Returns the cluster IPs that a Service had when it was last seen. */
+  #before(owner: Owner, name: string): readonly string[] | undefined {
+    const remembered = this.#lastAddresses.get(`${keyOf(owner)}/${name}`)
+    if (remembered !== undefined) return remembered
+    const slice = ['ipv4', 'ipv6']
+      .map((family) => this.#slices.get(owner.namespace, `${name}-${family}`))
+      .find((found) => found !== undefined && ownerOf(found)?.name === owner.name)
+    return slice?.metadata.annotations?.[ADDRESSES]?.split(',')
+  }
+
+  async #create(owner: Owner, name: string, answers: Answers): Promise<KubeObject> {
+    const where = { namespace: owner.namespace }
+    const service = (more: object): KubeObject => ({
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { ...marks(owner, answers, name), labels: { [ANSWERS]: answers } },
+      // Both families where the host has both.
+      spec: { type: 'ClusterIP', ipFamilyPolicy: 'PreferDualStack', ports: PORTS[answers], ...more },
+    })
+    try {
+      const clusterIPs = this.#before(owner, name)
+      const reclaimed = clusterIPs && (await this.#reclaim(service({ clusterIP: clusterIPs[0], clusterIPs })))
+      return reclaimed ?? (await this.#host.create(resources.services, service({}), where))
+    } catch (error) {
+      if (!isReason(error, 'AlreadyExists')) throw error
+      return this.#host.get(resources.services, name, where)
+    }
+  }
+
+  /** Creates a Service at its previous cluster IPs. Returns undefined if they stay unavailable. */
+  async #reclaim(service: KubeObject): Promise<KubeObject | undefined> {
+    const { clock = systemClock } = this.#options
+    const where = { namespace: service.metadata.namespace! }
+    for (let attempt = 0; ; attempt++) {
+      try {
+        return await this.#host.create(resources.services, service, where)
+      } catch (error) {
+        if (!isReason(error, 'Invalid')) throw error
+      }
+      // The Service itself holds the addresses if the cache has not seen its creation yet.
+      const existing = await ifThere(this.#host.get(resources.services, service.metadata.name!, where))
+      const delay = RECLAIM_DELAYS_MS[attempt]
+      if (existing !== undefined || delay === undefined) return existing
+      await new Promise<void>((resolve) => clock.after(delay, resolve))
+    }
+  }
+}
+
+/** Returns the port of a DNS EndpointSlice as a list of at most one. */
+function listDnsPorts(slice: KubeObject): number[] {
+  const port = slice['ports']?.[0]?.port as number | undefined
+  return slice.metadata.labels?.[ANSWERS] === 'dns' && port !== undefined && ownerOf(slice) !== undefined ? [port] : []
+}
+
+function marks({ namespace, name }: Owner, answers: Answers, own: string): KubeObject['metadata'] {
+  return {
+    name: own,
+    namespace,
+    annotations: {
+      [CLUSTER]: keyOf({ namespace, name }),
+      'tenantry.dev/about': `${answers === 'api' ? 'the API server' : 'DNS'} of the virtual cluster ${name}`,
+    },
+  }
+}
+
+/** An index of them by virtual cluster. */
+const OWNER = 'owner'
+/** An index of DNS EndpointSlices by port. */
+const DNS_PORT = 'dns-port'
+const keyOf = ({ namespace, name }: Owner): string => `${namespace}/${name}`
+
+function ownerOf({ metadata }: KubeObject): Owner | undefined {
+  const [namespace, name, ...rest] = metadata.annotations?.[CLUSTER]?.split('/') ?? []
+  return name === undefined || rest.length > 0 || namespace !== metadata.namespace ? undefined : { namespace: namespace!, name } // prettier-ignore
+}
+
+function isOf(service: KubeObject, { name }: Owner, answers: Answers): boolean {
+  return service.metadata.labels?.[ANSWERS] === answers && ownerOf(service)?.name === name
+}
+
+function clusterIps({
+  spec,
+}: KubeObject & { spec?: { clusterIP?: string; clusterIPs?: string[] } }): Front['addresses'] | undefined {
+  const [first = spec?.clusterIP ?? '', ...more] = spec?.clusterIPs ?? []
+  return isIP(first) === 0 ? undefined : [first, ...more]
+}
+
+/** The name of the virtual cluster, as users of other systems expect; another one where that is taken by something else. */
+function serviceNames(cluster: string, answers: Answers): readonly string[] {
+  // Service names are stricter than those of custom resources: no dots, a letter first.
+  const fits = /^[a-z]([-a-z0-9]*[a-z0-9])?$/.test(cluster)
+  const hash = () => createHash('sha256').update(cluster).digest('hex').slice(0, 6)
+  const base = fits ? cluster : `vc-${cluster.replaceAll('.', '-')}-${hash()}`
+  return answers === 'api' ? [base, `${base}-api`] : [`${base}-dns`, `${base}-names`]
+}
+
+/** What Kubernetes takes in EndpointSlices. */
+function mayBeEndpoint(address: string): boolean {
+  return isIP(address) !== 0 && !/^(127\.|0\.0\.0\.0$|169\.254\.|::1?$|fe80:)/i.test(address)
+}

@@ -1,0 +1,87 @@
+/** What a tenant's pods and nodes use, as the host's metrics API says it. */
+import type { Named, Used, UsageSource } from '../../apiserver/usage/contract.ts'
+import type { Client } from '../../client/contract.ts'
+import { StatusError } from '../../machinery/status.ts'
+import type { Syncer } from '../../syncer/syncer.ts'
+import { parseJson } from '../../machinery/codec/json.ts'
+
+export interface HostUsageOptions {
+  readonly host: Pick<Client, 'raw'>
+  /** The syncer, once it exists. */
+  syncer(): Pick<Syncer, 'hostPod'>
+  now(): number
+}
+
+type Measured = ReadonlyMap<string, Used> | undefined
+
+const API = '/apis/metrics.k8s.io/v1beta1'
+/** Milliseconds for which an answer of the host is good: it measures every 15 seconds at most. */
+const GOOD_FOR = 5000
+/** Codes by which a host says that nobody measures there, or that it is not for this manager to see. */
+const UNMEASURED: ReadonlySet<number> = new Set([403, 404, 503])
+
+/** For all virtual clusters; each asks by the id of its state. */
+export class HostUsage {
+  readonly #options: HostUsageOptions
+  /** By path. */
+  readonly #answers = new Map<string, { readonly until: number; readonly measured: Promise<Measured> }>()
+
+  constructor(options: HostUsageOptions) {
+    this.#options = options
+  }
+
+  of(uid: string): UsageSource {
+    return { used: (kind, names) => (kind === 'pods' ? this.#pods(uid, names) : this.#nodes(names)) }
+  }
+
+  async #pods(uid: string, names: readonly Named[]): Promise<(Used | null)[] | undefined> {
+    const pods = names.map(({ namespace, name }) => this.#options.syncer().hostPod(uid, namespace, name)?.pod.metadata)
+    const spaces = new Set(pods.flatMap((pod) => pod?.namespace ?? []))
+    const measured = new Map<string, Measured>()
+    for (const space of spaces) measured.set(space, await this.#ask(`${API}/namespaces/${space}/pods`))
+    if (spaces.size > 0 && [...measured.values()].every((one) => one === undefined)) return undefined
+    return pods.map((pod) => (pod === undefined ? undefined : measured.get(pod.namespace!)?.get(pod.name!)) ?? null)
+  }
+
+  async #nodes(names: readonly Named[]): Promise<(Used | null)[] | undefined> {
+    const measured = await this.#ask(`${API}/nodes`)
+    return measured && names.map(({ name }) => measured.get(name) ?? null)
+  }
+
+  #ask(path: string): Promise<Measured> {
+    const now = this.#options.now()
+    for (const [key, { until }] of this.#answers) {
+      if (until > now) break
+      this.#answers.delete(key)
+    }
+    let answer = this.#answers.get(path)
+    if (answer === undefined) {
+      answer = { until: now + GOOD_FOR, measured: this.#read(path) }
+      answer.measured.catch(() => this.#answers.delete(path))
+      this.#answers.set(path, answer)
+    }
+    return answer.measured
+  }
+
+  async #read(path: string): Promise<Measured> {
+    let text: string
+    try {
+      text = await this.#options.host.raw('GET', path)
+    } catch (error) {
+      if (error instanceof StatusError && UNMEASURED.has(error.code)) return undefined
+      throw error
+    }
+    const { items = [] } = parseJson(text) as { items?: readonly (Used & { metadata: { name: string } })[] }
+    return new Map(items.map((item) => [item.metadata.name, usedOf(item)]))
+  }
+}
+
+/** Nothing else of what the host says reaches tenants. */
+function usedOf({ timestamp, window, usage, containers }: Used): Used {
+  return {
+    timestamp,
+    window,
+    ...(usage !== undefined && { usage }),
+    ...(containers !== undefined && { containers: containers.map((one) => ({ name: one.name, usage: one.usage })) }),
+  }
+}

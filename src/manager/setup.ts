@@ -1,0 +1,231 @@
+/** An embedded host cluster with a manager on it, in this process: what `tenantry up` runs. */
+import { join } from 'node:path'
+import type { ReachOptions } from '../apiserver/dial/reach.ts'
+import { createFairQueue } from '../client/fair-queue.ts'
+import type { Client } from '../client/contract.ts'
+import type { Connection } from '../client/connection.ts'
+import { parseKubeconfig } from '../client/kubeconfig.ts'
+import { Streams } from '../client/streams/streams.ts'
+import { startCluster } from '../cluster/cluster.ts'
+import type { Cluster } from '../cluster/contract.ts'
+import { Runtime } from '../cluster/runtime/runtime.ts'
+import { simulatedNodes } from '../cluster/simulated.ts'
+import { openStore, placeOf, type StoreChoice } from '../cluster/storage/store.ts'
+import type { Log } from '../controllers/contract.ts'
+import { hostControllers, type HostLoops } from '../controllers/sets.ts'
+import type { HostRules } from '../syncer/policy/host-rules.ts'
+import { DedicatedEngine } from './engines/dedicated.ts'
+import { PackedEngine, packedId } from './engines/packed.ts'
+import { hostConnections } from './pod-proxy/connections.ts'
+import type { IsolationDefaults } from './isolation/profiles.ts'
+import { hostLogs } from './pod-proxy/logs.ts'
+import { Manager, type ManagerOptions } from './manager.ts'
+import { createBudget } from './memory/setup.ts'
+import { hostServices } from './pod-proxy/service-resolver.ts'
+import { syncerMetrics } from './metrics.ts'
+import { HostUsage } from './pod-proxy/resource-metrics.ts'
+
+export interface LocalHostOptions extends StoreChoice, Pick<ManagerSetup, 'storeLimitBytes' | 'memoryLimitBytes'> {
+  readonly log: Log
+  /** Port of the host's API server. @default a free one, and the same again after a restart */
+  readonly port?: number
+  /** Simulated nodes. @default 3 */
+  readonly nodes?: number
+  /** Addresses that tenants' API servers may call. @default see PackedOptions */
+  readonly reach?: ReachOptions
+  /** See ManagerSetup. */
+  readonly rules?: Partial<HostRules>
+  /** For VirtualClusters that do not say what their pods are kept behind. */
+  readonly isolation?: IsolationDefaults
+}
+
+/** An embedded cluster by itself, with scheduler and simulated nodes. */
+export async function startHost(
+  runtime: Runtime,
+  options: {
+    readonly name?: string
+    readonly port?: number
+    readonly nodes?: number
+    readonly address?: string
+    readonly controllers?: HostLoops
+  },
+): Promise<Cluster> {
+  return startCluster({
+    runtime,
+    id: 'host',
+    name: options.name ?? 'tenantry-host',
+    ...(options.address !== undefined && { address: options.address }),
+    ...(options.port !== undefined && { port: options.port }),
+    controllers: (facts) => hostControllers({ ...facts, nodes: options.nodes ?? 3 }, options.controllers),
+    processMetrics: true,
+    ...simulatedNodes(runtime.now),
+  })
+}
+
+export interface ManagerSetup
+  extends
+    StoreChoice,
+    Pick<ManagerOptions, 'namespace' | 'pod' | 'dnsPortRange' | 'leaseSeconds' | 'onLost' | 'escalationPolicy'> {
+  readonly host: Client
+  /** The same API server, for connections into pods. */
+  readonly connection: Connection
+  readonly runtime: Runtime
+  readonly log: Log
+  /** The host, if it is an embedded one of this process. @default a cluster with a network of its own */
+  readonly embedded?: Pick<Cluster, 'vacant' | 'kubeconfig' | 'onRenewal'>
+  /** Addresses that tenants' API servers may call. @default see PackedOptions */
+  readonly reach?: ReachOptions
+  /** What tenants' objects may say to the host. @default see `defaultRules` */
+  readonly rules?: Partial<HostRules>
+  /** For VirtualClusters that do not say what their pods are kept behind. */
+  readonly isolation?: IsolationDefaults
+  /** For VirtualClusters without `spec.storeLimit`. @default 256 MiB */
+  readonly storeLimitBytes?: number
+  /** Of this process and its children. @default the cgroup's limit, else the machine's memory */
+  readonly memoryLimitBytes?: number
+  /** Where control planes listen. @default '127.0.0.1' */
+  readonly address?: string
+  /**
+   * Where pods of the host reach this process, one address of each family.
+   * @default nowhere, unless `address` is one that they can dial
+   */
+  readonly advertised?: readonly string[]
+}
+
+/** A manager with both engines, on any host. */
+export function createManager({
+  host,
+  connection,
+  embedded,
+  runtime,
+  log,
+  dataDir,
+  store,
+  reach: given,
+  rules,
+  isolation,
+  address,
+  advertised = address === undefined ? [] : [address],
+  namespace,
+  pod,
+  dnsPortRange,
+  leaseSeconds,
+  onLost,
+  escalationPolicy = true,
+  storeLimitBytes,
+  memoryLimitBytes,
+}: ManagerSetup): Manager {
+  const place = placeOf({ store, dataDir })
+  const auditDir = join(dataDir, 'audit')
+  // An embedded host has no network but this machine: what tenants install there calls nobody outside of it.
+  const reach = embedded === undefined ? given : { outside: false, ...given }
+  const by = embedded === undefined ? 'cluster-ip' : 'endpoints'
+  const vacant = embedded?.vacant ?? ((address: string) => manager.syncer.isVacant(address))
+  const listens = {
+    ...(address !== undefined && { address }),
+    ...(advertised[0] !== undefined && { advertiseAddress: advertised[0] }),
+  }
+  const metrics = syncerMetrics(runtime.registry)
+  const streams = new Streams(connection, runtime.clock)
+  embedded?.onRenewal(() => streams.use(parseKubeconfig(embedded.kubeconfig)))
+  const sources = (uid: string) => hostLogs({ streams, syncer: () => manager.syncer, now: runtime.now }, uid)
+  const services = (uid: string) =>
+    hostServices({ host, syncer: () => manager.syncer, by, vacant, random: runtime.random }, uid)
+  const serviceRange = () => manager.syncer.serviceRange
+  const serviceHost = (uid: string) => manager.syncer.services(uid)
+  const usage = new HostUsage({ host, syncer: () => manager.syncer, now: runtime.now })
+  const connections = (uid: string) =>
+    hostConnections({ streams, syncer: () => manager.syncer }, uid, services(uid), usage.of(uid))
+  const budget = createBudget(runtime, { storeLimitBytes, memoryLimitBytes }, (cluster) => manager.enqueue(cluster))
+  const manager: Manager = new Manager({
+    budget,
+    host,
+    escalationPolicy,
+    ...(storeLimitBytes !== undefined && { storeLimitBytes }),
+    advertised,
+    dnsPortRange,
+    reach,
+    ...(address !== undefined && { address }),
+    ...(rules !== undefined && { rules }),
+    ...(isolation !== undefined && { isolation }),
+    engines: {
+      packed: new PackedEngine({
+        budget,
+        runtime,
+        ...listens,
+        auditDir,
+        logs: sources,
+        services,
+        serviceHost,
+        serviceRange,
+        connections,
+        ...(reach === undefined ? {} : { reach }),
+        vacant,
+        onRenewal: (uid) => manager.renewed(uid),
+      }),
+      dedicated: new DedicatedEngine({
+        budget,
+        dataDir: join(dataDir, 'dedicated'),
+        ...listens,
+        auditDir,
+        store,
+        logs: sources,
+        connections,
+        serviceHost,
+        serviceRange,
+        clock: runtime.clock,
+        ...(reach === undefined ? {} : { reach }),
+        vacant,
+        onRenewal: (uid) => manager.renewed(uid),
+        onExit: (uid, reason) => {
+          log.warn('a dedicated control plane ended', { uid, reason })
+          manager.revisit(uid)
+        },
+      }),
+    },
+    store: runtime.store,
+    incoming: join(dataDir, 'incoming'),
+    ...(pod !== undefined && { pod }),
+    volatile: store === 'memory',
+    auditDir,
+    ...(place !== undefined && { place }),
+    ...(namespace !== undefined && { namespace }),
+    ...(leaseSeconds !== undefined && { leaseSeconds }),
+    ...(onLost !== undefined && { onLost }),
+    // A tenant whose API does not answer, or who waits for its turn, keeps that many workers at most: fewer than there are at first.
+    newQueue: () => createFairQueue({ flowConcurrency: 32, clock: runtime.clock }),
+    clock: runtime.clock,
+    log,
+    turn: ({ uid }, underWay) => runtime.fairShare.follow(packedId(uid), underWay),
+    onWait: (direction, tenant, milliseconds) => metrics.waited(direction, tenant, milliseconds),
+    onRemove: (tenant) => metrics.forget(tenant),
+  })
+  return manager
+}
+
+export class LocalHost implements AsyncDisposable {
+  readonly runtime: Runtime
+  readonly cluster: Cluster
+  readonly manager: Manager
+
+  private constructor(runtime: Runtime, cluster: Cluster, manager: Manager) {
+    this.runtime = runtime
+    this.cluster = cluster
+    this.manager = manager
+  }
+
+  static async start(options: LocalHostOptions): Promise<LocalHost> {
+    const runtime = new Runtime({ log: options.log, store: await openStore(options) })
+    const cluster = await startHost(runtime, options)
+    const connection = parseKubeconfig(cluster.kubeconfig)
+    const manager = createManager({ ...options, host: cluster.client, connection, runtime, embedded: cluster })
+    await manager.start()
+    return new LocalHost(runtime, cluster, manager)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.manager.stop()
+    await this.cluster.stop()
+    await this.runtime.close()
+  }
+}

@@ -1,0 +1,118 @@
+/** The reasons why a tenant object is not on the host. The syncer's events and `tenantry explain` share these messages. */
+import { ConnectionError, ForeignAnswer, isAway } from '../../../client/errors.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { StatusError } from '../../../machinery/status.ts'
+import type { Complaint } from '../warning-events.ts'
+import type { TenantView } from '../../types.ts'
+import type { SyncedKind } from '../../resources/registry.ts'
+import { endpointSlices } from '../../resources/endpoint-slice.ts'
+import { awaitedResources, waitsForScheduler } from '../../resources/pod/binding.ts'
+
+/** `SyncDelayed` often clears without help, so it is reported after a grace period. The other reasons are reported at once. */
+export interface Blocker {
+  readonly reason: Extract<Complaint, 'NotSynced' | 'SyncError' | 'SyncDelayed'>
+  readonly message: string
+}
+
+export const delayed = (message: string): Blocker => ({ reason: 'SyncDelayed', message })
+
+export const THROTTLED = delayed(
+  "the host's scheduler has not yet processed earlier pods of this virtual cluster, and this pod is queued behind them; if this lasts, ask the host administrator to check the scheduler",
+)
+export const QUEUED = delayed(
+  'the object is queued behind other changes, which the host accepts slowly or not at all; if this lasts, ask the host administrator to check the API server and its admission webhooks',
+)
+export const UNANSWERED = delayed(
+  'the host has not answered the request for this object; if this lasts, ask the host administrator to check the API server and its admission webhooks',
+)
+export const REPLACING = delayed(
+  'the host is still deleting an earlier object of this name; if this lasts, ask the host administrator to check its finalizers',
+)
+
+/** Status codes that a retry alone does not change. */
+const REJECTION_CODES: ReadonlySet<number> = new Set([400, 403, 413, 422])
+/** Rejections that occur while a host namespace is being created or deleted. */
+const TRANSIENT_REJECTION = /error looking up service account|because it is being terminated/
+
+/** A failure that the syncer has already put into words for the tenant. The work is retried. */
+export class BlockedError extends Error {
+  readonly blocker: Blocker
+
+  constructor(blocker: Blocker, cause: unknown) {
+    super(cause instanceof Error ? cause.message : blocker.message, { cause })
+    this.name = 'BlockedError'
+    this.blocker = blocker
+  }
+}
+
+/**
+ * Describes any error of a sync. Only messages of the host's API server are quoted: other errors may name its addresses.
+ *
+ * @param rename replaces host names in a message with the tenant's
+ */
+export function describeError(error: unknown, rename: (message: string) => string): Blocker {
+  if (error instanceof BlockedError) return error.blocker
+  if (error instanceof ConnectionError || error instanceof ForeignAnswer)
+    return delayed("the host's API server is unreachable; the syncer keeps retrying")
+  if (!(error instanceof StatusError))
+    return delayed("the sync failed and is retried; the host administrator finds the error in the manager's log")
+  const message = rename(error.message)
+  if (REJECTION_CODES.has(error.code) && !TRANSIENT_REJECTION.test(message)) return { reason: 'SyncError', message }
+  const what = isAway(error) ? "the host's API server is unavailable or overloaded" : 'a request to the host failed'
+  return delayed(`${what}; the syncer keeps retrying: ${message}`)
+}
+
+/**
+ * Names the dependency of an object whose translation is absent without a reason. Returns undefined when the object does not
+ * belong on the host, for example because a controller in the virtual cluster serves its class.
+ *
+ * @param hasService whether the virtual cluster has a Service
+ */
+export function findDependency(
+  view: TenantView,
+  kind: SyncedKind,
+  object: KubeObject,
+  hasService: (namespace: string, name: string) => boolean,
+): Blocker | undefined {
+  if (kind === 'Pod') return findPodDependency(view, object)
+  if (kind.endsWith('Route')) return findGateway(view, object)
+  if (kind !== 'EndpointSlice') return undefined
+  const [, namespace = '', name = ''] = endpointSlices.references!(object)[0]?.split('/') ?? []
+  // The virtual cluster's own API server has no copy on the host.
+  if (!hasService(namespace, name) || (namespace === 'default' && name === 'kubernetes')) return undefined
+  return waitsFor(`Service ${namespace}/${name}`)
+}
+
+export const waitsFor = (what: string): Blocker =>
+  delayed(`the object waits for ${what}, which is not on the host yet; its events give the reason`)
+
+function findPodDependency(view: TenantView, pod: KubeObject): Blocker {
+  if (waitsForScheduler(pod, view.rules))
+    return delayed(
+      `the pod waits for the scheduler ${pod['spec'].schedulerName}, which has to run in the virtual cluster; start it, or remove spec.schedulerName`,
+    )
+  const awaited = awaitedResources(pod, view)
+  if (awaited.length > 0) {
+    const conditions: readonly KubeObject[] = pod['status']?.conditions ?? []
+    const why = conditions.find(({ type }) => type === 'PodScheduled')?.['message'] as string | undefined
+    const what = `the virtual cluster places it, for ${awaited.join(', ')} of its own`
+    return delayed(why === undefined ? what : `${what}: ${why}`)
+  }
+  const created: readonly KubeObject[] = pod['status']?.resourceClaimStatuses ?? []
+  const template = ((pod['spec'].resourceClaims ?? []) as readonly KubeObject[]).find(
+    (claim) => claim['resourceClaimName'] === undefined && !created.some(({ name }) => name === claim['name']),
+  )?.['resourceClaimTemplateName'] as string | undefined
+  return template === undefined
+    ? delayed('the pod waits for an object that it refers to, which is not on the host yet')
+    : delayed(`the pod waits for a claim from ResourceClaimTemplate ${template}; check that the template exists`)
+}
+
+function findGateway(view: TenantView, route: KubeObject): Blocker | undefined {
+  const parents: readonly { namespace?: string; name: string }[] = route['spec']?.parentRefs ?? []
+  for (const { namespace = route.metadata.namespace!, name } of parents) {
+    const gateway = view.gateway(namespace, name)
+    if (gateway === undefined || view.classOf('GatewayClass', gateway['spec'].gatewayClassName) === 'own') continue
+    if (view.hostName('Gateway', namespace, name) === undefined) return waitsFor(`Gateway ${namespace}/${name}`)
+  }
+  return undefined
+}

@@ -1,0 +1,64 @@
+/** What the syncer has to say about a tenant's own object. */
+import { createHash } from 'node:crypto'
+import type { KubeObject } from '../../machinery/object.ts'
+import { timestamp } from '../../machinery/codec/times.ts'
+
+/** Reasons of its events, with what they mean. docs/reference/conditions-and-events.md is made of it. */
+export const COMPLAINTS = {
+  ChangedByHost: 'of type Normal: admission or a controller of the host has replaced the values that the message names',
+  NotSynced: 'the object is not on the host; the message says what keeps it back, and what to do',
+  NotCarried: 'the object is on the host without the part that the message names',
+  Outdated:
+    'the pod or claim stays, but the host administrator has since tightened the rules or limits, or the pod has an old address of its API server or DNS server',
+  QuotaExceeded: 'on the ResourceQuota and the VirtualCluster: the quota was lowered below what is in use',
+  SyncDelayed:
+    'the object, or its latest change, has waited for the host for more than 3 seconds; the message says for what',
+  SyncError: 'the host refuses it, or has something else in its place; it is tried again',
+} as const
+
+export type Complaint = keyof typeof COMPLAINTS
+
+/** Reasons that keep an object or a change off the host. The object's top-level owner gets these events too. */
+export const BLOCKING_REASONS: ReadonlySet<string> = new Set<Complaint>(['NotSynced', 'SyncDelayed', 'SyncError'])
+
+/** The `source.component` of the syncer's events. */
+export const EVENT_SOURCE = 'tenantry-syncer'
+
+/**
+ * Builds an event on an object. Its name is a hash of the problem, so reporting a problem twice gives one event.
+ *
+ * @param now milliseconds since the epoch
+ * @param problem identifies the problem when its message varies
+ */
+export function complaint(
+  object: KubeObject,
+  reason: Complaint,
+  message: string,
+  now: number,
+  problem: string = message,
+): KubeObject {
+  const { name, namespace, uid } = object.metadata
+  const hash = createHash('sha256').update(`${uid!}/${reason}/${problem}`).digest('hex').slice(0, 16)
+  const time = timestamp(now)
+  return {
+    apiVersion: 'v1',
+    kind: 'Event',
+    // Of what has no namespace it is told in this one.
+    metadata: { name: `${name!.slice(0, 200).replace(/[-.]+$/, '')}.${hash}`, namespace: namespace ?? 'default' },
+    involvedObject: {
+      apiVersion: object.apiVersion ?? 'v1',
+      kind: object.kind!,
+      name: name!,
+      ...(namespace !== undefined && { namespace }),
+      uid: uid!,
+    },
+    type: reason === 'ChangedByHost' ? 'Normal' : 'Warning',
+    reason,
+    message,
+    count: 1,
+    firstTimestamp: time,
+    lastTimestamp: time,
+    source: { component: EVENT_SOURCE },
+    reportingComponent: EVENT_SOURCE,
+  }
+}

@@ -1,0 +1,176 @@
+/** What keeps an object from doing on the host what its tenant wants of it: sentences. */
+import type { KubeObject } from '../../machinery/object.ts'
+import { isApplied, touchedSince } from '../translate/last-applied.ts'
+import { BLOCKING_REASONS } from '../engine/warning-events.ts'
+import type { Upward } from '../types.ts'
+import { identityOf } from '../identity.ts'
+import type { SyncedKind } from '../resources/registry.ts'
+import { keepHostAdditions } from '../translate/merge/host-additions.ts'
+import { findDependency, REPLACING } from '../engine/pending/blocker.ts'
+import { VOLUME_PROBLEM } from '../engine/pending/subjects.ts'
+import { renameReferences, type ReferredKind } from '../resources/pod/references.ts'
+import type { Known } from './explanation.ts'
+import { parseJson } from '../../machinery/codec/json.ts'
+
+/** Why objects of a kind may have no place on the host. */
+const UNWANTED: Partial<Readonly<Record<SyncedKind, string>>> = {
+  Service: "it is the virtual cluster's own API server, which the manager serves",
+  ConfigMap: 'nothing that is on the host needs it: it stays in the virtual cluster',
+  Secret: 'nothing that is on the host needs it: it stays in the virtual cluster',
+  PodDisruptionBudget: 'it is about no pods yet',
+  EndpointSlice: 'the host makes the endpoints of this Service by itself',
+}
+
+export function holdsOf(known: Known): string[] {
+  const { kind, object, host, wanted } = known
+  const ending = endingOf(object)
+  if (!wanted) return [...ending, UNWANTED[kind] ?? 'it stays in the virtual cluster']
+  if (host === undefined) return [...ending, ...absence(known)]
+  const isReplaced = kind !== 'Pod' && host.metadata.deletionTimestamp !== undefined && ending.length === 0
+  if (identityOf(host)?.uid !== object.metadata.uid || isReplaced) return [...ending, REPLACING.message]
+  return [
+    ...ending,
+    ...underWay(known, host),
+    ...(kind === 'Pod' && host['status']?.phase === 'Pending' ? blockedVolumes(known) : []),
+    ...saidOf({ ...known, events: known.events.host, who: 'the host' }, host),
+  ]
+}
+
+export function endingOf({ metadata }: KubeObject): string[] {
+  const { deletionTimestamp, finalizers = [] } = metadata
+  if (deletionTimestamp === undefined) return []
+  return [`it is being deleted${finalizers.length === 0 ? '' : `, and waits for ${finalizers.join(', ')}`}`]
+}
+
+/** Returns why the object is not on the host, in the words of the syncer's event. */
+function absence(known: Known): string[] {
+  const { kind, object, view, missing, translated, hasService = () => true } = known
+  if (translated.object === undefined) {
+    if (translated.told.length > 0) return [...translated.told]
+    return [findDependency(view, kind, object, hasService)?.message ?? 'the object stays in the virtual cluster']
+  }
+  if (missing !== undefined) return [missing]
+  return [latestBlocker(known) ?? 'the manager has not carried it to the host yet']
+}
+
+/** Only the syncer knows of rejections, errors and queues, and its latest event has the current one. */
+function latestBlocker({ events }: Known): string | undefined {
+  const latest = events.tenant
+    .filter(({ reason }) => BLOCKING_REASONS.has(reason as string))
+    .toSorted((a, b) => Number(a.metadata.resourceVersion ?? 0) - Number(b.metadata.resourceVersion ?? 0))
+    .at(-1)
+  if (latest === undefined) return undefined
+  return `${latest['reason'] === 'SyncError' ? 'the host refuses it: ' : ''}${latest['message']}`
+}
+
+/** Tokens, trust bundles and certificates are no objects of the tenant, so the pod has their events. */
+function blockedVolumes({ events }: Known): string[] {
+  const latest = events.tenant.findLast(({ message }) => VOLUME_PROBLEM.test(message as string))
+  return latest === undefined ? [] : [latest['message'] as string]
+}
+
+/** What the syncer has still to write. */
+function underWay(known: Known, host: KubeObject): string[] {
+  const { kind, descriptor, object, view, translated } = known
+  const desired = translated.object
+  const out = desired === undefined ? [...translated.told] : []
+  if (desired !== undefined && !isApplied(desired, host)) {
+    const touched = touchedSince(desired, host)
+    const change = descriptor.change(keepHostAdditions(kind, desired, host), host, touched)
+    const changes = [
+      ...(change === undefined ? [] : [change]),
+      ...(descriptor.subresources?.(desired, host, touched) ?? []),
+    ]
+    const blocker = latestBlocker(known)
+    for (const { body } of changes) out.push(`the host has not yet what was changed of ${partsOf(body)}`)
+    if (changes.length > 0 && blocker !== undefined) out.push(blocker)
+  }
+  const back = descriptor.toTenant?.(object, host, view) ?? {}
+  if (isNews(back)) out.push('the virtual cluster does not show yet what the host says')
+  return out
+}
+
+const partsOf = (body: Record<string, unknown>): string =>
+  Object.entries(body)
+    .flatMap(([part, value]) => (part === 'spec' ? Object.keys(value as object).map((key) => `spec.${key}`) : [part]))
+    .join(', ')
+
+const isNews = ({ bind, status, statusPatch, patch }: Upward): boolean =>
+  [bind, status, statusPatch, patch].some((part) => part !== undefined)
+
+interface Condition {
+  readonly type: string
+  readonly status: string
+  readonly reason?: string
+  readonly message?: string
+}
+
+interface Said extends Pick<Known, 'kind' | 'object' | 'there'> {
+  /** Of who runs it, the oldest first. */
+  readonly events: readonly KubeObject[]
+  /** Who runs it. */
+  readonly who: 'the host' | 'the virtual cluster'
+}
+
+/** What the cluster itself says that runs it. `there` is the object as that cluster has it. */
+export function saidOf(said: Said, there: KubeObject): string[] {
+  const { kind, who, events } = said
+  const status = (there['status'] ?? {}) as KubeObject['status']
+  const conditions = (status.conditions ?? []) as Condition[]
+  if (kind === 'Pod') return ofPod(said, there, conditions)
+  if (kind === 'PersistentVolumeClaim')
+    return status.phase === 'Bound' ? [] : [`${who} has no volume for it yet${latest(events)}`]
+  if (kind === 'Service')
+    return there['spec'].type === 'LoadBalancer' && (status.loadBalancer?.ingress ?? []).length === 0
+      ? [`${who} has given it no load balancer yet${latest(events)}`]
+      : []
+  return conditions
+    .filter((one) => one.status === 'False')
+    .map(
+      ({ type, reason, message }) =>
+        `${who} says that it is not ${type}: ${[reason, message].filter(Boolean).join(': ')}`,
+    )
+}
+
+function latest(events: readonly KubeObject[]): string {
+  const message = events.at(-1)?.['message'] as string | undefined
+  return message === undefined ? '' : `: ${message}`
+}
+
+function ofPod({ object, there, who }: Said, host: KubeObject, conditions: readonly Condition[]): string[] {
+  const { phase, message, reason, containerStatuses = [], initContainerStatuses = [] } = host['status'] ?? {}
+  if (phase === 'Succeeded') return []
+  if (phase === 'Failed')
+    return [`it has failed: ${[reason, message].filter(Boolean).join(': ') || 'see its containers'}`]
+  const out: string[] = []
+  const scheduled = conditions.find(({ type }) => type === 'PodScheduled')
+  if (scheduled?.status === 'False') out.push(`${who} does not schedule it: ${scheduled.message ?? scheduled.reason}`)
+  const waits = [...initContainerStatuses, ...containerStatuses].some(({ state }) => state?.waiting !== undefined)
+  if (phase !== 'Running' || waits) out.push(...lacking(object, there))
+  for (const { name, state } of [...initContainerStatuses, ...containerStatuses])
+    if (state?.waiting !== undefined)
+      out.push(`container ${name} waits: ${[state.waiting.reason, state.waiting.message].filter(Boolean).join(': ')}`)
+  for (const { conditionType } of object['spec'].readinessGates ?? [])
+    if (conditions.find(({ type }) => type === conditionType)?.status !== 'True')
+      out.push(`its readiness gate ${conditionType} is not True`)
+  return out
+}
+
+/** What a pod refers to and cannot do without, where it is not on the host. */
+function lacking({ metadata, spec }: KubeObject, there: Known['there']): string[] {
+  const needed = parseJson(
+    JSON.stringify(spec, (_, value: { optional?: boolean } | null) => (value?.optional === true ? undefined : value)),
+  ) as KubeObject['spec']
+  const found = new Map<string, string>()
+  renameReferences(needed, (kind: ReferredKind, name) => {
+    const where = there(kind, name)
+    const what = `${kind} ${metadata.namespace!}/${name}`
+    if (where === 'nowhere') found.set(what, `it waits for ${what}, which is not there`)
+    else if (where === 'tenant') found.set(what, `it waits for ${what}, which is not on the host yet`)
+    return name
+  })
+  return [...found.values()]
+}
+
+/** Where an object is that a pod refers to. */
+export type There = (kind: ReferredKind, name: string) => 'nowhere' | 'tenant' | 'host'

@@ -1,0 +1,67 @@
+/** Objects of a virtual cluster with nodes of its own: nothing of it goes to the host, so it is asked alone. */
+import type { Client } from '../../client/contract.ts'
+import { ifThere } from '../../client/errors.ts'
+import { isView } from '../../apiserver/home.ts'
+import { resources } from '../../client/resources.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import type { SyncedKind, Kinds } from '../resources/registry.ts'
+import { renameReferences, type ReferredKind } from '../resources/pod/references.ts'
+import { told, type Explanation } from './explanation.ts'
+import { endingOf, saidOf } from './blockers.ts'
+import { eventsOf, type Named } from './inspect.ts'
+
+const REFERRED = {
+  ConfigMap: resources.configmaps,
+  Secret: resources.secrets,
+  PersistentVolumeClaim: resources.persistentvolumeclaims,
+}
+
+/** Undefined: it has no such object. `cluster` is `namespace/name` of the VirtualCluster. */
+export async function explainAtHome(
+  client: Client,
+  cluster: string,
+  kinds: Kinds,
+  { kind, namespace, name }: Named,
+): Promise<Explanation | undefined> {
+  const { kind: shown, resource } = kinds.of(kind)
+  const at = resource.namespaced ? { namespace } : {}
+  const object = await ifThere(client.get(resource, name, at))
+  if (object === undefined) return undefined
+  const [events, missing] = await Promise.all([eventsOf(client, object), missingOf(client, kind, object)])
+  const there = (of: ReferredKind, called: string) => (missing.has(`${of}/${called}`) ? 'nowhere' : 'host')
+  const said = saidOf({ kind, object, there, events, who: 'the virtual cluster' }, object)
+  return {
+    kind: shown,
+    namespace: object.metadata.namespace ?? '',
+    name,
+    cluster,
+    changed: [],
+    otherwise: [],
+    given: {},
+    told: [],
+    holds: [...endingOf(object), ...(await withoutNodes(client, kind, object)), ...said],
+    events: events.map((event) => told(event, 'tenant')),
+  }
+}
+
+/** A pod's only obstacle at first. */
+async function withoutNodes(client: Client, kind: SyncedKind, object: KubeObject): Promise<string[]> {
+  if (kind !== 'Pod' || object['spec'].nodeName) return []
+  const { items } = await client.list(resources.nodes)
+  return items.some((node) => !isView(node))
+    ? []
+    : ['no node has joined the virtual cluster yet: "tenantry node-token" lets one join']
+}
+
+/** What a pod refers to and is not there, as `Kind/name`. */
+async function missingOf(client: Client, kind: SyncedKind, object: KubeObject): Promise<ReadonlySet<string>> {
+  const referred = new Map<string, Promise<KubeObject | undefined>>()
+  if (kind === 'Pod')
+    renameReferences(object['spec'], (of, name) => {
+      const at = { namespace: object.metadata.namespace! }
+      referred.set(`${of}/${name}`, ifThere(client.get(REFERRED[of], name, at)))
+      return name
+    })
+  const all = await Promise.all([...referred].map(async ([key, one]) => [key, await one] as const))
+  return new Set(all.filter(([, one]) => one === undefined).map(([key]) => key))
+}

@@ -1,0 +1,250 @@
+/**
+ * Classes of the host that its operator offers: they appear in each virtual cluster, and what names one of them goes to the
+ * host. A class that a tenant makes itself is served by the tenant's own controller.
+ */
+import type { Client, Informer, Resource } from '../../client/contract.ts'
+import { resources } from '../../client/resources.ts'
+import { equalJson } from '../../machinery/equality.ts'
+import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import { isReason } from '../../machinery/status.ts'
+import { annotations } from '../identity.ts'
+import { GROUP } from '../resources/gateway/shape.ts'
+import type { Priority } from '../resources/pod/priority.ts'
+import type { Runtime } from '../resources/pod/runtime.ts'
+import { OptionalInformer } from '../host/optional-informer.ts'
+import { volumeSnapshotClasses } from '../resources/storage/snapshot-api.ts'
+import { matches, type HostRules } from '../policy/host-rules.ts'
+
+interface Kind {
+  readonly resource: Resource
+  /** Patterns of names. */
+  offered(rules: HostRules): readonly string[]
+  /** Annotations that say something to tenants' API servers. */
+  readonly annotations: readonly string[]
+  /** What tenants see beside metadata. Never parameters: these name objects of the host. */
+  shown(host: KubeObject): Record<string, unknown>
+  /** Whether one of an offered name is offered in truth. @default all are */
+  fits?(host: KubeObject, rules: HostRules): boolean
+  /** Whether a virtual cluster may be offered some by its own walls. @default false */
+  readonly byWalls?: boolean
+}
+
+/** Some fields of an object, those that are there. */
+const pick = (object: KubeObject, ...fields: readonly string[]): Record<string, unknown> =>
+  Object.fromEntries(fields.filter((field) => object[field] !== undefined).map((field) => [field, object[field]]))
+
+const HIGHEST_OF_USERS = 1_000_000_000
+const preempts = (host: KubeObject): boolean => host['preemptionPolicy'] !== 'Never'
+
+const KINDS = {
+  IngressClass: {
+    resource: resources.ingressclasses,
+    offered: (rules) => rules.ingressClasses,
+    annotations: ['ingressclass.kubernetes.io/is-default-class'],
+    shown: ({ spec }) => ({ spec: pick(spec as KubeObject, 'controller') }),
+  },
+  StorageClass: {
+    resource: resources.storageclasses,
+    offered: (rules) => rules.storageClasses,
+    annotations: ['storageclass.kubernetes.io/is-default-class', 'storageclass.beta.kubernetes.io/is-default-class'],
+    shown: (host) =>
+      pick(host, 'provisioner', 'reclaimPolicy', 'volumeBindingMode', 'allowVolumeExpansion', 'allowedTopologies'),
+  },
+  VolumeAttributesClass: {
+    resource: resources.volumeattributesclasses,
+    offered: (rules) => rules.volumeAttributesClasses,
+    annotations: [],
+    // The API wants some.
+    shown: (host) => ({ ...pick(host, 'driverName'), parameters: { of: 'the host' } }),
+  },
+  VolumeSnapshotClass: {
+    resource: volumeSnapshotClasses,
+    offered: (rules) => rules.volumeSnapshotClasses,
+    annotations: ['snapshot.storage.kubernetes.io/is-default-class'],
+    shown: (host) => pick(host, 'driver', 'deletionPolicy'),
+  },
+  DeviceClass: {
+    resource: resources.deviceclasses,
+    offered: (rules) => rules.deviceClasses,
+    annotations: [],
+    // By what it chooses devices, and what it says to their driver, is the host's.
+    shown: ({ spec }) => ({ spec: pick((spec ?? {}) as KubeObject, 'extendedResourceName') }),
+  },
+  RuntimeClass: {
+    resource: resources.runtimeclasses,
+    offered: (rules) => rules.runtimeClasses,
+    annotations: [],
+    // Where its pods may run is for the host to say.
+    shown: (host) => pick(host, 'handler', 'overhead'),
+    byWalls: true,
+  },
+  PriorityClass: {
+    resource: resources.priorityclasses,
+    offered: (rules) => rules.priorityClasses,
+    annotations: [],
+    shown: (host) => pick(host, 'value', 'preemptionPolicy', 'description'),
+    // Those above are the host's own components'.
+    fits: (host, { preemption }) => host['value'] <= HIGHEST_OF_USERS && (preemption || !preempts(host)),
+  },
+  GatewayClass: {
+    resource: { group: GROUP, version: 'v1', resource: 'gatewayclasses', kind: 'GatewayClass', namespaced: false },
+    offered: (rules) => rules.gatewayClasses,
+    annotations: [],
+    // Clients wait until it is accepted.
+    shown: (host) => ({
+      ...pick(host, 'status'),
+      spec: pick(host['spec'] as KubeObject, 'controllerName', 'description'),
+    }),
+  },
+} as const satisfies Readonly<Record<string, Kind>>
+
+export type ClassKind = keyof typeof KINDS
+export const CLASS_KINDS = Object.keys(KINDS) as readonly ClassKind[]
+
+export const classResource = (kind: ClassKind): Resource => KINDS[kind].resource
+export const classAnnotations = (kind: ClassKind): readonly string[] => KINDS[kind].annotations
+
+/** Says that an object names no class that the host offers. @param field of its spec */
+export function notOffered(
+  view: { offered(kind: ClassKind): readonly string[] },
+  kind: ClassKind,
+  field: string,
+  name: string | undefined,
+): string {
+  const names = view.offered(kind)
+  const offered = names.length === 0 ? "the host's operator offers none" : `offered: ${names.join(', ')}`
+  const asked =
+    name === undefined
+      ? 'is not set, and no class is the default'
+      : `is ${JSON.stringify(name)}, which the host does not offer`
+  return `spec.${field} ${asked}; ${offered}`
+}
+
+const VIEW = 'host'
+
+/** Whether a tenant's class shows one of the host. */
+export const isView = ({ metadata }: KubeObject): boolean => metadata.annotations?.[annotations.view] === VIEW
+
+export class Classes {
+  readonly #informers: Readonly<Record<ClassKind, OptionalInformer>>
+  readonly #rules: HostRules
+
+  constructor(host: Client, rules: HostRules) {
+    this.#rules = rules
+    this.#informers = Object.fromEntries(
+      CLASS_KINDS.map((kind) => [kind, new OptionalInformer(host, KINDS[kind].resource, '')]),
+    ) as Record<ClassKind, OptionalInformer>
+  }
+
+  async ready(): Promise<void> {
+    for (const kind of this.#asked()) await this.#informers[kind].ready()
+  }
+
+  /** Looks again whether the host has such classes. */
+  async look(): Promise<void> {
+    for (const kind of this.#asked()) await this.#informers[kind].look()
+  }
+
+  /** Kinds of which anything is offered; the host is asked for no others. */
+  #asked(): readonly ClassKind[] {
+    const all: Readonly<Record<ClassKind, Kind>> = KINDS
+    return CLASS_KINDS.filter((kind) => all[kind].byWalls === true || all[kind].offered(this.#rules).length > 0)
+  }
+
+  /** Names of classes that a tenant with these rules may use. */
+  offered(kind: ClassKind, rules: HostRules): readonly string[] {
+    return this.#classes(kind, rules).map(({ metadata }) => metadata.name!)
+  }
+
+  priorities(rules: HostRules): readonly Priority[] {
+    return this.#classes('PriorityClass', rules).map((host) => ({
+      name: host.metadata.name!,
+      value: host['value'] as number,
+      preempts: preempts(host),
+    }))
+  }
+
+  runtimes(rules: HostRules): readonly Runtime[] {
+    return this.#classes('RuntimeClass', rules)
+      .map(({ metadata, handler }) => ({ name: metadata.name!, handler: handler as string }))
+      .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+  }
+
+  #classes(kind: ClassKind, rules: HostRules): readonly KubeObject[] {
+    const { offered, fits }: Kind = KINDS[kind]
+    const patterns = offered(rules)
+    return this.#informers[kind]
+      .list()
+      .filter((host) => matches(patterns, host.metadata.name!) && (fits?.(host, rules) ?? true))
+  }
+
+  /** What pods take beside their containers, by runtime class. */
+  get overheads(): Readonly<Record<string, StringMap>> {
+    const classes = this.#informers.RuntimeClass.list()
+    return Object.fromEntries(
+      classes.map(({ metadata, overhead }) => [metadata.name!, (overhead?.podFixed ?? {}) as StringMap]),
+    )
+  }
+
+  /** Calls back when the host's classes change. Returns the way to stop. */
+  onChange(handler: () => void): () => void {
+    const stops = CLASS_KINDS.map((kind) => this.#informers[kind].onEvent(handler))
+    return () => stops.forEach((stop) => stop())
+  }
+
+  /** Makes a tenant's views what the host offers. */
+  async sync(client: Client, classes: Readonly<Record<ClassKind, Informer>>, rules: HostRules): Promise<void> {
+    for (const kind of CLASS_KINDS) await this.#syncKind(client, kind, classes[kind].list(), rules)
+  }
+
+  async #syncKind(client: Client, kind: ClassKind, there: readonly KubeObject[], rules: HostRules): Promise<void> {
+    const { resource } = KINDS[kind]
+    const known = new Map(there.map((object) => [object.metadata.name!, object]))
+    const wanted = new Map(this.#classes(kind, rules).map((host) => [host.metadata.name!, viewOf(kind, host)]))
+    for (const [name, object] of known) {
+      if (!isView(object)) continue
+      const view = wanted.get(name)
+      const same =
+        view !== undefined &&
+        Object.keys(KINDS[kind].shown(view)).every(
+          (part) => part === 'status' || equalJson(view[part], object[part]),
+        ) &&
+        // Other annotations are the tenant's.
+        classAnnotations(kind).every((key) => view.metadata.annotations![key] === object.metadata.annotations![key])
+      if (same) continue
+      // A class does not change its controller.
+      await client.delete(resource, name, { preconditions: { uid: object.metadata.uid! } }).catch(ignoreGone)
+      known.delete(name)
+    }
+    for (const [name, view] of wanted) {
+      if (!known.has(name)) await client.create(resource, view).catch(ignoreThere)
+      // Clients wait for a Gateway class to be accepted.
+      const { status } = view
+      if (status === undefined || equalJson(status, known.get(name)?.['status'])) continue
+      await client
+        .patch(resource, name, { type: 'merge', body: { status } }, { subresource: 'status' })
+        .catch(ignoreGone)
+    }
+  }
+}
+
+function viewOf(kind: ClassKind, host: KubeObject): KubeObject {
+  const { apiVersion, metadata } = host
+  const { resource, annotations: told } = KINDS[kind]
+  const notes: StringMap = { [annotations.view]: VIEW }
+  for (const key of told) if (metadata.annotations?.[key] !== undefined) notes[key] = metadata.annotations[key]
+  return {
+    apiVersion: apiVersion ?? `${resource.group}/${resource.version}`,
+    kind,
+    metadata: { name: metadata.name!, annotations: notes },
+    ...KINDS[kind].shown(host),
+  }
+}
+
+function ignoreGone(error: unknown): void {
+  if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
+}
+
+function ignoreThere(error: unknown): void {
+  if (!isReason(error, 'AlreadyExists')) throw error
+}

@@ -1,0 +1,148 @@
+/**
+ * Definitions that virtual clusters get from the host: those of the Gateway API where its operator offers classes or Gateways, of
+ * volume snapshots where it has classes for them, and of custom resources that its operator has chosen. One that a tenant has made itself stays.
+ */
+import type { Client } from '../../client/contract.ts'
+import { resources } from '../../client/resources.ts'
+import { equalJson } from '../../machinery/equality.ts'
+import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import { isReason } from '../../machinery/status.ts'
+import type { Tenant } from '../types.ts'
+import { annotations } from '../identity.ts'
+import { isOffered } from '../resources/custom-resource.ts'
+import { isShownTo } from './objects.ts'
+import { GROUP } from '../resources/gateway/shape.ts'
+import { givesDefinitions, offersGateways, type HostRules } from '../policy/host-rules.ts'
+import {
+  SNAPSHOTS,
+  volumeSnapshotClasses,
+  volumeSnapshotContents,
+  volumeSnapshots,
+} from '../resources/storage/snapshot-api.ts'
+
+/** Plurals of the kinds that tenants can use. */
+const DEFINED = ['gatewayclasses', 'gateways', 'httproutes', 'grpcroutes', 'tlsroutes', 'tcproutes', 'referencegrants']
+const SNAPSHOT_KINDS = [volumeSnapshots, volumeSnapshotClasses, volumeSnapshotContents]
+/** Milliseconds after which the host is asked again. */
+const FRESH = 60_000
+const VIEW = 'host'
+
+export class Definitions {
+  readonly #host: Client
+  readonly #rules: HostRules
+  readonly #steady: () => number
+  /** Whether tenants have snapshots of volumes. */
+  readonly #snapshots: () => boolean
+  #known:
+    | { readonly at: number; readonly snapshots: boolean; readonly found: Promise<readonly KubeObject[]> }
+    | undefined
+
+  constructor(host: Client, rules: HostRules, steady: () => number, snapshots: () => boolean) {
+    this.#snapshots = snapshots
+    this.#host = host
+    this.#rules = rules
+    this.#steady = steady
+  }
+
+  /** Whether virtual clusters get any, now. */
+  get given(): boolean {
+    return givesDefinitions(this.#rules) || this.#snapshots()
+  }
+
+  /** Makes a tenant's definitions what the host has. Answers whether one was made or changed. */
+  async sync(tenant: Tenant): Promise<boolean> {
+    const { client } = tenant
+    let changed = false
+    for (const wanted of await this.#found()) {
+      const name = wanted.metadata.name!
+      if (!this.#isFor(tenant, name)) continue
+      const there = await find(client, name)
+      if (there === undefined) await client.create(resources.customresourcedefinitions, wanted).catch(ignoreThere)
+      else if (there.metadata.annotations?.[annotations.view] !== VIEW || hasAll(there['spec'], wanted['spec']))
+        continue
+      else {
+        const { uid } = there.metadata
+        const body = { metadata: { uid }, spec: wanted['spec'] }
+        await client.patch(resources.customresourcedefinitions, name, { type: 'merge', body })
+      }
+      changed = true
+    }
+    return changed
+  }
+
+  /** Whether a virtual cluster has any use for a definition. */
+  #isFor(tenant: Tenant, name: string): boolean {
+    const { customResources, fromHost } = this.#rules
+    const rule = Object.hasOwn(customResources, name) ? customResources[name] : undefined
+    const shown = fromHost.filter(({ resource }) => resource === name)
+    if (rule === undefined && shown.length === 0) return true
+    return (rule !== undefined && isOffered(rule, tenant)) || shown.some((one) => isShownTo(one, tenant))
+  }
+
+  #found(): Promise<readonly KubeObject[]> {
+    const snapshots = this.#snapshots()
+    if (this.#known?.snapshots !== snapshots || this.#known.at + FRESH < this.#steady()) {
+      const known = { at: this.#steady(), snapshots, found: this.#read(snapshots) }
+      this.#known = known
+      known.found.catch(() => {
+        if (this.#known === known) this.#known = undefined
+      })
+    }
+    return this.#known.found
+  }
+
+  async #read(snapshots: boolean): Promise<readonly KubeObject[]> {
+    const { customResources, fromHost } = this.#rules
+    const names = [
+      ...(offersGateways(this.#rules) ? DEFINED.map((plural) => `${plural}.${GROUP}`) : []),
+      ...(snapshots ? SNAPSHOT_KINDS.map(({ resource }) => `${resource}.${SNAPSHOTS}`) : []),
+      ...Object.keys(customResources),
+      ...fromHost.map(({ resource }) => resource).filter((resource) => resource.includes('.')),
+    ]
+    const versions = new Map(fromHost.map(({ resource, version }) => [resource, version]))
+    for (const [name, { version }] of Object.entries(customResources)) versions.set(name, version)
+    const found = await Promise.all([...new Set(names)].map((name) => find(this.#host, name)))
+    return found.filter((one) => one !== undefined).map((one) => copyOf(one, versions.get(one.metadata.name!)))
+  }
+}
+
+/** @param version the one that stays where versions differ in more than their names */
+function copyOf({ metadata, spec }: KubeObject, version?: string): KubeObject {
+  const notes: StringMap = { [annotations.view]: VIEW }
+  for (const [key, value] of Object.entries(metadata.annotations ?? {}))
+    if (key === 'api-approved.kubernetes.io' || key.startsWith(`${GROUP}/`)) notes[key] = value
+  const { group, names, scope, versions: all, conversion } = spec as Spec
+  const alone = all.filter(({ name }) => conversion?.strategy === 'Webhook' && name === version)
+  const versions = alone.length === 0 ? all : alone.map((one) => ({ ...one, storage: true }))
+  return {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: metadata.name!, annotations: notes },
+    // Conversion by a webhook would be one of the host's.
+    spec: { group, names, scope, versions },
+  }
+}
+
+interface Spec {
+  readonly group: string
+  readonly names: object
+  readonly scope: string
+  readonly versions: readonly { readonly name: string }[]
+  readonly conversion?: { readonly strategy?: string }
+}
+
+const hasAll = (there: Record<string, unknown>, wanted: Record<string, unknown>): boolean =>
+  Object.keys(wanted).every((field) => equalJson(there[field], wanted[field]))
+
+async function find(client: Client, name: string): Promise<KubeObject | undefined> {
+  try {
+    return await client.get(resources.customresourcedefinitions, name)
+  } catch (error) {
+    if (isReason(error, 'NotFound') || isReason(error, 'Forbidden')) return undefined
+    throw error
+  }
+}
+
+function ignoreThere(error: unknown): void {
+  if (!isReason(error, 'AlreadyExists')) throw error
+}

@@ -1,0 +1,131 @@
+/**
+ * Secrets that a program of the host makes for a tenant's object: the tenant gets copies, which follow them. Both go with the
+ * object.
+ */
+import { ifThere } from '../../client/errors.ts'
+import { resources } from '../../client/resources.ts'
+import { parseJson } from '../../machinery/codec/json.ts'
+import { apiVersionOf, type KubeObject, type OwnerReference, type StringMap } from '../../machinery/object.ts'
+import type { Made } from '../types.ts'
+import { mergeDiff } from '../translate/merge-patch.ts'
+import type { Complain } from '../engine/to-host.ts'
+import type { Host } from '../host/host.ts'
+import { annotations, DOMAIN, marks } from '../identity.ts'
+import { tenantText } from '../resources/event.ts'
+import type { SyncedKind } from '../resources/registry.ts'
+import { labelKey } from '../translate/metadata.ts'
+import type { Session } from '../tenant/session.ts'
+
+const VIEW = 'host'
+/** On the host's Secret: for which object of the tenant it was made, as `kind/namespace/name`. */
+const MADE = `${DOMAIN}/made-for`
+/** On the copy: the resourceVersion of the host's Secret. */
+export const SOURCE = `${DOMAIN}/source-version`
+/** On the copy: the keys of the labels and annotations that came from the host, as JSON. All others are the tenant's. */
+export const COPIED_KEYS_ANNOTATION = `${DOMAIN}/copied-keys`
+/** Keys that describe the host's Secret to the syncer or to kubectl. The second would expose the manifest on the host. */
+const HOST_ONLY_KEY = /^([^/]+\.)?tenantry\.dev\/|^kubectl\.kubernetes\.io\/last-applied-configuration$/
+
+/** One object of a tenant on both sides. */
+export interface Pair {
+  readonly session: Session
+  readonly kind: SyncedKind
+  readonly object: KubeObject
+  readonly twin: KubeObject
+}
+
+/** The tenant's object for which a program of the host has made a Secret; undefined: it is another one. */
+export function madeFor({ metadata }: KubeObject) {
+  const [kind, namespace, name] = metadata.annotations?.[MADE]?.split('/') ?? []
+  return name === undefined ? undefined : { kind: kind as SyncedKind, namespace: namespace!, name }
+}
+
+export async function copyMade(host: Host, pair: Pair, made: readonly Made[], complain: Complain): Promise<void> {
+  const { session, kind, object, twin } = pair
+  const resource = host.resource(kind)
+  const ownedBy = ({ metadata }: KubeObject): OwnerReference => ({
+    apiVersion: apiVersionOf(resource),
+    kind: resource.kind,
+    name: metadata.name!,
+    uid: metadata.uid!,
+  })
+  const namespace = object.metadata.namespace!
+  for (const { name, host: hostName } of made) {
+    const found = await find(host, twin.metadata.namespace!, hostName)
+    if (found === undefined) continue
+    const secret = madeFor(found) === undefined ? await adopt(host, pair, found, ownedBy(twin)) : found
+    const there = session.get('Secret', namespace, name)
+    if (there !== undefined && there.metadata.annotations?.[annotations.view] !== VIEW) {
+      complain(
+        session,
+        object,
+        'NotCarried',
+        `the host has made the Secret ${name}, but there is one of yours: delete it to get the other`,
+      )
+      continue
+    }
+    const labels = withoutHostKeys(secret.metadata.labels, (value) => value)
+    // Some controllers copy the labels of the object, whose keys may be different on the host.
+    for (const key of Object.keys(object.metadata.labels ?? {})) {
+      const value = secret.metadata.labels?.[labelKey(session, key)]
+      if (typeof value === 'string' && !HOST_ONLY_KEY.test(key)) labels[key] = value
+    }
+    const copied = withoutHostKeys(secret.metadata.annotations, (value) =>
+      tenantText(value, twin, object, session.tenant),
+    )
+    const notes = {
+      ...copied,
+      [COPIED_KEYS_ANNOTATION]: JSON.stringify({ labels: Object.keys(labels), annotations: Object.keys(copied) }),
+      [annotations.view]: VIEW,
+      [annotations.revision]: twin.metadata.resourceVersion!,
+      [SOURCE]: secret.metadata.resourceVersion!,
+    }
+    const { client } = session.tenant
+    if (there === undefined) {
+      const metadata = { name, namespace, labels, annotations: notes, ownerReferences: [ownedBy(object)] }
+      const copy = { apiVersion: 'v1', kind: 'Secret', metadata, type: secret['type'], data: secret['data'] }
+      await client.create(resources.secrets, copy, { namespace })
+    } else {
+      const data = mergeDiff(there['data'] ?? {}, secret['data'] ?? {})
+      const metadata = {
+        uid: there.metadata.uid,
+        labels: { ...removeCopied(there, 'labels'), ...labels },
+        annotations: { ...removeCopied(there, 'annotations'), ...notes },
+      }
+      const body = { metadata, ...(data !== undefined && { data }) }
+      await client.patch(resources.secrets, name, { type: 'merge', body }, { namespace })
+    }
+  }
+}
+
+function withoutHostKeys(map: StringMap | undefined, translate: (value: string) => string): StringMap {
+  const entries = Object.entries(map ?? {}).filter(([key]) => !HOST_ONLY_KEY.test(key))
+  return Object.fromEntries(entries.map(([key, value]) => [key, translate(value)]))
+}
+
+/** Returns the merge patch that removes the labels or annotations that an earlier sync copied. */
+function removeCopied({ metadata }: KubeObject, section: 'labels' | 'annotations'): Record<string, null> {
+  try {
+    const keys = parseJson(metadata.annotations?.[COPIED_KEYS_ANNOTATION] ?? '{}') as Record<string, string[]>
+    return Object.fromEntries((keys[section] ?? []).map((key) => [key, null]))
+  } catch {
+    // The tenant can write anything into the annotation.
+    return {}
+  }
+}
+
+/** From now on it is among the objects that the syncer watches. */
+function adopt(host: Host, { session, kind, object }: Pair, secret: KubeObject, owner: OwnerReference) {
+  const { name, namespace, uid } = object.metadata
+  // No Kubernetes name has a space: this identity is no tenant object's.
+  const source = { metadata: { name: `made ${secret.metadata.name!}`, namespace: namespace!, uid: uid! } }
+  const own = marks(source, session.tenant)
+  const ownerReferences = (secret.metadata.ownerReferences ?? []).length === 0 ? { ownerReferences: [owner] } : {}
+  const annotated = { ...own.annotations, [MADE]: `${kind}/${namespace!}/${name!}` }
+  const metadata = { uid: secret.metadata.uid, labels: own.labels, annotations: annotated, ...ownerReferences }
+  return host.patch(resources.secrets, secret, 'merge', { metadata })
+}
+
+async function find(host: Host, namespace: string, name: string): Promise<KubeObject | undefined> {
+  return ifThere(host.client.get(resources.secrets, name, { namespace }))
+}

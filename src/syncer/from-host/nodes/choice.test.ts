@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { tenantView } from '../../fixture.ts'
+import { chooseByOwnLabels } from './choice.ts'
+
+const { labelledNodes } = tenantView({ labelled: { disk: 'ssd', size: '5' } })
+const hostname = (operator: string, ...values: string[]) => ({ key: 'kubernetes.io/hostname', operator, values })
+const required = (...nodeSelectorTerms: object[]) => ({
+  affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
+})
+
+function translated(spec: object) {
+  const out = structuredClone(spec) as Parameters<typeof chooseByOwnLabels>[0]
+  const told = chooseByOwnLabels(out, labelledNodes)
+  return { out, told }
+}
+
+test('a selector of the tenant’s own labels names the nodes; the host’s stay', () => {
+  assert.deepEqual(translated({ nodeSelector: { disk: 'ssd', pool: 'a' } }).out, {
+    nodeSelector: { pool: 'a' },
+    ...required({ matchExpressions: [hostname('In', 'node-1')] }),
+  })
+  assert.deepEqual(translated({ nodeSelector: { disk: 'hdd' } }).out, {
+    nodeSelector: {},
+    ...required({ matchExpressions: [hostname('In', 'NONE')] }),
+  })
+})
+
+test('so do terms; an empty one goes on matching no node', () => {
+  const expression = (key: string, operator: string, ...values: string[]) => ({ key, operator, values })
+  const expressions = [
+    [expression('disk', 'In', 'ssd'), hostname('In', 'node-1')],
+    [expression('disk', 'Exists'), hostname('In', 'node-1')],
+    [expression('size', 'Gt', '4'), hostname('In', 'node-1')],
+    [expression('disk', 'NotIn', 'ssd'), hostname('NotIn', 'node-1')],
+    [expression('disk', 'DoesNotExist'), hostname('NotIn', 'node-1')],
+    [expression('disk', 'NotIn', 'hdd'), hostname('NotIn', 'NONE')],
+    [expression('zone', 'In', 'a'), expression('zone', 'In', 'a')],
+  ]
+  const { out } = translated(required({ matchExpressions: expressions.map(([from]) => from) }, {}))
+  assert.deepEqual(out, required({ matchExpressions: expressions.map(([, to]) => to) }, {}))
+  assert.deepEqual(translated({ nodeSelector: { disk: 'ssd' }, ...required({}) }).out, {
+    nodeSelector: {},
+    ...required({}),
+  })
+})
+
+test('a topology of the tenant’s own is told', () => {
+  const { told } = translated({ topologySpreadConstraints: [{ topologyKey: 'disk' }, { topologyKey: 'zone' }] })
+  assert.match(told.join(), /^the topology disk is a label of yours/)
+})

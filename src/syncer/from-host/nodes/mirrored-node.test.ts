@@ -1,0 +1,141 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { isView } from '../../../apiserver/home.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { tenantView } from '../../fixture.ts'
+import { isMarked, isNews, isOpen, nodeView, ownLabels, ownTaints, statusChange, viewChange } from './mirrored-node.ts'
+
+const view = tenantView()
+const taint = (key: string, effect = 'NoSchedule') => ({ key, effect })
+
+const host = (status: object = {}, spec: object = {}, labels: object = {}): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Node',
+  metadata: {
+    name: 'node-1',
+    uid: 'h',
+    labels: { 'kubernetes.io/hostname': 'node-1', pool: 'gpu', 'tenantry.dev/virtual-cluster': 'a.b', ...labels },
+    annotations: { 'company.example/owner': 'x' },
+  },
+  spec: { podCIDR: '10.0.0.0/24', providerID: 'cloud://1', ...spec },
+  status: {
+    capacity: { cpu: '4' },
+    allocatable: { cpu: '3' },
+    conditions: [{ type: 'Ready', status: 'True', lastHeartbeatTime: '1' }],
+    addresses: [{ type: 'InternalIP', address: '10.0.0.1' }],
+    nodeInfo: { kubeletVersion: 'v1.37.1' },
+    daemonEndpoints: { kubeletEndpoint: { Port: 10250 } },
+    images: [{ names: ['private/image'] }],
+    volumesInUse: ['v'],
+    ...status,
+  },
+})
+
+test('a view has what a tenant may know', () => {
+  assert.deepEqual(nodeView(host({}, { taints: [taint('gpu'), taint('spot', 'NoExecute')] }), view), {
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: {
+      name: 'node-1',
+      labels: { 'kubernetes.io/hostname': 'node-1', pool: 'gpu' },
+      annotations: {
+        'tenantry.dev/view': 'node',
+        'tenantry.dev/host-labels': 'kubernetes.io/hostname,pool',
+        'tenantry.dev/host-taints': 'gpu:NoSchedule,spot:NoExecute',
+      },
+    },
+    spec: { taints: [taint('gpu'), taint('spot', 'NoExecute')] },
+    status: {
+      capacity: { cpu: '4' },
+      allocatable: { cpu: '3' },
+      conditions: [{ type: 'Ready', status: 'True', lastHeartbeatTime: '1' }],
+      addresses: [{ type: 'InternalIP', address: '10.0.0.1' }],
+      nodeInfo: { kubeletVersion: 'v1.37.1' },
+    },
+  })
+  const few = tenantView({ rules: { nodeLabels: ['kubernetes.io/*'] } })
+  assert.deepEqual(nodeView(host(), few).metadata.labels, { 'kubernetes.io/hostname': 'node-1' })
+})
+
+test('a cordon of the host is one that no DaemonSet overcomes; taints of the tenant’s own nodes are none', () => {
+  const { spec } = nodeView(host({}, { unschedulable: true }), view)
+  assert.deepEqual(spec, { taints: [taint('host.tenantry.dev/unschedulable')] })
+  const ours = {
+    ...view,
+    walls: { ...view.walls, tolerations: [{ key: 'tenantry.dev/virtual-cluster', operator: 'Exists' }] },
+  }
+  assert.deepEqual(nodeView(host({}, { taints: [taint('tenantry.dev/virtual-cluster')] }), ours)['spec'], {})
+})
+
+test('nodes that are open to a tenant', () => {
+  assert.equal(isOpen(host(), view), true)
+  assert.equal(isOpen(host({}, { taints: [taint('gpu')] }), view), true, 'its pods may tolerate that')
+  assert.equal(isOpen(host({}, { unschedulable: true }), view), true, 'it will be again')
+  assert.equal(isOpen(host({}, { taints: [taint('node-role.kubernetes.io/control-plane')] }), view), false)
+  const walls = { ...view.walls, nodeSelector: { pool: 'gpu' } }
+  assert.equal(isOpen(host(), { ...view, walls }), true)
+  assert.equal(isOpen(host({}, {}, { pool: 'cpu' }), { ...view, walls }), false)
+})
+
+/** What a tenant has after a patch of ours. */
+function shown(desired: KubeObject, labels: object = {}, spec: object = {}): KubeObject {
+  return { ...desired, metadata: { ...desired.metadata, labels: { ...desired.metadata.labels, ...labels } }, spec }
+}
+
+test('what the tenant has put on a node stays, and is known as its own', () => {
+  const first = nodeView(host({}, { taints: [taint('gpu')] }), view)
+  const now = shown(
+    first,
+    { disk: 'ssd' },
+    { taints: [taint('gpu'), taint('mine'), taint('node.kubernetes.io/not-ready')] },
+  )
+  assert.deepEqual(ownLabels(now), { disk: 'ssd' })
+  assert.deepEqual(ownTaints(now), [taint('mine')])
+  assert.deepEqual(
+    [isMarked(now), isMarked(shown(first)), isMarked(shown(first, {}, { unschedulable: true }))],
+    [true, false, true],
+  )
+
+  assert.deepEqual(viewChange(first, now), { metadata: {}, spec: { taints: [taint('gpu'), taint('mine')] } })
+  const next = nodeView(host({}, {}, { pool: 'cpu', zone: 'a' }), view)
+  assert.deepEqual(viewChange(next, now), {
+    metadata: {
+      labels: { pool: 'cpu', zone: 'a' },
+      annotations: { 'tenantry.dev/host-labels': 'kubernetes.io/hostname,pool,zone', 'tenantry.dev/host-taints': null },
+    },
+    spec: { taints: [taint('mine')] },
+  })
+  assert.deepEqual(viewChange(nodeView(host(), view), shown(next)), {
+    metadata: {
+      labels: { pool: 'gpu', zone: null },
+      annotations: { 'tenantry.dev/host-labels': 'kubernetes.io/hostname,pool' },
+    },
+  })
+  assert.equal(viewChange(first, shown(first, {}, first['spec'] as object)), undefined)
+})
+
+test('what release 0.1.0 showed is not the tenant’s', () => {
+  const { annotations: _, ...metadata } = nodeView(host(), view).metadata
+  const old = { metadata: { ...metadata, annotations: { 'tenantry.dev/view': 'node' } }, spec: {} }
+  assert.equal(isMarked(old), false)
+})
+
+test('a heartbeat is no difference, a condition is', () => {
+  const beat = host({ conditions: [{ type: 'Ready', status: 'True', lastHeartbeatTime: '2' }] })
+  const down = host({ conditions: [{ type: 'Ready', status: 'False', lastHeartbeatTime: '2' }] })
+  const before = nodeView(host(), view)
+  assert.equal(statusChange(nodeView(beat, view), before), undefined)
+  assert.deepEqual(structuredClone(statusChange(nodeView(down, view), before)), {
+    conditions: nodeView(down, view)['status'].conditions,
+  })
+  assert.deepEqual(structuredClone(statusChange(before, { metadata: { name: 'node-1' } })), before['status'])
+  assert.deepEqual(
+    [isNews(host(), beat), isNews(host(), down), isNews(host(), host({}, { taints: [] }))],
+    [false, true, true],
+  )
+})
+
+test('only views are views', () => {
+  assert.equal(isView(nodeView(host(), view)), true)
+  assert.equal(isView({ metadata: { name: 'mine' } }), false)
+})

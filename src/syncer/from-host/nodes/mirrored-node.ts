@@ -1,0 +1,175 @@
+/**
+ * Node views: the host's nodes as a tenant sees them. A view says which labels and taints the host has given it, so that
+ * those that the tenant puts there itself are known: they stay, and act.
+ *
+ * They become node affinity by name on the host pod. A pod that waits for the host's scheduler is made anew there when
+ * they change. `NoExecute` taints drive pods away in the virtual cluster; the host's are the host's matter. With a
+ * DaemonSet a tenant sees every node that takes its pods.
+ */
+import { givenTaints, HOST_TAINTS, isGiven } from '../../../controllers/eviction/given.ts'
+import type { Node, Taint } from '../../../controllers/objects.ts'
+import { tolerates } from '../../../controllers/scheduler/node-affinity.ts'
+import { equalJson } from '../../../machinery/equality.ts'
+import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import { annotations, DOMAIN } from '../../identity.ts'
+import { keptTaints, matches, type HostRules } from '../../policy/host-rules.ts'
+import type { Walls } from '../../policy/isolation.ts'
+import { OWN_RESOURCES } from '../../../controllers/scheduler/own-resources.ts'
+import { mergeDiff } from '../../translate/merge-patch.ts'
+import { declaredOn, extendedOf, HOST_RESOURCES } from './resources.ts'
+
+/** Keys of the labels that a view has of the host, with commas between them. */
+const HOST_LABELS = `${DOMAIN}/host-labels`
+const CORDON = 'node.kubernetes.io/unschedulable'
+/**
+ * A cordon of the host. Pods of DaemonSets tolerate the usual taint; a tenant's would come back to a node that the operator
+ * is emptying.
+ */
+const CLOSED = `host.${DOMAIN}/unschedulable`
+/** Admission gives it to each new Node, until a kubelet says otherwise. */
+const NEW = 'node.kubernetes.io/not-ready'
+
+/** What decides about nodes. */
+export interface NodeRules {
+  readonly rules: HostRules
+  readonly walls: Walls
+}
+
+export function nodeView(host: KubeObject, { rules, walls }: NodeRules): KubeObject {
+  const labels: StringMap = {}
+  for (const [key, value] of Object.entries(host.metadata.labels ?? {}))
+    if (matches(rules.nodeLabels, key) && !key.startsWith(`${DOMAIN}/`)) labels[key] = value
+  const taints = taintsOf(host)
+    .filter((taint) => !tolerates(walls.tolerations as never, taint))
+    .map((taint) => (taint.key === CORDON ? { key: CLOSED, effect: 'NoSchedule' } : taint))
+  const extended = extendedOf(host)
+  return {
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: {
+      name: host.metadata.name!,
+      labels,
+      annotations: {
+        [annotations.view]: 'node',
+        [HOST_LABELS]: Object.keys(labels).sort().join(),
+        ...(taints.length > 0 && { [HOST_TAINTS]: givenTaints(taints) }),
+        ...(extended.length > 0 && { [HOST_RESOURCES]: extended.sort().join() }),
+      },
+    },
+    spec: taints.length > 0 ? { taints } : {},
+    status: nodeStatus(host),
+  }
+}
+
+/** The host's taints, a cordon included, whether or not a controller has made one of it. */
+function taintsOf(host: KubeObject): Taint[] {
+  const { taints = [], unschedulable } = (host['spec'] ?? {}) as { taints?: Taint[]; unschedulable?: boolean }
+  const cordoned = unschedulable === true && !taints.some(({ key }) => key === CORDON)
+  return cordoned ? [...taints, { key: CORDON, effect: 'NoSchedule' }] : taints
+}
+
+/** Whether new pods of the tenant can get to a node at all: its operator keeps it for nobody else. */
+export function isOpen(host: KubeObject, { rules, walls }: NodeRules): boolean {
+  const labels = host.metadata.labels ?? {}
+  for (const [key, value] of Object.entries(walls.nodeSelector ?? {})) if (labels[key] !== value) return false
+  return taintsOf(host).every(
+    (taint) =>
+      taint.effect === 'PreferNoSchedule' ||
+      // How a node is now says nothing of what it is for.
+      taint.key.startsWith('node.kubernetes.io/') ||
+      !matches(keptTaints(rules), taint.key) ||
+      tolerates(walls.tolerations as never, taint),
+  )
+}
+
+/** The labels that a tenant has put on a view. */
+export function ownLabels({ metadata }: KubeObject): StringMap {
+  const out: StringMap = {}
+  const listed = metadata.annotations?.[HOST_LABELS]
+  // Release 0.1.0 did not say which are the host's; the next look does.
+  if (listed === undefined) return out
+  const given = new Set(listed.split(','))
+  for (const [key, value] of Object.entries(metadata.labels ?? {})) if (!given.has(key)) out[key] = value
+  return out
+}
+
+/** The taints that a tenant has put on a view. */
+export function ownTaints(view: KubeObject): readonly Taint[] {
+  const taints: readonly Taint[] = view['spec']?.taints ?? []
+  return taints.filter((taint) => taint.key !== NEW && !isGiven(view as Node, taint))
+}
+
+/** Whether a tenant has made a view something of its own: then it is kept as long as the host has the node. */
+export function isMarked(view: KubeObject): boolean {
+  return (
+    view['spec']?.unschedulable === true ||
+    ownTaints(view).length > 0 ||
+    Object.keys(ownLabels(view)).length > 0 ||
+    declaredOn(view).length > 0
+  )
+}
+
+/** What makes a view what it should be beside its status, as a merge patch; `undefined`: nothing. */
+export function viewChange(desired: KubeObject, view: KubeObject): Record<string, unknown> | undefined {
+  const labels: Record<string, string | null> = {}
+  for (const [key, value] of Object.entries(desired.metadata.labels ?? {}))
+    if (view.metadata.labels?.[key] !== value) labels[key] = value
+  const own = ownLabels(view)
+  for (const key of Object.keys(view.metadata.labels ?? {}))
+    if (!Object.hasOwn(own, key) && !Object.hasOwn(desired.metadata.labels!, key)) labels[key] = null
+  const notes: Record<string, string | null> = {}
+  for (const key of [HOST_LABELS, HOST_TAINTS, HOST_RESOURCES, OWN_RESOURCES]) {
+    const [now, wanted] = [view.metadata.annotations?.[key], desired.metadata.annotations![key]]
+    if (now !== wanted) notes[key] = wanted ?? null
+  }
+  const given: readonly Taint[] = desired['spec'].taints ?? []
+  const taints = [...given, ...ownTaints(view).filter((own) => !given.some((taint) => isSame(taint, own)))]
+  const metadata = {
+    ...(Object.keys(labels).length > 0 && { labels }),
+    ...(Object.keys(notes).length > 0 && { annotations: notes }),
+  }
+  const spec = !equalJson(taints, view['spec']?.taints ?? []) && { taints: taints.length > 0 ? taints : null }
+  if (Object.keys(metadata).length === 0 && !spec) return undefined
+  return { metadata, ...(spec && { spec }) }
+}
+
+const isSame = (a: Taint, b: Taint): boolean => a.key === b.key && a.effect === b.effect
+
+/** The status that a tenant sees: without image lists, volumes and the kubelet's address. Heartbeat times do not count as changes. */
+function nodeStatus(host: KubeObject): Record<string, unknown> {
+  const { capacity, allocatable, conditions, addresses, nodeInfo } = host['status'] ?? {}
+  const out: Record<string, unknown> = {}
+  if (capacity !== undefined) out['capacity'] = capacity
+  if (allocatable !== undefined) out['allocatable'] = allocatable
+  if (conditions !== undefined) out['conditions'] = conditions
+  if (addresses !== undefined) out['addresses'] = addresses
+  if (nodeInfo !== undefined) out['nodeInfo'] = nodeInfo
+  return out
+}
+
+/** What makes the status of a tenant's Node what it should be, as a merge patch; `undefined`: nothing. */
+export function statusChange(desired: KubeObject, view: KubeObject): unknown {
+  const [wanted, now] = [desired['status'], pick(desired['status'], view['status'])]
+  return equalJson(withoutHeartbeats(wanted), withoutHeartbeats(now)) ? undefined : mergeDiff(now, wanted)
+}
+
+/** Whether a change of a host's node is one for tenants. */
+export function isNews(old: KubeObject, now: KubeObject): boolean {
+  return (
+    !equalJson(old.metadata.labels, now.metadata.labels) ||
+    !equalJson(old['spec'], now['spec']) ||
+    !equalJson(withoutHeartbeats(nodeStatus(old)), withoutHeartbeats(nodeStatus(now)))
+  )
+}
+
+function pick(like: Record<string, unknown>, from: Record<string, unknown> | undefined): Record<string, unknown> {
+  const out: Record<string, unknown> = {}
+  for (const key of Object.keys(like)) out[key] = from?.[key]
+  return out
+}
+
+function withoutHeartbeats(status: Record<string, unknown>): Record<string, unknown> {
+  const conditions = status['conditions'] as { lastHeartbeatTime?: string }[] | undefined
+  if (conditions === undefined) return status
+  return { ...status, conditions: conditions.map((c) => ({ ...c, lastHeartbeatTime: undefined })) }
+}

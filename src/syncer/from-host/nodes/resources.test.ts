@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import { tenantView } from '../../fixture.ts'
+import { declaredOn, extendedOf, withDeclared } from './resources.ts'
+import { isMarked, nodeView, statusChange, viewChange } from './mirrored-node.ts'
+
+const rules = tenantView()
+const NONE: ReadonlySet<string> = new Set()
+const host = (more: StringMap = {}): KubeObject => ({
+  metadata: { name: 'node-1' },
+  status: { capacity: { cpu: '4', ...more }, allocatable: { cpu: '3', ...more } },
+})
+const seen = (more: StringMap = {}): KubeObject => nodeView(host(more), rules)
+/** What the tenant makes of a view. */
+const declared = (view: KubeObject, capacity: StringMap, annotations: StringMap = {}): KubeObject => ({
+  ...view,
+  metadata: { ...view.metadata, annotations: { ...view.metadata.annotations, ...annotations } },
+  status: { ...view['status'], capacity: { ...view['status'].capacity, ...capacity } },
+})
+
+test('what a tenant declares lasts and can be given to pods; of the host’s it changes nothing', () => {
+  const view = declared(seen(), { 'example.com/seat': '5', cpu: '1000' })
+  assert.deepEqual(declaredOn(view), ['example.com/seat'])
+  assert.equal(isMarked(view), true)
+  const desired = withDeclared(seen(), view, NONE)
+  assert.deepEqual(structuredClone(statusChange(desired, view)), {
+    capacity: { cpu: '4' },
+    allocatable: { 'example.com/seat': '5' },
+  })
+  const noted = { metadata: { annotations: { 'tenantry.dev/own-resources': 'example.com/seat' } } }
+  assert.deepEqual(viewChange(desired, view), noted)
+})
+
+test('what is taken away is forgotten', () => {
+  const noted = { 'tenantry.dev/own-resources': 'example.com/seat' }
+  const before = withDeclared(seen(), declared(seen(), { 'example.com/seat': '5' }), NONE)
+  const { 'example.com/seat': _, ...capacity } = before['status'].capacity
+  const view = declared({ ...before, status: { ...before['status'], capacity } }, {}, noted)
+  const desired = withDeclared(seen(), view, NONE)
+  assert.deepEqual(structuredClone(statusChange(desired, view)), { allocatable: { 'example.com/seat': null } })
+  assert.deepEqual(viewChange(desired, view), { metadata: { annotations: { 'tenantry.dev/own-resources': null } } })
+})
+
+test('what the host has, or had, is not the tenant’s', () => {
+  const gpu = { 'example.com/gpu': '2' }
+  assert.deepEqual(extendedOf(host(gpu)), ['example.com/gpu'])
+  assert.deepEqual(declaredOn(declared(seen(gpu), { 'example.com/gpu': '9' })), [])
+  assert.deepEqual(structuredClone(statusChange(seen(), seen(gpu))), {
+    capacity: { 'example.com/gpu': null },
+    allocatable: { 'example.com/gpu': null },
+  })
+  const elsewhere = withDeclared(seen(), declared(seen(), gpu), new Set(['example.com/gpu']))
+  assert.deepEqual(elsewhere, seen(), 'another node of the host has it')
+})

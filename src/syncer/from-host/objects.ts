@@ -1,0 +1,165 @@
+/**
+ * Objects of the host that its operator shows in virtual clusters. Admission rejects changes to the mirrored parts
+ * (apiserver/admission/mirrored). An object of the tenant's own under the same name stays.
+ */
+import type { Client, Informer, Resource } from '../../client/contract.ts'
+import { resources } from '../../client/resources.ts'
+import { apiVersionOf, type KubeObject } from '../../machinery/object.ts'
+import { isReason } from '../../machinery/status.ts'
+import type { Tenant } from '../types.ts'
+import { mergeDiff } from '../translate/merge-patch.ts'
+import { OptionalInformer } from '../host/optional-informer.ts'
+import { annotations, SHOWN } from '../identity.ts'
+import { matches } from '../policy/host-rules.ts'
+import type { ShownRule } from '../policy/from-host-rules.ts'
+
+const LABEL = annotations.view
+const ROOT_CA = 'kube-root-ca.crt'
+
+export const isShownTo = ({ virtualCluster = '*/*' }: ShownRule, { namespace, name }: Tenant): boolean =>
+  matches([virtualCluster], `${namespace}/${name}`)
+
+interface Entry {
+  readonly rule: ShownRule
+  readonly resource: Resource
+  readonly informer: Informer
+}
+
+export class Shown {
+  readonly #entries: readonly Entry[]
+
+  constructor(host: Client, rules: readonly ShownRule[]) {
+    this.#entries = rules.map((rule) => {
+      const { namespace, selector: labelSelector = '' } = rule
+      const resource = resourceOf(rule)
+      const informer =
+        resource.group === ''
+          ? host.informer(resource, { namespace: namespace!, ...(labelSelector !== '' && { labelSelector }) })
+          : new OptionalInformer(host, resource, labelSelector)
+      return { rule, resource, informer }
+    })
+  }
+
+  async ready(): Promise<void> {
+    await Promise.all(this.#entries.map(({ informer }) => informer.ready()))
+  }
+
+  /** Looks again which kinds the host has. */
+  async look(): Promise<void> {
+    for (const { informer } of this.#entries) if (informer instanceof OptionalInformer) await informer.look()
+  }
+
+  /** Calls back when something else is to be shown. Returns the way to stop. */
+  onChange(handler: () => void): () => void {
+    const stops = this.#entries.map(({ informer }) => informer.onEvent(handler))
+    return () => stops.forEach((stop) => stop())
+  }
+
+  /** Makes what a virtual cluster shows what the host has. */
+  async sync(tenant: Tenant, hasNamespace: (name: string) => boolean): Promise<void> {
+    const { client } = tenant
+    for (const entries of Map.groupBy(this.#entries, ({ rule }) => rule.resource).values()) {
+      const { resource } = entries[0]!
+      const views = entries
+        .filter(({ rule }) => isShownTo(rule, tenant))
+        .flatMap((entry) => viewsOf(entry).filter(({ metadata }) => hasNamespace(metadata.namespace ?? '')))
+      const wanted = new Map(views.map((view) => [keyOf(view), view]))
+      const there = new Map(
+        (await shownIn(client, resource, wanted.size === 0)).map((object) => [keyOf(object), object]),
+      )
+      for (const [key, object] of there) if (!wanted.has(key)) await remove(client, resource, object)
+      for (const [key, view] of wanted) await show(client, resource, view, there.get(key))
+    }
+  }
+}
+
+/** @param idle whether nothing is to be shown: the virtual cluster may not have the kind then */
+async function shownIn(client: Client, resource: Resource, idle: boolean): Promise<readonly KubeObject[]> {
+  try {
+    return (await client.list(resource, { labelSelector: `${LABEL}=${SHOWN}` })).items
+  } catch (error) {
+    if (idle && isReason(error, 'NotFound')) return []
+    throw error
+  }
+}
+
+function resourceOf({ resource, kind = '', version = '', namespace }: ShownRule): Resource {
+  if (resource === 'configmaps') return resources.configmaps
+  if (resource === 'secrets') return resources.secrets
+  const dot = resource.indexOf('.')
+  const namespaced = namespace !== undefined
+  return { group: resource.slice(dot + 1), version, resource: resource.slice(0, dot), kind, namespaced }
+}
+
+function viewsOf({ rule, resource, informer }: Entry): KubeObject[] {
+  const { namespace, to = namespace } = rule
+  return (
+    informer
+      .list(namespace)
+      // Every cluster has these of its own.
+      .filter(({ metadata, type }) => metadata.name !== ROOT_CA && type !== 'kubernetes.io/service-account-token')
+      .map(({ metadata, ...body }) => ({
+        ...body,
+        apiVersion: apiVersionOf(resource),
+        kind: resource.kind,
+        metadata: {
+          name: metadata.name!,
+          ...(to !== undefined && { namespace: to }),
+          labels: { ...metadata.labels, [LABEL]: SHOWN },
+        },
+      }))
+  )
+}
+
+const keyOf = ({ metadata }: KubeObject): string => `${metadata.namespace ?? ''}/${metadata.name!}`
+const whereOf = ({ metadata }: KubeObject) =>
+  metadata.namespace === undefined ? {} : { namespace: metadata.namespace }
+
+async function show(
+  client: Client,
+  resource: Resource,
+  view: KubeObject,
+  there: KubeObject | undefined,
+): Promise<void> {
+  const where = whereOf(view)
+  const { status, ...whole } = view as KubeObject & { status?: object }
+  try {
+    let now = there
+    if (now === undefined) now = await client.create(resource, whole, where)
+    else {
+      const body = mergeDiff(bodyOf(now), bodyOf(whole)) as Record<string, unknown> | undefined
+      const { uid } = now.metadata
+      if (body !== undefined) {
+        const { labels, ...fields } = body
+        const patch = { ...fields, metadata: { uid, ...(labels !== undefined && { labels }) } }
+        now = await client.patch(resource, view.metadata.name!, { type: 'merge', body: patch }, where)
+      }
+    }
+    const change = status === undefined ? undefined : mergeDiff(now['status'] ?? {}, status)
+    if (change === undefined) return
+    const body = { metadata: { uid: now.metadata.uid }, status: change }
+    await client.patch(resource, view.metadata.name!, { type: 'merge', body }, { ...where, subresource: 'status' })
+  } catch (error) {
+    // What cannot be changed is made anew.
+    if (isReason(error, 'Invalid') && there !== undefined) {
+      await remove(client, resource, there)
+      return show(client, resource, view, undefined)
+    }
+    if (!isReason(error, 'AlreadyExists') && !isReason(error, 'Conflict')) throw error
+  }
+}
+
+/** All that is shown of an object, its labels included. */
+function bodyOf({ metadata, ...object }: KubeObject): Record<string, unknown> {
+  const body = Object.entries(object).filter(([field]) => !['apiVersion', 'kind', 'status'].includes(field))
+  return { ...Object.fromEntries(body), labels: metadata.labels }
+}
+
+async function remove(client: Client, resource: Resource, object: KubeObject): Promise<void> {
+  try {
+    const preconditions = { uid: object.metadata.uid! }
+    await client.delete(resource, object.metadata.name!, { ...whereOf(object), preconditions })
+  } catch (error) {
+    if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
+  }
+}

@@ -1,0 +1,53 @@
+/** What a tenant sees of the host's ranges of cluster IPs: ServiceCIDRs. Others that it makes itself stay, without effect. */
+import type { Client } from '../../client/contract.ts'
+import { resources } from '../../client/resources.ts'
+import { equalJson } from '../../machinery/equality.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import { isReason } from '../../machinery/status.ts'
+import { annotations } from '../identity.ts'
+import type { Cidrs } from './service-ranges.ts'
+
+/** Every cluster has one of this name. */
+const DEFAULT = 'kubernetes'
+const VIEW = 'host'
+
+/** Makes the tenant's views what the host has. */
+export async function syncRanges(client: Client, ranges: readonly Cidrs[]): Promise<void> {
+  const { items } = await client.list(resources.servicecidrs)
+  const known = new Map(items.map((object) => [object.metadata.name!, object]))
+  const wanted = new Map(ranges.map((cidrs, i) => [i === 0 ? DEFAULT : `${DEFAULT}-${i + 1}`, cidrs]))
+  for (const [name, object] of known) {
+    const shown = wanted.get(name)
+    if (shown === undefined ? !isView(object) : equalJson(object['spec'].cidrs, shown)) continue
+    if (name !== DEFAULT && !isView(object)) continue
+    // A ServiceCIDR does not change.
+    await client.delete(resources.servicecidrs, name, { preconditions: { uid: object.metadata.uid! } })
+    known.delete(name)
+  }
+  for (const [name, cidrs] of wanted) if (!known.has(name)) await show(client, name, cidrs)
+}
+
+const isView = ({ metadata }: KubeObject): boolean => metadata.annotations?.[annotations.view] === VIEW
+
+async function show(client: Client, name: string, cidrs: Cidrs): Promise<void> {
+  const object = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'ServiceCIDR',
+    metadata: { name, annotations: { [annotations.view]: VIEW } },
+    spec: { cidrs },
+  }
+  try {
+    const { metadata } = await client.create(resources.servicecidrs, object)
+    const ready = {
+      type: 'Ready',
+      status: 'True',
+      lastTransitionTime: metadata.creationTimestamp,
+      reason: '',
+      message: 'the host cluster gives addresses of it',
+    }
+    const body = { metadata: { uid: metadata.uid }, status: { conditions: [ready] } }
+    await client.patch(resources.servicecidrs, name, { type: 'merge', body }, { subresource: 'status' })
+  } catch (error) {
+    if (!isReason(error, 'AlreadyExists')) throw error
+  }
+}

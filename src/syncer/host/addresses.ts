@@ -1,0 +1,209 @@
+/**
+ * Where the host's pods, machines and Services are, for the walls around tenants' networks.
+ *
+ * Ranges are those that nodes are given for their pods, rounded up, so that a new node seldom changes a policy. Where a node
+ * has none, or pods are elsewhere, as with network plug-ins that give addresses themselves, every private range may have pods.
+ */
+import type { Client, Informer } from '../../client/contract.ts'
+import { resources } from '../../client/resources.ts'
+import { equalJson } from '../../machinery/equality.ts'
+import { contains, firstAddress, formatAddress, isInRange, parseAddress, spanning } from '../../machinery/ip.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import { isReason } from '../../machinery/status.ts'
+import { podAddresses } from '../policy/endpoint-addresses.ts'
+
+export interface HostAddresses {
+  /** Ranges in which pods are, the tenant's own and those of others. */
+  readonly pods: readonly string[]
+  /** In these ranges the addresses of machines: what comes in by a node port or load balancer may have one. */
+  readonly nodes: readonly string[]
+  /** Addresses of machines and API servers, and the ranges of Services. */
+  readonly own: readonly string[]
+}
+
+export const PRIVATE = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'] as const
+/** Bits that the whole network of a cluster's pods has at most, by what is usual. */
+const WIDTH = { IPv4: 16, IPv6: 56 } as const
+/** Nodes whose addresses one policy names: an object of the host has a largest size. */
+const MOST_NODES = 1000
+
+const whole = (address: string): string => `${address}/${address.includes(':') ? 128 : 32}`
+
+export interface Found {
+  readonly nodes: readonly KubeObject[]
+  /** Ranges of Services. */
+  readonly services: readonly string[]
+  /** Addresses of API servers. */
+  readonly servers: readonly string[]
+  /** Addresses of pods that are there. */
+  readonly pods: readonly string[]
+}
+
+export function hostAddresses({ nodes, services, servers, pods: there }: Found): HostAddresses {
+  const given = nodes.map(({ spec }) => (spec?.podCIDRs ?? [spec?.podCIDR ?? '']).filter(Boolean) as string[])
+  // A node that is new may have none yet.
+  const ranges = networks(given.flat())
+  const known = ranges.length > 0 && there.every((address) => ranges.some((range) => isInRange(address, range)))
+  const pods = known ? ranges : [...PRIVATE, ...ranges.filter((range) => !PRIVATE.some((one) => contains(one, range)))]
+  const machines = nodes
+    .flatMap(({ status }) => (status?.addresses ?? []) as { type: string; address: string }[])
+    .filter(({ type, address }) => type.endsWith('IP') && address !== '')
+    .map(({ address }) => whole(address))
+  const taken = new Set(there)
+  const gates = nodes.slice(0, MOST_NODES).flatMap((node, i) => [
+    ...listTunnelAddresses(node)
+      .filter((address) => !taken.has(address))
+      .map(whole),
+    // A node has the first address of its range, or that of the network itself, unless the plug-in ignores the range.
+    ...(known && !hasCalicoIpam(node) ? given[i]! : []).flatMap((range) => {
+      const block = pair(firstAddress(range))
+      const free = listAddresses(block).filter((address) => !taken.has(address))
+      return free.length === 2 ? [block] : free.map(whole)
+    }),
+  ])
+  return {
+    pods,
+    nodes: [...new Set([...machines.slice(0, MOST_NODES).filter((one) => !taken.has(one.split('/')[0]!)), ...gates])]
+      .filter((one) => pods.some((range) => contains(range, one)))
+      .sort(),
+    own: [...new Set([...machines, ...services, ...servers.map(whole)])].sort(),
+  }
+}
+
+/** Annotations in which Calico records the pod-pool addresses from which a node's own traffic reaches pods on other nodes. */
+const CALICO_TUNNEL_ANNOTATIONS = [
+  'IPv4IPIPTunnelAddr', 'IPv4VXLANTunnelAddr', 'IPv6VXLANTunnelAddr', 'IPv4WireguardInterfaceAddr', 'IPv6WireguardInterfaceAddr',
+].map((name) => `projectcalico.org/${name}`) // prettier-ignore
+
+function listTunnelAddresses({ metadata }: KubeObject): string[] {
+  return CALICO_TUNNEL_ANNOTATIONS.flatMap((key) => {
+    const address = parseAddress(metadata.annotations?.[key] ?? '')
+    return address === undefined ? [] : [formatAddress(address.bytes)]
+  })
+}
+
+/** Calico gives pods any address of its pool. With flannel beside it (Canal), addresses follow the node's range. */
+function hasCalicoIpam({ metadata }: KubeObject): boolean {
+  const keys = Object.keys(metadata.annotations ?? {})
+  return keys.some((key) => key.startsWith('projectcalico.org/')) && !keys.some((key) => key.startsWith('flannel.'))
+}
+
+const hasCilium = ({ status }: KubeObject): boolean =>
+  ((status?.conditions ?? []) as { reason?: string }[]).some(({ reason }) => reason === 'CiliumIsUp')
+
+/** The addresses of a block of one or two. */
+function listAddresses(block: string): string[] {
+  const [first] = block.split('/') as [string]
+  return /\/(?:31|127)$/.test(block) ? [first, firstAddress(block)] : [first]
+}
+
+/** An odd address and the one before it. */
+function pair(address: string): string {
+  const end = address.includes(':') ? 127 : 31
+  return spanning([`${address}/${end}`])
+}
+
+function networks(ranges: readonly string[]): string[] {
+  return (['IPv4', 'IPv6'] as const).flatMap((family) => {
+    const own = ranges.filter((range) => range.includes(':') === (family === 'IPv6'))
+    if (own.length === 0) return []
+    const network = spanning(own)
+    const [address, bits] = network.split('/') as [string, string]
+    return [spanning([`${address}/${Math.min(Number(bits), WIDTH[family])}`])]
+  })
+}
+
+export interface HostAddressBookOptions {
+  readonly client: Pick<Client, 'list'>
+  readonly nodes: Informer
+  /** Pods of tenants on the host. */
+  readonly pods: Informer
+  /** Ranges of the host's Services. */
+  ranges(): readonly string[]
+  /** Called when something has moved. */
+  onChange(): void
+  /** Logs a warning for the host's operator. */
+  warn(message: string): void
+}
+
+/** Those of one host, followed. */
+export class HostAddressBook {
+  readonly #options: HostAddressBookOptions
+  #servers: readonly string[] = []
+  #known: HostAddresses | undefined
+  /** The addresses in `nodes` of {@link now}. */
+  #opened: ReadonlySet<string> = new Set()
+  #hasWarned = false
+  readonly #stops: (() => void)[] = []
+
+  constructor(options: HostAddressBookOptions) {
+    this.#options = options
+  }
+
+  get now(): HostAddresses {
+    if (this.#known !== undefined) return this.#known
+    const { nodes, pods, ranges } = this.#options
+    this.#known = hostAddresses({
+      nodes: nodes.list(),
+      services: ranges(),
+      servers: this.#servers,
+      pods: pods.list().flatMap(podAddresses),
+    })
+    this.#opened = new Set(this.#known.nodes.flatMap(listAddresses))
+    return this.#known
+  }
+
+  /** Warns once where the network plug-in needs a setting for network isolation, which the manager cannot read. */
+  warnOfPlugin(): void {
+    if (this.#hasWarned || !this.#options.nodes.list().some(hasCilium)) return
+    this.#hasWarned = true
+    this.#options.warn(
+      'the host runs Cilium, which by default matches no node by ipBlock: virtual clusters with network isolation drop ' +
+        "traffic from other nodes, such as that of a host-network ingress controller, unless Cilium's policyCIDRMatchMode is nodes",
+    )
+  }
+
+  start(): void {
+    const { nodes, pods } = this.#options
+    const said = (node: KubeObject) => [
+      node['spec']?.podCIDRs,
+      node['status']?.addresses,
+      listTunnelAddresses(node),
+      hasCalicoIpam(node),
+    ]
+    this.#stops.push(
+      nodes.onEvent((event) => {
+        if (event.type !== 'update' || !equalJson(said(event.old), said(event.object))) this.#refresh()
+      }),
+      // An opened address that a pod gets is closed at once; the next scan opens it again after the pod has gone.
+      pods.onEvent((event) => {
+        if (this.#opened.size > 0 && podAddresses(event.object).some((address) => this.#opened.has(address)))
+          this.#refresh()
+      }),
+    )
+  }
+
+  stop(): void {
+    for (const stop of this.#stops.splice(0)) stop()
+  }
+
+  /** Looks where the host's API servers are. */
+  async look(): Promise<void> {
+    const where = { namespace: 'default', labelSelector: 'kubernetes.io/service-name=kubernetes' }
+    const slices = await this.#options.client.list(resources.endpointslices, where).catch((error: unknown) => {
+      // With rights in some namespaces only nobody tells.
+      if (isReason(error, 'Forbidden')) return { items: [] }
+      throw error
+    })
+    this.#servers = (slices.items as KubeObject[])
+      .flatMap((slice) => (slice['endpoints'] ?? []) as { addresses: string[] }[])
+      .flatMap(({ addresses }) => addresses)
+    this.#refresh()
+  }
+
+  #refresh(): void {
+    const before = this.#known
+    this.#known = undefined
+    if (before !== undefined && !equalJson(before, this.now)) this.#options.onChange()
+  }
+}

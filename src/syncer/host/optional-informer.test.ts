@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict'
+import { after, before, suite, test } from 'node:test'
+import { HttpsClient } from '../../client/https.ts'
+import { parseKubeconfig } from '../../client/kubeconfig.ts'
+import { createCluster, resources, type HostCluster, type KubeObject, type Resource } from '../../index.ts'
+import { eventually } from '../../../test/support/eventually.ts'
+import { Gateway } from '../../../test/support/gateway.ts'
+import { OptionalInformer } from './optional-informer.ts'
+
+const group = 'example.dev'
+const gadgets: Resource = { group, version: 'v1', resource: 'gadgets', kind: 'Gadget', namespaced: true }
+const definition: KubeObject = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: `gadgets.${group}` },
+  spec: {
+    group,
+    scope: 'Namespaced',
+    names: { kind: 'Gadget', plural: 'gadgets' },
+    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }],
+  },
+}
+const at = { namespace: 'default' }
+
+suite('kinds that a host may not have', () => {
+  let host: HostCluster
+  before(async () => void (host = await createCluster({ nodes: 0 })))
+  after(() => host[Symbol.asyncDispose]())
+
+  test('empty until the host serves it, and when it does no longer', async () => {
+    const informer = new OptionalInformer(host.client, gadgets, 'ours=yes')
+    const seen: string[] = []
+    informer.addIndex('name', ({ metadata }) => [metadata.name!])
+    informer.onEvent(({ type, object }) => void seen.push(`${type} ${object.metadata.name!}`))
+    await informer.ready()
+    assert.equal(informer.missing, 'the host cluster does not serve Gadget of example.dev/v1')
+    assert.deepEqual(informer.list(), [])
+
+    await host.client.create(resources.customresourcedefinitions, definition)
+    const gadget = { apiVersion: `${group}/v1`, kind: 'Gadget', metadata: { name: 'a', labels: { ours: 'yes' } } }
+    await eventually('it is served', () => host.client.create(gadgets, gadget, at))
+    await informer.look()
+    await informer.ready()
+    assert.equal(informer.missing, undefined)
+    assert.equal(informer.byIndex('name', 'a').length, 1)
+
+    await host.client.delete(resources.customresourcedefinitions, definition.metadata.name!)
+    await eventually('it is served no longer', async () => (await informer.look(), informer.missing !== undefined))
+    assert.deepEqual(informer.list(), [])
+    assert.deepEqual(seen, ['add a', 'delete a'])
+  })
+
+  test('a host that cannot say whether it has it is asked again', async () => {
+    await using gateway = new Gateway(host.kubeconfig)
+    await gateway.start()
+    let asked = 0
+    // More often than a client asks again by itself.
+    gateway.mishap = () => (++asked <= 5 ? { code: 502 } : undefined)
+    const client = new HttpsClient(parseKubeconfig(gateway.kubeconfig))
+    try {
+      const informer = new OptionalInformer(client, { ...gadgets, group: 'nobody.dev' }, 'ours=yes')
+      await informer.ready()
+      assert.equal(informer.missing, 'the host cluster does not serve Gadget of nobody.dev/v1')
+    } finally {
+      await client.close()
+    }
+  })
+
+  test('empty until there is a right to it', async () => {
+    await host.client.create(resources.serviceaccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'low' } }, at) // prettier-ignore
+    const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', metadata: {}, spec: {} }
+    const { status } = await host.client.create(resources.serviceaccounts, request, { ...at, name: 'low', subresource: 'token' }) // prettier-ignore
+    const { server, ca } = parseKubeconfig(host.kubeconfig)
+    const client = new HttpsClient({ server, ca: ca!, token: status.token as string })
+    try {
+      const informer = new OptionalInformer(client, resources.endpointslices, 'ours=yes')
+      await informer.ready()
+      assert.equal(
+        informer.missing,
+        'the operator of the host cluster has not given its manager the right to EndpointSlice of discovery.k8s.io',
+      )
+    } finally {
+      await client.close()
+    }
+  })
+})

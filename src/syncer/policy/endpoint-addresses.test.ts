@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict'
+import { after, before, suite, test } from 'node:test'
+import { createCluster, resources, type HostCluster } from '../../index.ts'
+import { Addresses, MOST_OUTSIDE } from './endpoint-addresses.ts'
+import { MANAGED_SELECTOR, MANAGER, annotations, labels } from '../identity.ts'
+
+const at = { namespace: 'default' }
+
+suite('addresses of endpoints', () => {
+  let host: HostCluster
+  let addresses: Addresses
+  let now = 0
+  let asked = 0
+
+  before(async () => {
+    host = await createCluster({ nodes: 0, controllers: 'none' })
+    const { client } = host
+    const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'n' }, spec: { podCIDR: '10.244.1.0/24', podCIDRs: ['10.244.1.0/24', 'fd01::/64'] } } // prettier-ignore
+    await client.create(resources.nodes, node)
+    const status = {
+      addresses: [
+        { type: 'InternalIP', address: '198.51.100.5' },
+        { type: 'Hostname', address: 'n' },
+      ],
+    }
+    await client.patch(resources.nodes, 'n', { type: 'merge', body: { status } }, { subresource: 'status' })
+    await client.create(
+      resources.serviceaccounts,
+      { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default' } },
+      at,
+    )
+    const pod = async (name: string, ips: string[], tenant?: string): Promise<void> => {
+      const own = tenant !== undefined && {
+        labels: { [labels.managedBy]: MANAGER, [labels.cluster]: tenant },
+        annotations: { [annotations.name]: name, [annotations.uid]: name, [annotations.namespace]: 'default' },
+      }
+      const body = {
+        apiVersion: 'v1',
+        kind: 'Pod',
+        metadata: { name, ...own },
+        spec: { containers: [{ name: 'c', image: 'c' }] },
+      }
+      await client.create(resources.pods, body, at)
+      const podIPs = ips.map((ip) => ({ ip }))
+      await client.patch(resources.pods, name, { type: 'merge', body: { status: { podIP: ips[0], podIPs } } }, { ...at, subresource: 'status' }) // prettier-ignore
+    }
+    await pod('mine', ['10.244.1.7', 'fd01::7'], 'me')
+    await pod('other', ['10.50.0.8'], 'you')
+    await pod('the-hosts', ['10.50.0.9', 'fd02::9'])
+    const pods = client.informer(resources.pods, { labelSelector: MANAGED_SELECTOR })
+    const nodes = client.informer(resources.nodes)
+    await Promise.all([pods.ready(), nodes.ready()])
+    addresses = new Addresses({
+      client: { list: (...args) => (asked++, client.list(...args)) },
+      nodes,
+      pods,
+      ranges: () => ['10.96.0.0/16', 'fd00::/112'],
+      outside: ['192.0.2.0/24', '2001:db8::/32', 'fd02::/64', '10.50.0.0/16', '198.51.0.0/16'],
+      steady: () => now,
+    })
+  })
+  after(() => host[Symbol.asyncDispose]())
+
+  const refusal = async (address: string): Promise<string | undefined> => {
+    await addresses.look('me', [address])
+    return addresses.refusal('me', address)
+  }
+
+  test('own pods and what is outside', async () => {
+    for (const address of ['10.244.1.7', 'fd01::7', 'fd01:0:0::7', '192.0.2.10', '2001:db8::1', '10.50.0.10'])
+      assert.equal(await refusal(address), undefined, address)
+  })
+
+  test('not the host, its Services, and pods of others', async () => {
+    const refused: Record<string, RegExp> = {
+      // A multicast address of examples.
+      '233.252.0.1': /multicast/,
+      '198.51.100.5': /machine of the host/,
+      // Gateways make the IPv4 address of it.
+      '64:ff9b::198.51.100.5': /machine of the host/,
+      '10.244.1.8': /pod network/,
+      'fd01::8': /pod network/,
+      '10.96.0.1': /range of Services/,
+      'fd00::1': /range of Services/,
+      '64:ff9b::10.96.0.1': /range of Services/,
+      '10.50.0.8': /pod of somebody else/,
+      '10.50.0.9': /pod of somebody else/,
+      // The host finds pods by their first address only.
+      'fd02::9': /pod of somebody else/,
+      '203.0.113.1': /operator allows pods of yours, and addresses in 192\.0\.2\.0\/24, /,
+      'db.example': /no IP address/,
+    }
+    for (const [address, why] of Object.entries(refused)) assert.match((await refusal(address)) ?? 'none', why, address)
+  })
+
+  test('the host is asked once for an address, and again after a while', async () => {
+    await refusal('192.0.2.77')
+    const before = asked
+    await refusal('192.0.2.77')
+    assert.equal(asked, before)
+    now += 3_600_000
+    await refusal('192.0.2.77')
+    assert.ok(asked > before)
+  })
+
+  test('a tenant may have many addresses outside, not any number', async () => {
+    addresses.forget('me')
+    const many = Array.from({ length: MOST_OUTSIDE + 1 }, (_, i) => `198.51.${101 + (i >> 8)}.${i & 255}`)
+    await addresses.look('me', many)
+    assert.equal(addresses.refusal('me', many[0]!), undefined)
+    assert.match(addresses.refusal('me', many.at(-1)!)!, /more than 256/)
+    await addresses.look('you', many.slice(-1))
+    assert.equal(addresses.refusal('you', many.at(-1)!), undefined)
+  })
+})

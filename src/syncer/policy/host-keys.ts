@@ -1,0 +1,47 @@
+/** Label and annotation keys by which software on the host takes over an object or configures a container runtime. */
+import { matches, type HostRules } from './host-rules.ts'
+
+/** Domains, with their subdomains, under which deployment tools record which objects they adopt and prune. */
+const OWNERSHIP_DOMAINS: readonly string[] = [
+  'argocd.argoproj.io', 'fluxcd.io', 'fluxcd.controlplane.io', 'meta.helm.sh', 'k14s.io', 'carvel.dev', 'objectset.rio.cattle.io',
+  'fleet.cattle.io', 'applyset.kubernetes.io', 'applyset.k8s.io', 'addonmanager.kubernetes.io', 'configmanagement.gke.io',
+  'configsync.gke.io', 'config.k8s.io', 'cli-utils.sigs.k8s.io', 'tanka.dev', 'kubecfg.ksonnet.io', 'qbec.io', 'kluctl.io',
+  'timoni.sh', 'werf.io', 'skaffold.dev', 'spinnaker.io', 'pipecd.dev', 'app.oam.dev', 'projectsveltos.io',
+  'apps.open-cluster-management.io', 'resources.gardener.cloud',
+] // prettier-ignore
+const OWNERSHIP_KEYS: ReadonlySet<string> = new Set([
+  'app.kubernetes.io/instance',
+  'app.kubernetes.io/managed-by',
+  'kubectl.kubernetes.io/last-applied-configuration',
+])
+
+/** Domains of annotations that container runtimes and their plug-ins read. Most of their keys have dots and no slash instead. */
+const RUNTIME_DOMAINS: readonly string[] = [
+  'cdi.k8s.io', 'crio.io', 'nri.io', 'resources.beta.kubernetes.io', 'module.wasm.image', 'containerd.io', 'gvisor.dev',
+  'katacontainers.io',
+] // prettier-ignore
+
+/** Compiles a test for keys whose prefix is one of the domains or a subdomain. Every label of every pod passes it. */
+function compileDomains(domains: readonly string[]): RegExp {
+  return new RegExp(`(?:^|\\.)(?:${domains.join('|').replaceAll('.', '\\.')})/`)
+}
+
+const OWNERSHIP = compileDomains(OWNERSHIP_DOMAINS)
+const RUNTIME = compileDomains(RUNTIME_DOMAINS)
+
+/** Whether a GitOps or deployment tool on the host would count an object with this label or annotation as its own. */
+export function isOwnershipKey(key: string): boolean {
+  return key.includes('/') && (OWNERSHIP_KEYS.has(key) || OWNERSHIP.test(key))
+}
+
+/** Kata, gVisor, CRI-O, containerd, crun and runc use reverse domain names, such as `io.katacontainers.config_path`. */
+const mayConfigureRuntime = (key: string): boolean => (key.includes('/') ? RUNTIME.test(key) : key.includes('.'))
+
+const isCatchAll = (pattern: string): boolean => pattern === '*' || pattern === '*/*'
+
+/** Whether the rule `annotations` allows a key. Runtime and ownership keys need a pattern that is no catch-all. */
+export function isAllowedAnnotation({ annotations }: Pick<HostRules, 'annotations'>, key: string): boolean {
+  if (!matches(annotations, key)) return false
+  if (!mayConfigureRuntime(key) && !isOwnershipKey(key)) return true
+  return annotations.some((pattern) => !isCatchAll(pattern) && matches([pattern], key))
+}

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { checkRules, defaultRules, matches } from './host-rules.ts'
+
+const cases: readonly [string, string, boolean][] = [
+  ['app', 'app', true],
+  ['app', 'apps', false],
+  ['*', 'note', true],
+  ['*', 'example.com/note', false],
+  ['example.com/*', 'example.com/note', true],
+  ['example.com/*', 'example.com/', true],
+  ['example.com/*', 'a.example.com/note', false],
+  ['*.example.com/*', 'a.b.example.com/note', true],
+  ['*.example.com/*', 'example.com/note', false],
+  ['example.com/a-*-z', 'example.com/a-b-z', true],
+  ['example.com/a-*-z', 'example.com/a-z', false],
+  ['a*b*c', 'abbc', true],
+  ['a*b*c', 'acb', false],
+  ['aa*aa', 'aaa', false],
+]
+for (const [pattern, key, expected] of cases)
+  test(`${pattern} ${expected ? 'is' : 'is not'} ${key}`, () => assert.equal(matches([pattern], key), expected))
+
+test('the defaults let nothing through that steers networks, meshes, autoscalers or replicators', () => {
+  for (const key of [
+    'k8s.v1.cni.cncf.io/networks',
+    'sidecar.istio.io/inject',
+    'linkerd.io/inject',
+    'cluster-autoscaler.kubernetes.io/safe-to-evict',
+    'service.beta.kubernetes.io/aws-load-balancer-security-groups',
+    'external-dns.alpha.kubernetes.io/hostname',
+    'replicator.v1.mittwald.de/replicate-from',
+    'kubectl.kubernetes.io/last-applied-configuration',
+  ])
+    assert.equal(matches(defaultRules.annotations, key), false, key)
+})
+
+test('rules that somebody wrote are checked', () => {
+  const rules = { ingressClasses: ['public'], exclusiveHosts: true, endpoints: ['10.0.0.0/8'], serviceAccount: 'pods' }
+  assert.equal(checkRules(rules), rules)
+  assert.equal(checkRules(defaultRules), defaultRules)
+  for (const [wrong, why] of [
+    [null, /rules are an object/],
+    [{ ingressClass: [] }, /there is no rule ingressClass; there are .*ingressClasses/],
+    [{ toString: [] }, /there is no rule toString/],
+    [{ ingressClasses: 'public' }, /ingressClasses is a list of texts/],
+    [{ exclusiveHosts: 'yes' }, /exclusiveHosts is true or false/],
+    [{ endpoints: ['10.0.0.0'] }, /endpoints: "10\.0\.0\.0" is no address range/],
+  ] as const)
+    assert.throws(() => checkRules(wrong), why)
+})
+
+test('the manual has every rule, and no other', () => {
+  const manual = readFileSync(join(import.meta.dirname, '../../../docs/reference/host-rules.md'), 'utf8')
+  const listed = [...manual.matchAll(/^\| `(\w+)` \|/gm)].map(([, name]) => name!)
+  assert.deepEqual(listed.toSorted(), [...Object.keys(defaultRules), 'serviceAccount'].toSorted())
+})

@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { defaultPlugins } from '../../apiserver/admission/plugins.ts'
+import { call, pod, refusalOf, testCluster } from '../../apiserver/registry/fixture.ts'
+import { defaultRules } from './host-rules.ts'
+import { guardOf } from './isolation.ts'
+
+test('what breaks the walls is refused; what is not offered waits, and who makes it is warned', async () => {
+  const guard = guardOf({ walls: { podSecurity: 'baseline' }, rules: defaultRules })
+  const cluster = await testCluster({ plugins: defaultPlugins({ podGuard: () => guard }) })
+  assert.match(await refusalOf(cluster.create('v1/pods', pod('agent', 'default', { hostPID: true }))), /PodSecurity/)
+  const warnings: string[] = []
+  const volumes = [{ name: 'v', csi: { driver: 'secrets.example' } }]
+  await cluster.create('v1/pods', pod('reader', 'default', { volumes }), { ...call, warnings })
+  assert.deepEqual(warnings, [
+    "the pod waits: spec.volumes[0] is an inline volume of the CSI driver secrets.example, which the host's operator does not offer (rule csiDrivers); none is",
+  ])
+})
+
+test('a pod counts with what the classes take that are offered', () => {
+  const rules = { ...defaultRules, runtimeClasses: ['kata-*'] }
+  const overheads = { gvisor: {}, 'kata-fc': { cpu: '250m' }, runc: { cpu: '1' } }
+  const { allowance } = guardOf({ walls: { podSecurity: 'baseline', runtimeClass: 'gvisor' }, rules, overheads })
+  assert.deepEqual(allowance!.overheads, { gvisor: {}, 'kata-fc': { cpu: '250m' } })
+})

@@ -1,0 +1,157 @@
+import assert from 'node:assert/strict'
+import { suite, test } from 'node:test'
+import type { KubeObject } from '../../machinery/object.ts'
+import { tenantView } from '../fixture.ts'
+import { networkPolicies, WALL_POLICIES, wallPolicy, type PolicySpec } from '../resources/network-policy.ts'
+import { hostAddresses } from '../host/addresses.ts'
+import type { NetworkWall } from './network-isolation.ts'
+import { allows, type Connection, type ModelPod } from '../resources/network-policy-fixture.ts'
+
+const nodes = [
+  { podCIDRs: ['10.244.0.0/24'], address: '192.0.2.10' },
+  { podCIDRs: ['10.244.7.0/24'], address: '192.0.2.11' },
+].map(({ podCIDRs, address }) => ({
+  metadata: {},
+  spec: { podCIDRs },
+  status: {
+    addresses: [
+      { type: 'InternalIP', address },
+      { type: 'Hostname', address: 'node' },
+    ],
+  },
+}))
+const found = { nodes, services: ['10.96.0.0/12'], servers: ['203.0.113.9'], pods: ['10.244.7.5'] }
+
+suite('where the host is', () => {
+  test('pods are in one network, as wide as is usual', () => {
+    const { pods, nodes: gates, own } = hostAddresses(found)
+    assert.deepEqual(pods, ['10.244.0.0/16'])
+    assert.deepEqual(gates, ['10.244.0.0/31', '10.244.7.0/31'])
+    assert.deepEqual(own, ['10.96.0.0/12', '192.0.2.10/32', '192.0.2.11/32', '203.0.113.9/32'])
+  })
+
+  test('pods elsewhere than nodes say can be in every private network', () => {
+    const { pods } = hostAddresses({ ...found, pods: ['10.0.3.4'] })
+    assert.ok(pods.includes('10.0.0.0/8') && pods.includes('fc00::/7'))
+    assert.ok(hostAddresses({ ...found, nodes: [] }).pods.includes('192.168.0.0/16'))
+  })
+
+  test('both families have a network', () => {
+    const both = [{ metadata: {}, spec: { podCIDRs: ['10.244.0.0/24', 'fd00:10:244::/64'] } }]
+    assert.deepEqual(hostAddresses({ ...found, nodes: both }).pods, ['10.244.0.0/16', 'fd00:10:244::/56'])
+  })
+})
+
+suite('a wall around the network', () => {
+  const ports = [{ name: 'web', protocol: 'TCP', port: 8080 }]
+  const pod = (labels: Record<string, string>): ModelPod => ({ namespace: 'shop', labels, ip: '10.244.0.9', ports })
+
+  interface Story {
+    readonly way?: 'to' | 'from'
+    readonly port?: number
+    /** Policies of the tenant. */
+    readonly own?: readonly PolicySpec[]
+    /** Whether there is one that the host has not. */
+    readonly lost?: boolean
+  }
+
+  /** Whether a pod of the tenant reaches an address, or is reached from there, with policies of its own. */
+  const passes = (
+    wall: NetworkWall,
+    address: string,
+    { way = 'to', port = 443, own = [], lost = false }: Story = {},
+  ): boolean => {
+    const view = tenantView({ walls: { networkPolicy: wall }, hostAddresses: hostAddresses(found), servers: [dns] })
+    const names = Object.keys(WALL_POLICIES) as (keyof typeof WALL_POLICIES)[]
+    const all = [
+      ...names.map((name) => wallPolicy('shop', name, 'u')),
+      ...own.map((spec) => ({ kind: 'NetworkPolicy', metadata: { name: 'p', namespace: 'shop' }, spec })),
+    ]
+    const policies = all.map((policy) => ({
+      namespace: 'shop',
+      spec: (networkPolicies.toHost(policy, view) as { object: KubeObject }).object['spec'] as PolicySpec,
+    }))
+    const policed = own.length > 0 || lost ? 'both' : 'none'
+    const me = pod({ 'tenantry.dev/cluster-uid': view.tenant.uid, 'tenantry.dev/policies': policed })
+    const there = { ip: address }
+    const ends = way === 'to' ? { from: me, to: there } : { from: there, to: me }
+    const connection: Connection = { ...ends, protocol: 'TCP', port }
+    return allows({ namespaces: { shop: {} }, policies }, connection)
+  }
+  const dns = {
+    answers: 'dns',
+    protocol: 'UDP',
+    portName: 'dns',
+    clusterIPs: ['10.96.0.21'],
+    addresses: ['192.0.2.10'],
+    port: 40_002,
+  } as const
+
+  test('the world is open, the host and its neighbourhood are closed', () => {
+    for (const address of ['198.51.100.7', '8.8.8.8', '2001:db8::7']) assert.equal(passes({}, address), true, address)
+    for (const address of [
+      '10.244.0.20', // a pod
+      '10.96.0.1', // the host's API server as a Service
+      '203.0.113.9', // and as it is
+      '192.0.2.11', // a node
+      '169.254.169.254', // the metadata service of a cloud
+      'fe80::1',
+      '127.0.0.1',
+      '10.0.0.5',
+      '172.20.0.5',
+      '192.168.1.1',
+      'fd00::5',
+    ])
+      assert.equal(passes({}, address), false, address)
+  })
+
+  test('who is outside gets in, also by way of a node; pods of others do not', () => {
+    for (const address of ['198.51.100.7', '192.168.1.1', '192.0.2.11', '10.244.7.1', '10.244.7.0'])
+      assert.equal(passes({}, address, { way: 'from' }), true, address)
+    assert.equal(passes({}, '10.244.7.2', { way: 'from' }), false)
+  })
+
+  test('the operator closes the world, or opens a part of what is closed', () => {
+    assert.equal(passes({ publicEgress: { enabled: false } }, '198.51.100.7'), false)
+    const some = { publicEgress: { cidr: '198.51.100.0/24', except: ['198.51.100.128/25'] } }
+    assert.deepEqual(
+      ['198.51.100.7', '198.51.100.200', '8.8.8.8'].map((address) => passes(some, address)),
+      [true, false, false],
+    )
+    const database = { egress: [{ to: [{ ipBlock: { cidr: '10.20.0.0/16' } }], ports: [{ port: 5432 }] }] }
+    assert.equal(passes(database, '10.20.0.5', { port: 5432 }), true)
+    assert.equal(passes(database, '10.20.0.5', { port: 22 }), false)
+    const monitor = { ingress: [{ from: [{ ipBlock: { cidr: '10.244.9.9/32' } }] }] }
+    assert.equal(passes(monitor, '10.244.9.9', { way: 'from' }), true)
+  })
+
+  test('no policy of the tenant opens more', () => {
+    const own = (egress: PolicySpec['egress']) => [{ podSelector: {}, policyTypes: ['Egress'], egress: egress! }]
+    const everything = [
+      own([{}]),
+      own([{ to: [{ ipBlock: { cidr: '0.0.0.0/0' } }] }]),
+      own([{ to: [{ ipBlock: { cidr: '169.254.169.254/32' } }, { ipBlock: { cidr: '10.0.0.0/8' } }] }]),
+      own([{ to: [{ ipBlock: { cidr: '203.0.113.9/32' } }], ports: [{ port: 1, endPort: 65535 }] }]),
+      own([{ to: [{ namespaceSelector: {} }] }, { ports: [{ port: 443 }] }]),
+    ]
+    for (const policies of everything)
+      for (const address of ['169.254.169.254', '10.96.0.1', '203.0.113.9', '10.244.0.20', '192.0.2.11'])
+        assert.equal(passes({}, address, { own: policies }), false, `${address} ${JSON.stringify(policies)}`)
+  })
+
+  test('a policy that does not get to the host opens nothing', () => {
+    assert.equal(passes({}, '198.51.100.7', { lost: true }), false)
+    assert.equal(passes({}, '10.244.7.2', { way: 'from', lost: true }), false)
+  })
+
+  test('what a tenant lets through is what both let through', () => {
+    const wall = { egress: [{ to: [{ ipBlock: { cidr: '10.20.0.0/16' } }], ports: [{ port: 5000, endPort: 6000 }] }] }
+    const egress = [{ to: [{ ipBlock: { cidr: '10.20.1.0/24' } }], ports: [{ port: 5400, endPort: 7000 }] }]
+    const own = [{ podSelector: {}, policyTypes: ['Egress'], egress }]
+    const at = (address: string, port: number) => passes(wall, address, { port, own })
+    assert.deepEqual(
+      [at('10.20.1.5', 5432), at('10.20.1.5', 5300), at('10.20.1.5', 6500), at('10.20.2.5', 5432), at('8.8.8.8', 443)],
+      [true, false, false, false, false],
+    )
+  })
+})

@@ -1,0 +1,90 @@
+/**
+ * What a tenant's pod may not ask of the host: what breaks its Pod Security Standard, and what is of the host's objects.
+ * Always enforced here, because tenants do not trust each other and the host's own admission may be off.
+ */
+import type { KubeObject } from '../../machinery/object.ts'
+import { evaluate } from '../../machinery/podsecurity/evaluate.ts'
+import type { Level } from '../../machinery/podsecurity/policy.ts'
+import { refusedIn, type Fields } from './fields.ts'
+import { POD_FIELDS } from '../resources/pod/fields.ts'
+
+const CAPABILITIES = new Set([
+  'AUDIT_WRITE', 'CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE',
+  'SETFCAP', 'SETGID', 'SETPCAP', 'SETUID', 'SYS_CHROOT',
+]) // prettier-ignore
+const SYSCTLS = new Set([
+  'kernel.shm_rmid_forced', 'net.ipv4.ip_local_port_range', 'net.ipv4.ip_unprivileged_port_start', 'net.ipv4.tcp_syncookies',
+  'net.ipv4.ping_group_range', 'net.ipv4.ip_local_reserved_ports', 'net.ipv4.tcp_keepalive_time', 'net.ipv4.tcp_fin_timeout',
+  'net.ipv4.tcp_keepalive_intvl', 'net.ipv4.tcp_keepalive_probes', 'net.ipv4.tcp_rmem', 'net.ipv4.tcp_wmem',
+  'net.ipv4.tcp_slow_start_after_idle', 'net.ipv4.tcp_notsent_lowat',
+]) // prettier-ignore
+const SELINUX_TYPES = new Set(['', 'container_t', 'container_init_t', 'container_kvm_t', 'container_engine_t'])
+/** Fields that open the node itself: pods of those who are trusted with nodes may have them. */
+const OF_THE_NODE = new Set([
+  'hostNetwork', 'hostPID', 'hostIPC', 'hostPath', 'hostPort', 'host', 'privileged', 'hostProcess', 'user', 'role',
+]) // prettier-ignore
+const POD_SPEC = 'io.k8s.api.core.v1.PodSpec'
+const refused = refusedIn(POD_FIELDS, POD_SPEC)
+const refusedToTrusted = refusedIn(without(POD_FIELDS, OF_THE_NODE), POD_SPEC)
+
+/**
+ * Why a pod may not run on the host; empty when it may. Each reason names the field.
+ *
+ * @param level the standard that it has to keep to
+ */
+export function violations(pod: KubeObject, level: Level = 'baseline'): string[] {
+  const spec = pod['spec'] as KubeObject['spec']
+  if (level === 'privileged') return refusedToTrusted(spec, 'spec')
+  const out = refused(spec, 'spec')
+  if (spec.securityContext !== undefined) podContext(spec.securityContext, out)
+  for (const list of ['initContainers', 'containers', 'ephemeralContainers'] as const) {
+    for (const [i, container] of (spec[list] ?? []).entries()) containerRules(container, `spec.${list}[${i}]`, out)
+  }
+  for (const key of Object.keys(pod.metadata.annotations ?? {})) {
+    if (
+      key.startsWith('container.apparmor.security.beta.kubernetes.io/') &&
+      pod.metadata.annotations![key] === 'unconfined'
+    ) {
+      out.push(`annotation ${key} is unconfined`)
+    }
+  }
+  // The standard has the last word: what it forbids is refused also where nothing above names the field.
+  if (out.length === 0)
+    for (const { reason, detail } of evaluate({ level, minor: Infinity }, pod)) out.push(`${reason} (${detail})`)
+  return out
+}
+
+/** The same fields, with these refused no more. */
+function without(fields: Fields, names: ReadonlySet<string>): Fields {
+  const entries = Object.entries(fields).map(([type, columns]) => {
+    const left = Object.entries(columns.refused ?? {}).filter(([name]) => !names.has(name))
+    const free = Object.keys(columns.refused ?? {}).filter((name) => names.has(name))
+    const carried = [columns.carried ?? '', ...free].join(' ').trim()
+    return [type, { ...columns, carried, refused: Object.fromEntries(left) }] as const
+  })
+  return Object.fromEntries(entries)
+}
+
+function podContext(context: KubeObject['securityContext'], out: string[]): void {
+  profiles(context, 'spec.securityContext', out)
+  for (const sysctl of context.sysctls ?? [])
+    if (!SYSCTLS.has(sysctl.name)) out.push(`sysctl ${sysctl.name} is not a safe one`)
+}
+
+function containerRules(container: KubeObject['container'], path: string, out: string[]): void {
+  const context = container.securityContext
+  if (context === undefined) return
+  profiles(context, `${path}.securityContext`, out)
+  if (context.procMount !== undefined && context.procMount !== 'Default')
+    out.push(`${path}.securityContext.procMount is ${context.procMount}`)
+  for (const capability of context.capabilities?.add ?? []) {
+    if (!CAPABILITIES.has(capability)) out.push(`${path} adds capability ${capability}`)
+  }
+}
+
+function profiles(context: KubeObject['securityContext'], path: string, out: string[]): void {
+  if (context.seccompProfile?.type === 'Unconfined') out.push(`${path}.seccompProfile is Unconfined`)
+  if (context.appArmorProfile?.type === 'Unconfined') out.push(`${path}.appArmorProfile is Unconfined`)
+  const type = context.seLinuxOptions?.type ?? ''
+  if (!SELINUX_TYPES.has(type)) out.push(`${path}.seLinuxOptions.type is ${type}`)
+}

@@ -1,0 +1,118 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { KubeObject } from '../../machinery/object.ts'
+import { tenantView } from '../fixture.ts'
+import { checkRules } from '../policy/host-rules.ts'
+import { kindsOf, type SyncedKind } from './registry.ts'
+
+const customResources = {
+  'issuers.example.com': { kind: 'Issuer', version: 'v1' },
+  'certificates.example.com': {
+    kind: 'Certificate',
+    version: 'v1',
+    reads: { 'spec.issuerRef.name': 'issuers.example.com', 'spec.keys.ref.name': 'Secret', 'spec.service': 'Service' },
+    makes: { 'spec.secretName': 'Secret' },
+    shared: ['letsencrypt*', 'platform/root'],
+  },
+}
+const kinds = kindsOf({ customResources })
+const certificates = kinds.of('certificates.example.com' as SyncedKind)
+const certificate = (spec: object): KubeObject => ({
+  apiVersion: 'example.com/v1',
+  kind: 'Certificate',
+  metadata: { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1' },
+  spec,
+  status: { ready: true },
+})
+const view = tenantView({ mode: 'single', rules: { customResources } })
+const { placement } = view.tenant
+const carried = (spec: object): KubeObject['spec'] => {
+  const answer = certificates.toHost(certificate(spec), view)
+  return 'object' in answer ? answer.object['spec'] : answer
+}
+
+test('names that the rule knows are translated, all else stays', () => {
+  const spec = {
+    hosts: ['a'],
+    secretName: 'tls',
+    service: 'web',
+    issuerRef: { name: 'own', kind: 'Issuer' },
+    keys: [{ ref: { name: 'k1' } }, { ref: { name: 'k2', namespace: 'other' } }, { other: 1 }],
+  }
+  assert.deepEqual(carried(spec), {
+    hosts: ['a'],
+    secretName: placement.made('shop', 'tls'),
+    service: placement.name('shop', 'web'),
+    issuerRef: { name: placement.name('shop', 'own'), kind: 'Issuer' },
+    keys: [
+      { ref: { name: placement.sealed('shop', 'k1') } },
+      { ref: { name: placement.sealed('other', 'k2'), namespace: placement.namespace('other') } },
+      { other: 1 },
+    ],
+  })
+  assert.deepEqual(certificates.uses!(certificate(spec), view), ['Secret/shop/k1', 'Secret/other/k2'])
+})
+
+test('what has no namespace cannot name what has one without saying in which', () => {
+  const rules = {
+    'stores.example.com': { kind: 'Store', version: 'v1', scope: 'Cluster', reads: { 'spec.name': 'Secret' } },
+  } as const
+  const stores = kindsOf({ customResources: rules }).of('stores.example.com' as SyncedKind)
+  const store = { metadata: { name: 's', uid: 'u', resourceVersion: '1' }, spec: { name: 'k' } }
+  assert.deepEqual(stores.toHost(store, tenantView({ rules: { customResources: rules } })), {
+    absent: 'spec.name k is a Secret without a namespace: say in which it is',
+  })
+  assert.deepEqual(stores.uses!(store, view), [])
+})
+
+test('objects of the host are named only where they are shared', () => {
+  const issuerRef = (name: string, kind = 'ClusterIssuer') => ({ issuerRef: { name, kind } })
+  assert.deepEqual(carried(issuerRef('letsencrypt-prod')), issuerRef('letsencrypt-prod'))
+  assert.deepEqual(carried(issuerRef('corporate')), {
+    absent: "spec.issuerRef.name corporate is no ClusterIssuer that the host's operator shares",
+  })
+  const key = (name: string, namespace: string) => ({ keys: [{ ref: { name, namespace } }] })
+  assert.deepEqual(carried(key('root', 'platform')), key('root', 'platform'))
+  assert.notDeepEqual(carried(key('letsencrypt', 'another-tenant')), key('letsencrypt', 'another-tenant'))
+})
+
+test('a kind can be for some virtual clusters only', () => {
+  const only = (virtualClusters: string[]) => {
+    const rules = { customResources: { 'issuers.example.com': { kind: 'Issuer', version: 'v1', virtualClusters } } }
+    return kindsOf(rules)
+      .of('issuers.example.com' as SyncedKind)
+      .toHost(certificate({}), view)
+  }
+  assert.ok('object' in only(['team/*']))
+  assert.deepEqual(only(['team/other']), {
+    absent: "the host's operator does not offer Issuer of example.com to this virtual cluster",
+  })
+})
+
+test('events find the kind by its group', () => {
+  assert.equal(kinds.named({ apiVersion: 'example.com/v1', kind: 'Certificate' }), 'certificates.example.com')
+  assert.equal(kinds.named({ apiVersion: 'other.com/v1', kind: 'Certificate' }), undefined)
+  assert.equal(kinds.named({ apiVersion: 'v1', kind: 'Pod' }), 'Pod')
+})
+
+test('rules that somebody wrote are checked', () => {
+  assert.ok(checkRules({ customResources, fromHost: [{ resource: 'configmaps', namespace: 'platform' }] }))
+  const one = (rule: object) => ({ customResources: { 'a.example.com': { kind: 'A', version: 'v1', ...rule } } })
+  for (const [wrong, why] of [
+    [{ customResources: [] }, /customResources has definitions/],
+    [{ customResources: { certificates: {} } }, /certificates is no name of a definition/],
+    [{ customResources: { 'a.example.com': {} } }, /needs a kind and a version/],
+    [one({ names: {} }), /has no names; there are kind, version, scope, reads, makes, shared/],
+    [one({ scope: 'Everywhere' }), /scope is Namespaced or Cluster/],
+    [one({ scope: 'Cluster', makes: { 'spec.x': 'Secret' } }), /makes is for kinds with namespaces only/],
+    [one({ virtualClusters: ['acme'] }), /virtualClusters is a list of names with their namespaces/],
+    [one({ reads: { 'spec.x': 'Pod' } }), /spec\.x names Pod; it can be Secret/],
+    [one({ makes: { 'spec.x': 'ConfigMap' } }), /spec\.x can only make a Secret/],
+    [one({ reads: { spec: 'Secret' } }), /spec is no path/],
+    [{ fromHost: {} }, /fromHost is a list/],
+    [{ fromHost: [{ resource: 'configmaps' }] }, /fromHost\[0\] needs the namespace/],
+    [{ fromHost: [{ resource: 'pods' }] }, /resource is configmaps, secrets or a definition/],
+    [{ fromHost: [{ resource: 'secrets', namespace: 'a', selector: 'a in' }] }, /is no selector of labels/],
+  ] as const)
+    assert.throws(() => checkRules(wrong), why)
+})

@@ -1,0 +1,168 @@
+/**
+ * Custom resources that the host's operator has tenants use: its program works on them once for all. Names of other objects are
+ * translated where the rule says that there are some; all else reaches the host as it is written.
+ *
+ * A kind that the operator has chosen is a descriptor like any other, made of its rule (`kindsOf`). Secrets that the
+ * host's program makes have names of their own there, and are copied when the status changes (`syncer/from-host/generated-secrets.ts`). From then on
+ * they have the syncer's labels, by which it hears of their changes: no watch on all of the host's Secrets is needed.
+ */
+import { copyJson } from '../../apiserver/registry/json.ts'
+import { equalJson } from '../../machinery/equality.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import type { Descriptor, Made, Tenant, TenantView, Translation } from '../types.ts'
+import { mergeDiff } from '../translate/merge-patch.ts'
+import { translateGenerations } from '../translate/generation.ts'
+import type { CustomRule, CustomRules } from '../policy/custom-resource-rules.ts'
+import { matches } from '../policy/host-rules.ts'
+import { isShown } from '../identity.ts'
+import { tenantText } from './event.ts'
+
+type Json = Record<string, unknown>
+
+/** Where an object names another one. */
+interface Reference {
+  /** The object that has the name. */
+  readonly holder: Json
+  readonly field: string
+  readonly path: string
+  /** What is named: `Secret`, `ConfigMap`, `Service`, or a definition. */
+  readonly target: string
+  readonly namespace: string
+  readonly name: string
+}
+
+const METADATA: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata', 'status'])
+
+/** Whether a virtual cluster may use the kind. */
+export const isOffered = (
+  { virtualClusters }: CustomRule,
+  { namespace, name }: Pick<Tenant, 'namespace' | 'name'>,
+): boolean => virtualClusters === undefined || matches(virtualClusters, `${namespace}/${name}`)
+
+/** @param definition `certificates.cert-manager.io` */
+export function customKind(definition: string, rule: CustomRule): Descriptor {
+  const dot = definition.indexOf('.')
+  const { kind, version, scope, reads = {}, makes = {}, shared = [] } = rule
+  const [resource, group] = [definition.slice(0, dot), definition.slice(dot + 1)]
+  const isShared = ({ holder, namespace, name }: Reference): boolean =>
+    matches(shared, holder['namespace'] === undefined ? name : `${namespace}/${name}`)
+  const madeBy = (object: KubeObject, { tenant }: TenantView): Made[] =>
+    referencesIn(object, makes).map(({ namespace, name }) => ({ name, host: tenant.placement.made(namespace, name) }))
+
+  return {
+    kind,
+    resource: { group, version, resource, kind, namespaced: scope !== 'Cluster' },
+
+    // What shows one of the host is there already.
+    wanted: (object) => !isShown(object),
+
+    uses: (object) =>
+      referencesIn(object, reads).flatMap((one) =>
+        (one.target === 'Secret' || one.target === 'ConfigMap') && one.namespace !== '' && !isShared(one)
+          ? [`${one.target}/${one.namespace}/${one.name}`]
+          : [],
+      ),
+
+    toHost(object, view): Translation {
+      if (!isOffered(rule, view.tenant))
+        return { absent: `the host's operator does not offer ${kind} of ${group} to this virtual cluster` }
+      const { placement } = view.tenant
+      const { namespace = '' } = object.metadata
+      const body = copyJson(Object.fromEntries(Object.entries(object).filter(([key]) => !METADATA.has(key))))
+      const desired: KubeObject = {
+        apiVersion: `${group}/${version}`,
+        kind,
+        metadata: {
+          name: placement.name(namespace, object.metadata.name!),
+          ...(namespace !== '' && { namespace: placement.namespace(namespace) }),
+        },
+        ...body,
+      }
+      const whole = { ...desired, metadata: object.metadata }
+      for (const reference of referencesIn(whole, reads)) {
+        if (isShared(reference)) continue
+        const { holder, field, name, path } = reference
+        const named = holder['kind']
+        const target = targetOf(reference, view.rules.customResources)
+        // Another kind under the same name may be the host's own.
+        if (target === undefined)
+          return { absent: `${path} ${name} is no ${String(named)} that the host's operator shares` }
+        const of = view.rules.customResources[target]?.scope === 'Cluster' ? '' : reference.namespace
+        if (of === '' && !target.includes('.'))
+          return { absent: `${path} ${name} is a ${target} without a namespace: say in which it is` }
+        holder[field] = hostNameOf(view, target, of, name)
+        if (holder['namespace'] !== undefined) holder['namespace'] = placement.namespace(of)
+      }
+      for (const { holder, field, name, namespace: of } of referencesIn(whole, makes)) {
+        holder[field] = placement.made(of, name)
+        if (holder['namespace'] !== undefined) holder['namespace'] = placement.namespace(of)
+      }
+      return { object: desired }
+    },
+
+    parts: (desired) => ({ body: Object.fromEntries(Object.entries(desired).filter(([key]) => !METADATA.has(key))) }),
+
+    // What the host's webhooks and programs have added stays until the tenant changes something.
+    change(desired, host, touched) {
+      if (touched?.('body') === false) return undefined
+      const body: Json = {}
+      for (const key of new Set([...Object.keys(desired), ...Object.keys(host)])) {
+        const change = METADATA.has(key) ? undefined : mergeDiff(host[key], desired[key])
+        if (change !== undefined) body[key] = change
+      }
+      return Object.keys(body).length === 0 ? undefined : { type: 'merge', body }
+    },
+
+    toTenant(object, host, view) {
+      const made = madeBy(object, view)
+      const renamed = inTenantsWords(host['status'], (text) => tenantText(text, host, object, view.tenant))
+      const status = translateGenerations(renamed, host, object) as object | undefined
+      const due = made.filter((one) => !view.hasCopy(object.metadata.namespace!, one, host))
+      return {
+        ...(status !== undefined && !equalJson(status, object['status']) && { status }),
+        ...(due.length > 0 && { made: due }),
+      }
+    },
+  }
+}
+
+/** What is meant where a kind stands beside the name: one of the same group that is offered, too; undefined: none is. */
+function targetOf({ target, holder }: Reference, rules: CustomRules): string | undefined {
+  const { kind } = holder
+  if (!target.includes('.') || typeof kind !== 'string' || rules[target]?.kind === kind) return target
+  const group = target.slice(target.indexOf('.'))
+  return Object.keys(rules).find((one) => one.endsWith(group) && rules[one]!.kind === kind)
+}
+
+function hostNameOf(view: TenantView, target: string, namespace: string, name: string): string {
+  const { placement } = view.tenant
+  if (target === 'Service') return view.hostName('Service', namespace, name) ?? placement.sealed(namespace, name, 63)
+  return target.includes('.') ? placement.name(namespace, name) : placement.sealed(namespace, name)
+}
+
+/** Lists on the way are gone through. A namespace beside a name counts. */
+function referencesIn(object: KubeObject, paths: Readonly<Record<string, string>>): Reference[] {
+  const out: Reference[] = []
+  for (const [path, target] of Object.entries(paths)) {
+    const fields = path.split('.')
+    const field = fields.pop()!
+    let holders: unknown[] = [object]
+    for (const one of fields) holders = holders.flatMap((holder) => (isObject(holder) ? holder[one] : undefined) ?? [])
+    for (const holder of holders) {
+      if (!isObject(holder) || typeof holder[field] !== 'string' || holder[field] === '') continue
+      const { namespace } = holder
+      const of = typeof namespace === 'string' && namespace !== '' ? namespace : (object.metadata.namespace ?? '')
+      out.push({ holder, field, path, target, namespace: of, name: holder[field] })
+    }
+  }
+  return out
+}
+
+const isObject = (value: unknown): value is Json => typeof value === 'object' && value !== null && !Array.isArray(value)
+
+function inTenantsWords(value: unknown, words: (text: string) => string): unknown {
+  if (typeof value === 'string') return words(value)
+  if (Array.isArray(value)) return value.map((one) => inTenantsWords(one, words))
+  if (!isObject(value)) return value
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, inTenantsWords(one, words)]))
+}

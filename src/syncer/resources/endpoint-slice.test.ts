@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { KubeObject } from '../../machinery/object.ts'
+import { fieldsSuite } from '../policy/fields.suite.ts'
+import { tenantView } from '../fixture.ts'
+import { ENDPOINT_SLICE_FIELDS, endpointSlices } from './endpoint-slice.ts'
+
+const slice = (more: object = {}, labels: object = {}): KubeObject => ({
+  apiVersion: 'discovery.k8s.io/v1',
+  kind: 'EndpointSlice',
+  metadata: { name: 'db-1', namespace: 'shop', uid: 'e', labels: { 'kubernetes.io/service-name': 'db', ...labels } },
+  addressType: 'IPv4',
+  endpoints: [{ addresses: ['192.0.2.1'], conditions: { ready: true } }],
+  ...more,
+})
+
+fieldsSuite({
+  fields: ENDPOINT_SLICE_FIELDS,
+  type: 'io.k8s.api.discovery.v1.EndpointSlice',
+  carry(more) {
+    const made = endpointSlices.toHost(slice({ endpoints: undefined, ...more }), tenantView())
+    return 'object' in made ? made.object : made
+  },
+})
+
+test('those that the host makes itself, or that belong to nothing, are not for it', () => {
+  const wanted = endpointSlices.wanted!
+  assert.equal(wanted(slice()), true)
+  const mirrored = { 'endpointslice.kubernetes.io/managed-by': 'endpointslicemirroring-controller.k8s.io' }
+  assert.equal(wanted(slice({}, mirrored)), true)
+  assert.equal(
+    wanted(slice({}, { 'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io' })),
+    false,
+  )
+  assert.equal(wanted(slice({}, { 'kubernetes.io/service-name': '' })), false)
+})
+
+test('without its Service on the host nothing is there: another’s could have the name', () => {
+  assert.deepEqual(endpointSlices.toHost(slice(), tenantView({ missing: ['shop/db'] })), { absent: undefined })
+})
+
+test('endpoints that may not be where they are stay behind, each reason told once', () => {
+  const at = (...addresses: string[]) => ({ addresses })
+  const endpoints = [at('192.0.2.1'), at('192.0.2.66'), at('192.0.2.2', '192.0.2.67'), at('192.0.2.3')]
+  const view = tenantView({ refused: ['192.0.2.66', '192.0.2.67'] })
+  const made = endpointSlices.toHost(slice({ endpoints }), view) as { object: KubeObject; told: string[] }
+  assert.deepEqual(made.object['endpoints'], [at('192.0.2.1'), at('192.0.2.3')])
+  assert.deepEqual(made.told, ['endpoints[1] (192.0.2.66) is not carried to the host: it is refused; 1 more like it'])
+})
+
+test('a change writes what differs', () => {
+  const { object } = endpointSlices.toHost(slice({ ports: [{ port: 5432 }] }), tenantView()) as { object: KubeObject }
+  assert.equal(endpointSlices.change(object, object), undefined)
+  const { ports, ...rest } = object
+  assert.deepEqual(endpointSlices.change(object, rest as KubeObject), { type: 'merge', body: { ports } })
+})

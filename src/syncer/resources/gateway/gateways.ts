@@ -1,0 +1,172 @@
+/** Gateways of classes that the host offers. */
+import type { Resource } from '../../../client/contract.ts'
+import { equalJson } from '../../../machinery/equality.ts'
+import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import type { Descriptor, TenantView, Translation } from '../../types.ts'
+import { mergeDiff } from '../../translate/merge-patch.ts'
+import { labels } from '../../identity.ts'
+import type { LabelSelector } from '../../translate/metadata.ts'
+import { restrictsAccess } from '../publishing/access-control.ts'
+import { checkRequestedAddress } from '../publishing/addresses.ts'
+import { publishAnnotations } from '../publishing/annotations.ts'
+import { carried, data, fields, GROUP, left, refused, Walk, type Part } from './shape.ts'
+import { tenantConditions, type Condition } from './status.ts'
+
+export interface Listener {
+  readonly name: string
+  readonly allowedRoutes?: { readonly namespaces?: { readonly from?: string; readonly selector?: LabelSelector } }
+}
+
+const authorities = fields({ validation: fields({ caCertificateRefs: data, mode: carried }) })
+
+/**
+ * Controllers copy IP addresses into `externalIPs` of a Service (CVE-2020-8554), and take other types of address for the
+ * name of a Service or a reserved address of the host. An entry without a value only asks for some address of its type.
+ */
+const addresses: Part = (value, path, walk) => {
+  const requested = [value].flat() as readonly { type?: string; value?: string }[]
+  for (const [i, { type = 'IPAddress', value: address = '' }] of requested.entries()) {
+    if (address === '' && (type === 'IPAddress' || type === 'Hostname')) continue
+    const reason =
+      type === 'IPAddress'
+        ? checkRequestedAddress(walk.view, address)
+        : 'names an address of the host: give an IP address, or remove it'
+    if (reason !== undefined) walk.refused.push(`${path}[${i}] ${reason}`)
+  }
+  return value
+}
+
+/** Options are not synced; a listener that would lose one for client certificates would accept every client. */
+const tlsOptions: Part = (value, path, walk) =>
+  /mutual|mtls|client|verify|auth/i.test(JSON.stringify(value))
+    ? refused('is not synced, and the listener would accept clients without a certificate: use spec.tls.frontend')(
+        value,
+        path,
+        walk,
+      )
+    : left('is for the controller of the host, which takes none of tenants')(value, path, walk)
+
+/** The field is not synced. Its annotations, labels and parameters can make a load balancer internal or limit its clients. */
+const infrastructure: Part = (value, path, walk) => {
+  const {
+    annotations,
+    labels: own,
+    parametersRef,
+  } = value as { annotations?: StringMap; labels?: StringMap; parametersRef?: object }
+  const restricting = Object.entries({ ...annotations, ...own }).find(([key, text]) => restrictsAccess(key, text))
+  const lost = restricting?.[0] ?? (parametersRef === undefined ? undefined : 'parametersRef')
+  const part =
+    lost === undefined
+      ? left('would mark objects of the host, and is not carried there')
+      : refused(
+          `is not synced, and without ${lost} the Gateway could be open to more clients: remove it, or ask the host's operator for a GatewayClass with these settings`,
+        )
+  return part(value, path, walk)
+}
+
+/** Which routes may come is decided when they are translated: on the host all of the tenant may. */
+const namespaces: Part = (_, __, { view: { tenant } }) =>
+  tenant.placement.mode === 'single'
+    ? { from: 'Same' }
+    : { from: 'Selector', selector: { matchLabels: { [labels.cluster]: tenant.uid } } }
+
+const spec = fields({
+  gatewayClassName: carried,
+  addresses,
+  listeners: fields({
+    name: carried,
+    hostname: carried,
+    port: carried,
+    protocol: carried,
+    tls: fields({
+      mode: carried,
+      certificateRefs: data,
+      options: tlsOptions,
+    }),
+    allowedRoutes: fields({ kinds: carried, namespaces }),
+  }),
+  tls: fields({
+    backend: fields({ clientCertificateRef: data }),
+    frontend: fields({ default: authorities, perPort: fields({ port: carried, tls: authorities }) }),
+  }),
+  infrastructure,
+  allowedListeners: left('is about ListenerSets, which are not carried to the host'),
+})
+
+const resource: Resource = { group: GROUP, version: 'v1', resource: 'gateways', kind: 'Gateway', namespaced: true }
+
+function walk(gateway: KubeObject, view: TenantView): { readonly spec: unknown; readonly walk: Walk } {
+  const own = new Walk(view, { kind: 'Gateway', namespace: gateway.metadata.namespace! })
+  const { listeners = [], ...rest } = gateway['spec'] as { listeners?: readonly Listener[] }
+  // Without a word on routes those of its own namespace may come, which is more than one in a shared namespace of the host.
+  const all = listeners.map((one) => ({ ...one, allowedRoutes: { ...one.allowedRoutes, namespaces: {} } }))
+  return { spec: spec({ ...rest, listeners: all }, 'spec', own), walk: own }
+}
+
+const classOf = (gateway: KubeObject, view: TenantView) =>
+  view.classOf('GatewayClass', gateway['spec'].gatewayClassName as string)
+
+export const gateways: Descriptor = {
+  kind: 'Gateway',
+  resource,
+  versions: ['v1', 'v1beta1'],
+
+  uses: (gateway, view) => (classOf(gateway, view) === 'host' ? [...walk(gateway, view).walk.uses] : []),
+
+  toHost(gateway, view, host): Translation {
+    const { placement } = view.tenant
+    const namespace = gateway.metadata.namespace!
+    const whose = classOf(gateway, view)
+    if (whose === 'own') return { absent: undefined }
+    if (whose === undefined) {
+      const offered = view.offered('GatewayClass').join(', ') || 'none'
+      return { absent: `spec.gatewayClassName is ${gateway['spec'].gatewayClassName}, which the host's operator does not offer; offered: ${offered}` } // prettier-ignore
+    }
+    const made = walk(gateway, view)
+    if (made.walk.refused.length > 0) return { absent: made.walk.refused.join('; ') }
+    const published = publishAnnotations(view, gateway, { host })
+    if ('absent' in published) return published
+    return {
+      object: {
+        kind: 'Gateway',
+        metadata: {
+          name: placement.name(namespace, gateway.metadata.name!),
+          namespace: placement.namespace(namespace),
+        },
+        spec: made.spec,
+      },
+      annotations: published.annotations,
+      told: made.walk.told,
+    }
+  },
+
+  change(desired, host) {
+    const change = mergeDiff(host['spec'], desired['spec'])
+    return change === undefined ? undefined : { type: 'merge', body: { spec: change } }
+  },
+
+  toTenant(gateway, host, { tenant }) {
+    const known = host['status'] as { conditions?: Condition[]; listeners?: { conditions?: Condition[] }[] } | undefined
+    if (known === undefined) return {}
+    const conditions = (of: readonly Condition[] | undefined) => tenantConditions(of, host, gateway, tenant)
+    const status = {
+      ...known,
+      ...(known.conditions !== undefined && { conditions: conditions(known.conditions) }),
+      ...(known.listeners !== undefined && {
+        listeners: known.listeners.map((one) => ({ ...one, conditions: conditions(one.conditions) })),
+      }),
+    }
+    return equalJson(status, gateway['status']) ? {} : { status }
+  },
+}
+
+/** Names of the listeners of a tenant's Gateway to which a route of a namespace may go. */
+export function openListeners(gateway: KubeObject, namespace: string, view: TenantView): readonly string[] {
+  const { listeners = [] } = gateway['spec'] as { listeners?: readonly Listener[] }
+  const open = listeners.filter(({ allowedRoutes }) => {
+    const { from = 'Same', selector = {} } = allowedRoutes?.namespaces ?? {}
+    if (from === 'Selector') return view.namespacesWith(selector).includes(namespace)
+    return from === 'All' || (from === 'Same' && namespace === gateway.metadata.namespace)
+  })
+  return open.map(({ name }) => name)
+}

@@ -1,0 +1,61 @@
+/** Who lets whom name objects of another namespace. Where all of a tenant is in one namespace of the host nobody has to be let. */
+import type { KubeObject } from '../../../machinery/object.ts'
+import type { Descriptor, Translation } from '../../types.ts'
+import { mergeDiff } from '../../translate/merge-patch.ts'
+import { GROUP, serviceName, type Own, type Target } from './shape.ts'
+
+interface Grant {
+  readonly from: readonly { readonly group: string; readonly kind: string; readonly namespace: string }[]
+  readonly to: readonly { readonly group: string; readonly kind: string; readonly name?: string }[]
+}
+
+/** Whether one of the grants of a namespace lets an object name another there. */
+export function isGranted(grants: readonly KubeObject[], own: Own, { group = '', kind, name }: Target): boolean {
+  return grants.some(({ spec }) => {
+    const { from, to } = spec as Grant
+    return (
+      from.some(
+        (one) => one.group === (own.group ?? GROUP) && one.kind === own.kind && one.namespace === own.namespace,
+      ) && to.some((one) => one.group === group && one.kind === kind && (one.name === undefined || one.name === name))
+    )
+  })
+}
+
+export const referenceGrants: Descriptor = {
+  kind: 'ReferenceGrant',
+  resource: { group: GROUP, version: 'v1', resource: 'referencegrants', kind: 'ReferenceGrant', namespaced: true },
+  versions: ['v1', 'v1beta1'],
+
+  references: ({ metadata, spec }) =>
+    (spec as Grant).to.flatMap(({ kind, name }) => (kind === 'Service' && name !== undefined ? [`Service/${metadata.namespace!}/${name}`] : [])), // prettier-ignore
+
+  toHost(grant, view): Translation {
+    const { placement } = view.tenant
+    if (placement.mode === 'single') return { absent: undefined }
+    const namespace = grant.metadata.namespace!
+    const { from, to } = grant['spec'] as Grant
+    // Routes and Gateways name nothing else of other namespaces.
+    const known = to.filter(({ group, kind }) => group === '' && ['Service', 'Secret', 'ConfigMap'].includes(kind))
+    if (known.length === 0) return { absent: undefined }
+    return {
+      object: {
+        kind: 'ReferenceGrant',
+        metadata: { name: placement.name(namespace, grant.metadata.name!), namespace: placement.namespace(namespace) },
+        spec: {
+          from: from.map((one) => ({ ...one, namespace: placement.namespace(one.namespace) })),
+          to: known.map(({ name, ...one }) => ({
+            ...one,
+            ...(name !== undefined && {
+              name: one.kind === 'Service' ? serviceName(view, namespace, name) : placement.sealed(namespace, name),
+            }),
+          })),
+        },
+      },
+    }
+  },
+
+  change(desired, host) {
+    const change = mergeDiff(host['spec'], desired['spec'])
+    return change === undefined ? undefined : { type: 'merge', body: { spec: change } }
+  },
+}

@@ -1,0 +1,205 @@
+/** Routes to Gateways of the tenant, and to those that the host offers. */
+import type { Resource } from '../../../client/contract.ts'
+import { equalJson } from '../../../machinery/equality.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import type { Descriptor, TenantView, Translation } from '../../types.ts'
+import { mergeDiff } from '../../translate/merge-patch.ts'
+import { publishAnnotations } from '../publishing/annotations.ts'
+import { claimHosts } from '../publishing/host-names.ts'
+import { matches, type HostRules } from '../../policy/host-rules.ts'
+import { openListeners } from './gateways.ts'
+import { backend, carried, fields, GROUP, refused, Walk } from './shape.ts'
+import { tenantConditions, type Condition } from './status.ts'
+
+interface ParentRef {
+  readonly group?: string
+  readonly kind?: string
+  readonly namespace?: string
+  readonly name: string
+  readonly sectionName?: string
+  readonly port?: number
+}
+
+interface Parent {
+  readonly parentRef: ParentRef
+  readonly controllerName: string
+  readonly conditions?: readonly Condition[]
+}
+
+const filters = fields({
+  type: carried,
+  requestHeaderModifier: carried,
+  responseHeaderModifier: carried,
+  requestRedirect: carried,
+  urlRewrite: carried,
+  cors: carried,
+  requestMirror: fields({ backendRef: backend(), percent: carried, fraction: carried }),
+  externalAuth: fields({
+    protocol: carried,
+    backendRef: backend(),
+    grpc: carried,
+    http: carried,
+    forwardBody: carried,
+  }),
+  extensionRef: refused('names an object of the host: use the other types of filters'),
+})
+
+const rules = fields({
+  name: carried,
+  matches: carried,
+  filters,
+  backendRefs: backend({ filters }),
+  timeouts: carried,
+  retry: carried,
+  sessionPersistence: carried,
+})
+
+const spec = fields({ hostnames: carried, rules })
+
+interface Translated {
+  /** Parents as the tenant wrote them, with what the host has for each. */
+  readonly parents: readonly { readonly own: ParentRef; readonly host: ParentRef }[]
+  /** Whether one of them is a Gateway of the host's operator. */
+  readonly shared: boolean
+  readonly walk: Walk
+}
+
+/** Finds the Gateways of a route. Those of controllers in the virtual cluster are not the host's matter. */
+function parentsOf(route: KubeObject, view: TenantView): Translated {
+  const { placement } = view.tenant
+  const namespace = route.metadata.namespace!
+  const walk = new Walk(view, { kind: route.kind!, namespace })
+  const parents: { own: ParentRef; host: ParentRef }[] = []
+  let shared = false
+  for (const [i, own] of ((route['spec'].parentRefs ?? []) as readonly ParentRef[]).entries()) {
+    const { group = GROUP, kind = 'Gateway', namespace: there = namespace, name, ...place } = own
+    const path = `spec.parentRefs[${i}]`
+    if (group !== GROUP || kind !== 'Gateway') {
+      walk.refused.push(`${path} is a ${kind}: routes of the host lead from Gateways only`)
+      continue
+    }
+    const gateway = view.gateway(there, name)
+    if (gateway === undefined) {
+      if (!matches(view.rules.gateways, `${there}/${name}`)) {
+        const offered = view.rules.gateways.join(', ') || 'none'
+        walk.told.push(`${path}: there is no Gateway ${there}/${name}, and the host offers none of that name; offered: ${offered}`) // prettier-ignore
+        continue
+      }
+      shared = true
+      parents.push({ own, host: { group, kind, namespace: there, name, ...place } })
+      continue
+    }
+    if (view.classOf('GatewayClass', gateway['spec'].gatewayClassName as string) === 'own') continue
+    const host = view.hostName('Gateway', there, name)
+    // It will come, and this is looked at again.
+    if (host === undefined) continue
+    const open = openListeners(gateway, namespace, view)
+    const sections = place.sectionName === undefined ? open : open.filter((one) => one === place.sectionName)
+    if (sections.length === 0) walk.told.push(`${path}: no listener of Gateway ${there}/${name} allows routes of namespace ${namespace}`) // prettier-ignore
+    const all = open.length === (gateway['spec'].listeners ?? []).length
+    const elsewhere = placement.mode === 'namespaces' &&
+      there !== namespace && { namespace: placement.namespace(there) }
+    const target = { group, kind, ...elsewhere, name: host }
+    if (all) parents.push({ own, host: { ...target, ...place } })
+    else for (const sectionName of sections) parents.push({ own, host: { ...target, ...place, sectionName } })
+  }
+  return { parents, shared, walk }
+}
+
+/** Whether a route on the host attaches to a Gateway that the operator offers. */
+export function hasSharedParent({ spec: own }: KubeObject, { gateways }: HostRules): boolean {
+  const parents: readonly ParentRef[] = own?.parentRefs ?? []
+  return parents.some(({ namespace, name }) => namespace !== undefined && matches(gateways, `${namespace}/${name}`))
+}
+
+/** Names that a route needs on the host, wherever they stand in it. */
+function* referencesIn(value: unknown, namespace: string): Generator<string> {
+  if (typeof value !== 'object' || value === null) return
+  for (const [field, inner] of Object.entries(value)) {
+    const kind = field === 'parentRefs' ? 'Gateway' : field.startsWith('backendRef') ? 'Service' : undefined
+    for (const one of kind === undefined ? [] : [inner].flat())
+      yield `${kind}/${(one as ParentRef).namespace ?? namespace}/${(one as ParentRef).name}`
+    yield* referencesIn(inner, namespace)
+  }
+}
+
+function routeKind(kind: string, versions: readonly string[]): Descriptor {
+  const resource: Resource = {
+    group: GROUP,
+    version: versions[0]!,
+    resource: `${kind.toLowerCase()}s`,
+    kind,
+    namespaced: true,
+  }
+  return {
+    kind,
+    resource,
+    versions,
+
+    references: ({ metadata, spec: own }) => [...new Set(referencesIn(own, metadata.namespace!))],
+
+    toHost(route, view, host): Translation {
+      const { placement } = view.tenant
+      const namespace = route.metadata.namespace!
+      const { parents, shared, walk } = parentsOf(route, view)
+      const { parentRefs: _, ...own } = route['spec'] as Record<string, unknown>
+      const made = spec(own, 'spec', walk)
+      if (walk.refused.length > 0) return { absent: walk.refused.join('; ') }
+      if (parents.length === 0) return { absent: walk.told.length === 0 ? undefined : walk.told.join('; ') }
+      const published = publishAnnotations(view, route, { host, backends: [...referencesIn(own, namespace)] })
+      if ('absent' in published) return published
+      const claimed = shared ? claimHosts(view, route, host) : { object: route, annotations: {}, warnings: [] }
+      if ('absent' in claimed) return claimed
+      const narrowed = claimed.object !== route && { hostnames: claimed.object['spec'].hostnames }
+      return {
+        object: {
+          kind,
+          metadata: {
+            name: placement.name(namespace, route.metadata.name!),
+            namespace: placement.namespace(namespace),
+          },
+          spec: { parentRefs: parents.map((parent) => parent.host), ...(made as object), ...narrowed },
+        },
+        annotations: { ...published.annotations, ...claimed.annotations },
+        told: [...walk.told, ...claimed.warnings],
+      }
+    },
+
+    change(desired, host) {
+      const change = mergeDiff(host['spec'], desired['spec'])
+      return change === undefined ? undefined : { type: 'merge', body: { spec: change } }
+    },
+
+    toTenant(route, host, view) {
+      const said = (host['status'] as { parents?: readonly Parent[] } | undefined)?.parents ?? []
+      const before = (route['status'] as { parents?: readonly Parent[] } | undefined)?.parents ?? []
+      const { parents } = parentsOf(route, view)
+      const there = host.metadata.namespace!
+      const found: Parent[] = []
+      for (const one of said) {
+        const own = parents.find((parent) => keyOf(parent.host, there) === keyOf(one.parentRef, there))?.own
+        if (own === undefined || found.some((known) => known.parentRef === own)) continue
+        found.push({ ...one, parentRef: own, conditions: tenantConditions(one.conditions, host, route, view.tenant) })
+      }
+      const namespace = route.metadata.namespace!
+      const ours = new Set(parents.map(({ own }) => keyOf(own, namespace)))
+      // Controllers in the virtual cluster say the rest.
+      const others = before.filter(({ parentRef }) => !ours.has(keyOf(parentRef, namespace)))
+      const status = { parents: [...others, ...found] }
+      return equalJson(status.parents, before) ? {} : { status, exact: others.length > 0 }
+    },
+  }
+}
+
+/** Two ways to write one reference are alike. */
+function keyOf(
+  { group = GROUP, kind = 'Gateway', namespace, name, sectionName, port }: ParentRef,
+  own: string,
+): string {
+  return JSON.stringify([group, kind, namespace ?? own, name, sectionName, port])
+}
+
+export const httpRoutes: Descriptor = routeKind('HTTPRoute', ['v1', 'v1beta1'])
+export const grpcRoutes: Descriptor = routeKind('GRPCRoute', ['v1', 'v1alpha2'])
+export const tlsRoutes: Descriptor = routeKind('TLSRoute', ['v1', 'v1alpha3', 'v1alpha2'])
+export const tcpRoutes: Descriptor = routeKind('TCPRoute', ['v1', 'v1alpha2'])

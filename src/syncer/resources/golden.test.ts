@@ -1,0 +1,52 @@
+/**
+ * Cases in testdata/*.txt: what the tenant has, and what the host gets for it. TENANTRY_UPDATE=1 writes the answers
+ * anew.
+ */
+import assert from 'node:assert/strict'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { dump, load } from 'js-yaml'
+import type { KubeObject } from '../../machinery/object.ts'
+import type { Descriptor } from '../types.ts'
+import { tenantView, type ViewOptions } from '../fixture.ts'
+import { stamp } from '../translate/last-applied.ts'
+import { descriptors, type SyncedKind } from './registry.ts'
+
+const folder = join(import.meta.dirname, 'testdata')
+const update = process.env['TENANTRY_UPDATE'] === '1'
+
+/** `# title`, an optional line of options, the tenant's object, the host's. */
+const CASE = /^(# .*\n(?:options: .*\n)?)-- tenant --\n([\s\S]*?)-- host --\n([\s\S]*)$/
+
+for (const file of readdirSync(folder)) {
+  const path = join(folder, file)
+  const text = readFileSync(path, 'utf8')
+  const cases = text.split(/^(?=# )/m)
+  const fresh: string[] = []
+  for (const one of cases) {
+    const [, head, input, golden] = CASE.exec(one) ?? assert.fail(`${file}: not a case: ${one.slice(0, 60)}`)
+    const answer = translate(head!, input!)
+    fresh.push(`${head!}-- tenant --\n${input!}-- host --\n${answer}\n`)
+    test(`${file}: ${head!.slice(2, head!.indexOf('\n'))}`, () => {
+      if (!update) assert.equal(answer, golden!.trimEnd() + '\n')
+    })
+  }
+  if (update) writeFileSync(path, fresh.join('').trimEnd() + '\n')
+}
+
+function translate(head: string, input: string): string {
+  const line = /^options: (.*)$/m.exec(head)?.[1]
+  const view = tenantView((line === undefined ? {} : load(line)) as ViewOptions)
+  const object = load(input) as KubeObject
+  const before = JSON.stringify(object)
+  const descriptor: Descriptor = descriptors[object.kind as SyncedKind]
+  const answer = descriptor.toHost(object, view)
+  assert.equal(JSON.stringify(object), before, 'a translation changes nothing in the tenant’s object')
+  if ('refused' in answer) return `refused: ${answer.refused}\n`
+  if ('absent' in answer) return `absent: ${answer.absent}\n`
+  const { object: host, missed } = stamp(descriptor, answer.object, object, view, answer.annotations)
+  for (const note of ['applied', 'parts']) host.metadata.annotations![`tenantry.dev/${note}`] = '(hash)'
+  const told = [...(answer.told ?? []), ...missed.map((key) => `annotation ${key}`)].map((one) => `told: ${one}\n`)
+  return told.join('') + dump(JSON.parse(JSON.stringify(host)), { lineWidth: 160, noRefs: true, sortKeys: true })
+}

@@ -1,0 +1,219 @@
+/**
+ * Ingresses of classes that the host offers: rules down, load balancer up.
+ *
+ * Offered classes appear in each virtual cluster (`from-host/classes.ts`); one that a tenant makes itself is its own
+ * controller's matter. Services and Secrets that an Ingress names, in annotations too, are named as the host has them.
+ */
+import { resources } from '../../client/resources.ts'
+import { equalJson } from '../../machinery/equality.ts'
+import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import type { Descriptor, TenantView, Translation } from '../types.ts'
+import { mergeDiff } from '../translate/merge-patch.ts'
+import {
+  ACTIONS_PREFIX,
+  listAnnotatedServices,
+  translateAnnotationReferences,
+} from './publishing/annotation-references.ts'
+import { publishAnnotations } from './publishing/annotations.ts'
+import { claimHosts } from './publishing/host-names.ts'
+import { refusedIn, type Fields } from '../policy/fields.ts'
+import { isAllowedAnnotation } from '../policy/host-keys.ts'
+
+interface Backend {
+  readonly service?: { readonly name: string; readonly port?: { readonly name?: string } }
+}
+interface Path {
+  readonly path?: string
+  readonly backend: Backend
+}
+interface Rule {
+  readonly host?: string
+  readonly http?: { readonly paths: readonly Path[] }
+}
+interface Spec {
+  readonly ingressClassName?: string
+  readonly defaultBackend?: Backend
+  readonly tls?: readonly { readonly hosts?: readonly string[]; readonly secretName?: string }[]
+  readonly rules?: readonly Rule[]
+}
+
+export const INGRESS_FIELDS: Fields = {
+  IngressSpec: { carried: 'defaultBackend tls rules', offered: 'ingressClassName' },
+  IngressBackend: {
+    carried: 'service',
+    refused: { resource: 'would name an object of the host: name a Service' },
+  },
+  IngressServiceBackend: { carried: 'name port' },
+  ServiceBackendPort: { carried: 'name number' },
+  IngressTLS: { carried: 'hosts secretName' },
+  IngressRule: { carried: 'host http' },
+  HTTPIngressRuleValue: { carried: 'paths' },
+  HTTPIngressPath: { carried: 'path pathType backend' },
+}
+const refused = refusedIn(INGRESS_FIELDS, 'io.k8s.api.networking.v1.IngressSpec')
+
+const CLASS = 'kubernetes.io/ingress.class'
+/** Classes of GKE's controller, which reads only the annotation. Other controllers prefer the annotation to the IngressClass. */
+const ANNOTATED_CLASS = /^gce(?:-|$)/
+/** The port name by which a backend means an action of the AWS Load Balancer Controller instead of a Service. */
+const ACTION_PORT = 'use-annotation'
+/** Prefix of the annotations in which that controller finds further conditions for a backend, by the backend's name. */
+const CONDITIONS_PREFIX = 'alb.ingress.kubernetes.io/conditions.'
+/** Characters of an annotation key after its slash. */
+const MAX_KEY_NAME_LENGTH = 63
+
+const specOf = (ingress: KubeObject): Spec => (ingress['spec'] ?? {}) as Spec
+const classOf = (ingress: KubeObject): string | undefined =>
+  specOf(ingress).ingressClassName ?? ingress.metadata.annotations?.[CLASS]
+
+const backendsOf = ({ defaultBackend, rules = [] }: Spec): readonly Backend[] => [
+  ...(defaultBackend === undefined ? [] : [defaultBackend]),
+  ...rules.flatMap(({ http }) => (http?.paths ?? []).map(({ backend }) => backend)),
+]
+
+const isAction = ({ service }: Backend): boolean => service?.port?.name === ACTION_PORT
+
+function listServices(ingress: KubeObject): string[] {
+  const { namespace = '' } = ingress.metadata
+  const own = backendsOf(specOf(ingress)).flatMap(({ service }) =>
+    service === undefined ? [] : [`Service/${namespace}/${service.name}`],
+  )
+  return [...own, ...listAnnotatedServices(ingress)]
+}
+
+/** The same Ingress with only those annotations that the host gets. */
+function withAllowedAnnotations(ingress: KubeObject, { rules }: TenantView): KubeObject {
+  const allowed = Object.entries(ingress.metadata.annotations ?? {}).filter(
+    ([key]) => key === CLASS || isAllowedAnnotation(rules, key),
+  )
+  return { ...ingress, kind: 'Ingress', metadata: { ...ingress.metadata, annotations: Object.fromEntries(allowed) } }
+}
+
+/** The annotations that the AWS controller looks up by a backend's name, under the backend's name on the host. */
+function translateBackendAnnotations(
+  ingress: KubeObject,
+  hostNameOf: (backend: Backend) => string,
+): { readonly annotations: StringMap } | { readonly absent: string } {
+  const own = ingress.metadata.annotations ?? {}
+  const annotations: StringMap = {}
+  for (const backend of backendsOf(specOf(ingress))) {
+    const { name } = backend.service!
+    if (isAction(backend) && own[ACTIONS_PREFIX + name] === undefined) {
+      return {
+        absent: `the backend ${name} with the port ${ACTION_PORT} needs the annotation ${ACTIONS_PREFIX}${name}: add it, and ask the host's operator to allow it (rule annotations)`,
+      }
+    }
+    const conditions = own[CONDITIONS_PREFIX + name]
+    if (conditions === undefined) continue
+    const key = CONDITIONS_PREFIX + hostNameOf(backend)
+    if (key.length - key.indexOf('/') - 1 > MAX_KEY_NAME_LENGTH) {
+      return {
+        absent: `the annotation ${CONDITIONS_PREFIX}${name} would be too long with the Service's name on the host: shorten the name, or use an action`,
+      }
+    }
+    annotations[key] = conditions
+  }
+  return { annotations }
+}
+
+export const ingresses: Descriptor = {
+  kind: 'Ingress',
+  resource: resources.ingresses,
+  paired: true,
+
+  references: listServices,
+
+  uses(ingress, view) {
+    if (view.classOf('IngressClass', classOf(ingress) ?? '') !== 'host') return []
+    const { namespace = '' } = ingress.metadata
+    const certificates = (specOf(ingress).tls ?? []).flatMap(({ secretName = '' }) =>
+      secretName === '' ? [] : [`Secret/${namespace}/${secretName}`],
+    )
+    return [...certificates, ...translateAnnotationReferences(view, ingress).uses]
+  },
+
+  toHost(ingress, view, host): Translation {
+    const { placement } = view.tenant
+    const namespace = ingress.metadata.namespace!
+    const className = classOf(ingress)
+    const whose = className === undefined ? undefined : view.classOf('IngressClass', className)
+    // A controller in the virtual cluster serves it.
+    if (whose === 'own') return { absent: undefined }
+    if (whose === undefined) {
+      const offered = view.offered('IngressClass')
+      const asked = className === undefined ? 'is not set' : `is ${className}, which the host's operator does not offer`
+      return {
+        absent: `spec.ingressClassName ${asked}; ${offered.length === 0 ? "the host's operator offers none" : `offered: ${offered.join(', ')}`}`,
+      }
+    }
+    const wrong = refused(specOf(ingress), 'spec')
+    if (wrong.length > 0) return { absent: wrong.join('; ') }
+    const annotatedClass = ingress.metadata.annotations?.[CLASS]
+    if (annotatedClass !== undefined && annotatedClass !== className) {
+      return {
+        absent: `the annotation ${CLASS} is ${annotatedClass}, but spec.ingressClassName is ${className}: remove one of them`,
+      }
+    }
+    const published = publishAnnotations(view, ingress, { host, backends: listServices(ingress), except: CLASS })
+    if ('absent' in published) return published
+
+    // An action is found by its name among the annotations. A missing Service gets a name that no other Service has.
+    const hostNameOf = (one: Backend): string => {
+      const { name } = one.service!
+      return isAction(one) ? name : (view.hostName('Service', namespace, name) ?? placement.sealed(namespace, name, 63))
+    }
+    const allowed = withAllowedAnnotations(ingress, view)
+    const byBackend = translateBackendAnnotations(allowed, hostNameOf)
+    if ('absent' in byBackend) return byBackend
+    const claimed = claimHosts(view, allowed, host)
+    if ('absent' in claimed) return claimed
+
+    const backend = (one: Backend): Backend => ({ service: { ...one.service!, name: hostNameOf(one) } })
+    const { defaultBackend, rules, tls } = specOf(claimed.object)
+    return {
+      object: {
+        apiVersion: 'networking.k8s.io/v1',
+        kind: 'Ingress',
+        metadata: {
+          name: placement.name(namespace, ingress.metadata.name!),
+          namespace: placement.namespace(namespace),
+        },
+        spec: {
+          ingressClassName: className,
+          ...(defaultBackend !== undefined && { defaultBackend: backend(defaultBackend) }),
+          ...(tls !== undefined && {
+            tls: tls.map((one) => ({
+              ...one,
+              ...((one.secretName ?? '') !== '' && { secretName: placement.sealed(namespace, one.secretName!) }),
+            })),
+          }),
+          ...(rules !== undefined && {
+            rules: rules.map(({ http, ...rule }) => ({
+              ...rule,
+              ...(http !== undefined && {
+                http: { ...http, paths: http.paths.map((path) => ({ ...path, backend: backend(path.backend) })) },
+              }),
+            })),
+          }),
+        },
+      },
+      annotations: {
+        ...published.annotations,
+        ...byBackend.annotations,
+        ...claimed.annotations,
+        ...((annotatedClass !== undefined || ANNOTATED_CLASS.test(className!)) && { [CLASS]: className! }),
+      },
+      told: claimed.warnings,
+    }
+  },
+
+  change(desired, host) {
+    const spec = mergeDiff(host['spec'], desired['spec'])
+    return spec === undefined ? undefined : { type: 'merge', body: { spec } }
+  },
+
+  toTenant(ingress, host) {
+    const status = host['status'] ?? {}
+    return equalJson(status, ingress['status'] ?? {}) ? {} : { status }
+  },
+}

@@ -1,0 +1,81 @@
+/** What NetworkPolicies let through, as Kubernetes says: for tests that compare two clusters. */
+import type { StringMap } from '../../machinery/object.ts'
+import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
+import { isIn, type Peer, type PolicySpec, type Port } from './network-policy.ts'
+
+export interface ModelPod {
+  readonly namespace: string
+  readonly labels: StringMap
+  readonly ip: string
+  readonly ports: readonly { readonly name: string; readonly protocol: string; readonly port: number }[]
+}
+
+/** Somebody outside the cluster. */
+export interface Outside {
+  readonly ip: string
+}
+
+export interface ModelCluster {
+  /** Labels by name. */
+  readonly namespaces: Readonly<Record<string, StringMap>>
+  readonly policies: readonly { readonly namespace: string; readonly spec: PolicySpec }[]
+}
+
+export interface Connection {
+  readonly from: ModelPod | Outside
+  readonly to: ModelPod | Outside
+  readonly protocol: string
+  readonly port: number
+}
+
+/** Whether a connection comes about: its sender may send, and its receiver may receive. */
+export function allows(cluster: ModelCluster, connection: Connection): boolean {
+  return passes(cluster, connection, 'Egress') && passes(cluster, connection, 'Ingress')
+}
+
+function passes(cluster: ModelCluster, connection: Connection, type: 'Ingress' | 'Egress'): boolean {
+  const [own, other] = type === 'Ingress' ? [connection.to, connection.from] : [connection.from, connection.to]
+  if (!('labels' in own)) return true
+  const selecting = cluster.policies.filter(
+    ({ namespace, spec }) =>
+      namespace === own.namespace && spec.policyTypes!.includes(type) && selects(spec.podSelector, own.labels),
+  )
+  if (selecting.length === 0) return true
+  return selecting.some(({ namespace, spec }) => {
+    const rules =
+      type === 'Ingress'
+        ? (spec.ingress ?? []).map(({ from, ports }) => ({ peers: from, ports }))
+        : (spec.egress ?? []).map(({ to, ports }) => ({ peers: to, ports }))
+    return rules.some(
+      ({ peers = [], ports = [] }) =>
+        (peers.length === 0 || peers.some((peer) => isPeer(cluster, peer, namespace, other))) &&
+        (ports.length === 0 || ports.some((port) => isPort(port, connection))),
+    )
+  })
+}
+
+function isPeer({ namespaces }: ModelCluster, peer: Peer, own: string, who: ModelPod | Outside): boolean {
+  if (peer.ipBlock !== undefined) return isIn(who.ip, peer.ipBlock)
+  if (!('labels' in who) || !selects(peer.podSelector ?? {}, who.labels)) return false
+  return peer.namespaceSelector === undefined
+    ? who.namespace === own
+    : selects(peer.namespaceSelector, namespaces[who.namespace]!)
+}
+
+function isPort({ protocol = 'TCP', port, endPort }: Port, connection: Connection): boolean {
+  if (protocol !== connection.protocol) return false
+  if (port === undefined) return true
+  if (typeof port === 'number') return connection.port >= port && connection.port <= (endPort ?? port)
+  const ports = 'labels' in connection.to ? connection.to.ports : []
+  return ports.some((one) => one.name === port && one.protocol === protocol && one.port === connection.port)
+}
+
+/** Each is asked about many pods. */
+const read = new WeakMap<object, ReturnType<typeof labelSelectorOf>>()
+
+function selects(selector: PolicySpec['podSelector'], labels: StringMap): boolean {
+  if (selector === undefined) return true
+  let known = read.get(selector)
+  if (known === undefined) read.set(selector, (known = labelSelectorOf(selector)))
+  return matchesLabels(known, labels)
+}

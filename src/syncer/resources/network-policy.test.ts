@@ -1,0 +1,315 @@
+import assert from 'node:assert/strict'
+import { suite, test } from 'node:test'
+import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import { stamp } from '../translate/last-applied.ts'
+import type { TenantView } from '../types.ts'
+import { fieldsSuite } from '../policy/fields.suite.ts'
+import { tenantPod, tenantView } from '../fixture.ts'
+import { labels } from '../identity.ts'
+import { allows, type Connection, type ModelCluster, type ModelPod, type Outside } from './network-policy-fixture.ts'
+import type { Server } from '../host/control-plane-services.ts'
+import {
+  NETWORK_POLICY_FIELDS,
+  networkPolicies,
+  WALL_POLICIES,
+  wallPolicy,
+  type Peer,
+  type PolicySpec,
+} from './network-policy.ts'
+import { pods } from './pod/pod.ts'
+
+fieldsSuite({
+  fields: NETWORK_POLICY_FIELDS,
+  type: 'io.k8s.api.networking.v1.NetworkPolicySpec',
+  carry(spec) {
+    const view = tenantView({ namespaces: { one: { key: 'sample' }, two: { sample: 'one' } } })
+    const metadata = { name: 'p', namespace: 'shop', uid: 'u' }
+    const made = networkPolicies.toHost({ kind: 'NetworkPolicy', metadata, spec }, view)
+    return 'object' in made ? made.object['spec'] : made
+  },
+  samples: {
+    'LabelSelectorRequirement.operator': ['In', 'NotIn'],
+    'LabelSelectorRequirement.values': [['one'], ['other']],
+    'LabelSelectorRequirement+': { values: ['one'] },
+  },
+})
+
+/** Deterministic, so that a failure comes again. */
+function dice(seed: number) {
+  let state = seed
+  const next = (): number => {
+    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0
+    return state / 2 ** 32
+  }
+  const upTo = (n: number): number => Math.floor(next() * n)
+  const one = <T>(of: readonly T[]): T => of[upTo(of.length)]!
+  const some = <T>(most: number, make: () => T): T[] => Array.from({ length: upTo(most + 1) }, make)
+  return { upTo, one, some, chance: (p: number) => next() < p }
+}
+type Dice = ReturnType<typeof dice>
+
+// Keys that mean something on hosts, and those that the syncer itself writes, are tenants' labels, too.
+const KEYS = [
+  'app',
+  'tier',
+  'app.kubernetes.io/name',
+  'istio.io/rev',
+  'tenantry.dev/cluster-uid',
+  'vcluster.loft.sh/namespace',
+]
+const VALUES = ['a', 'b', 'shop']
+const NAMESPACES = ['shop', 'db', 'kube-system', 'empty']
+const PROTOCOLS = ['TCP', 'UDP']
+const PORTS = [80, 443, 53, 8080]
+const BLOCKS = ['0.0.0.0/0', '10.1.0.0/16', '10.1.0.0/30', '198.51.100.0/24']
+
+/** Within a wall a block has all of the host's pods or none of them. */
+const WHOLE_BLOCKS = BLOCKS.filter((cidr) => cidr !== '10.1.0.0/30')
+
+const randomLabels = (d: Dice): StringMap => Object.fromEntries(d.some(3, () => [d.one(KEYS), d.one(VALUES)]))
+
+function randomSelector(d: Dice, keys = KEYS): object {
+  if (d.chance(0.25)) return {}
+  const operator = d.one(['In', 'NotIn', 'Exists', 'DoesNotExist'])
+  const expression = {
+    key: d.one(keys),
+    operator,
+    ...(operator.endsWith('In') && { values: [d.one(VALUES), d.one(VALUES)] }),
+  }
+  return d.chance(0.5) ? { matchLabels: { [d.one(keys)]: d.one(VALUES) } } : { matchExpressions: [expression] }
+}
+
+function randomPeer(d: Dice, blocks: readonly string[]): Peer {
+  if (d.chance(0.2)) {
+    const [cidr, hole] = [d.one(blocks), blocks.includes('10.1.0.0/30') ? '10.1.0.0/30' : '10.1.0.0/16']
+    return { ipBlock: { cidr, ...(cidr === '0.0.0.0/0' && d.chance(0.5) && { except: [hole] }) } }
+  }
+  const names = { matchLabels: { 'kubernetes.io/metadata.name': d.one(NAMESPACES) } }
+  const namespaceSelector = d.chance(0.3) ? names : randomSelector(d, ['team', 'stage'])
+  if (d.chance(0.3)) return { namespaceSelector }
+  return { podSelector: randomSelector(d), ...(d.chance(0.5) && { namespaceSelector }) }
+}
+
+function randomRule(d: Dice, side: 'from' | 'to', blocks: readonly string[]): object {
+  const port = () => {
+    if (d.chance(0.2)) return { protocol: 'TCP', port: 'web' }
+    const from = d.one(PORTS)
+    return { protocol: d.one(PROTOCOLS), port: from, ...(d.chance(0.2) && { endPort: from + 1000 }) }
+  }
+  return {
+    ...(d.chance(0.8) && { [side]: d.some(2, () => randomPeer(d, blocks)) }),
+    ...(d.chance(0.5) && { ports: d.some(2, port) }),
+  }
+}
+
+const randomSpec = (d: Dice, blocks: readonly string[]): PolicySpec => ({
+  podSelector: randomSelector(d),
+  policyTypes: d.one([['Ingress'], ['Egress'], ['Ingress', 'Egress']]),
+  ingress: d.some(2, () => randomRule(d, 'from', blocks)),
+  egress: d.some(2, () => randomRule(d, 'to', blocks)),
+})
+
+const ports = [{ name: 'web', protocol: 'TCP', port: 8080 }]
+
+/** The same pod as the host has it. */
+function onHost(pod: ModelPod, index: number, view: TenantView): ModelPod {
+  const metadata = { name: `p-${index}`, namespace: pod.namespace, uid: `u-${index}`, labels: pod.labels }
+  const source = tenantPod({}, { metadata })
+  const made = pods.toHost(source, view) as { object: KubeObject }
+  const { object } = stamp(pods, made.object, source, view)
+  return { ...pod, namespace: object.metadata.namespace!, labels: object.metadata.labels! }
+}
+
+/** The wall's policies for a namespace. */
+function wallsOn(namespace: string, view: TenantView): ModelCluster['policies'] {
+  return (Object.keys(WALL_POLICIES) as (keyof typeof WALL_POLICIES)[]).map((name) => {
+    const made = networkPolicies.toHost(wallPolicy(namespace, name, 'u'), view) as { object: KubeObject }
+    return { namespace: made.object.metadata.namespace!, spec: made.object['spec'] }
+  })
+}
+
+const METADATA_NAME = 'kubernetes.io/metadata.name'
+
+for (const mode of ['namespaces', 'single'] as const) {
+  suite(`network policies, placement ${mode}`, () => {
+    const servers: readonly Server[] = [
+      {
+        answers: 'api',
+        protocol: 'TCP',
+        portName: 'https',
+        clusterIPs: ['10.96.0.20'],
+        addresses: ['10.9.0.2'],
+        port: 40_001,
+      },
+      {
+        answers: 'dns',
+        protocol: 'UDP',
+        portName: 'dns',
+        clusterIPs: ['10.96.0.21'],
+        addresses: ['10.9.0.2'],
+        port: 40_002,
+      },
+    ]
+    const translate = (spec: PolicySpec, view: TenantView, namespace = 'shop'): PolicySpec => {
+      const policy = {
+        apiVersion: 'networking.k8s.io/v1',
+        kind: 'NetworkPolicy',
+        metadata: { name: 'p', namespace, uid: 'u' },
+        spec,
+      }
+      return (networkPolicies.toHost(policy, view) as { object: KubeObject }).object['spec']
+    }
+
+    for (const wall of [undefined, {}])
+      test(`for everybody, the host lets through what the tenant’s cluster would${wall === undefined ? '' : ', and a wall around it'}`, () => {
+        let [yes, no] = [0, 0]
+        for (let seed = 1; seed <= (wall === undefined ? 100 : 40); seed++) {
+          const d = dice(seed)
+          const namespaces: Record<string, StringMap> = {}
+          for (const name of NAMESPACES) {
+            namespaces[name] = { [METADATA_NAME]: name }
+            if (d.chance(0.7)) namespaces[name]['team'] = d.one(VALUES)
+            if (d.chance(0.3)) namespaces[name]['stage'] = d.one(VALUES)
+          }
+          const inhabited = NAMESPACES.slice(0, 3)
+          const own = Array.from({ length: 6 }, (_, i): ModelPod => ({ namespace: d.one(inhabited), labels: randomLabels(d), ip: `10.1.0.${i + 1}`, ports })) // prettier-ignore
+          const tenant: ModelCluster = {
+            namespaces,
+            policies: Array.from({ length: 3 }, () => ({
+              namespace: d.one(inhabited),
+              spec: randomSpec(d, wall === undefined ? BLOCKS : WHOLE_BLOCKS),
+            })),
+          }
+          const policies = tenant.policies.map(({ namespace, spec }) => ({ metadata: { namespace }, spec }))
+          const view = tenantView({ mode, namespaces, policies, ...(wall && { walls: { networkPolicy: wall } }) })
+          const other = { ...view, tenant: { ...view.tenant, uid: 'other-uid' } }
+          const hostNamespaces: Record<string, StringMap> = {
+            team: { [METADATA_NAME]: 'team' },
+            others: { [METADATA_NAME]: 'others' },
+          }
+          for (const name of mode === 'single' ? [] : NAMESPACES) {
+            const there = view.tenant.placement.namespace(name)
+            hostNamespaces[there] = { [METADATA_NAME]: there, [labels.cluster]: view.tenant.uid }
+          }
+          const carried: ModelCluster = {
+            namespaces: hostNamespaces,
+            policies: tenant.policies.map(({ namespace, spec }) => ({
+              namespace: view.tenant.placement.namespace(namespace),
+              spec: translate(spec, view, namespace),
+            })),
+          }
+          const walls = wall === undefined ? [] : inhabited.flatMap((namespace) => wallsOn(namespace, view))
+          const host: ModelCluster = { ...carried, policies: [...carried.policies, ...walls] }
+          const strangers = new Set<object>()
+          // Pods of others, with the same labels as the tenant's, beside them and elsewhere: to the tenant they are addresses.
+          const foreign = own.map((pod, i): ModelPod => {
+            const labelled = d.chance(0.5) ? onHost(pod, i, other).labels : pod.labels
+            const made = {
+              namespace: d.one(Object.keys(hostNamespaces)),
+              labels: labelled,
+              ip: `10.1.1.${i + 1}`,
+              ports,
+            }
+            // Whose label says that he is a tenant's, is one.
+            if (labels.cluster in labelled) strangers.add(made)
+            return made
+          })
+          const outside: Outside = { ip: '198.51.100.7' }
+          const pairs: readonly (readonly [ModelPod | Outside, ModelPod | Outside])[] = [
+            ...own.map((pod, i) => [pod, onHost(pod, i, view)] as const),
+            ...foreign.map((pod) => [{ ip: pod.ip }, pod] as const),
+            [outside, outside],
+          ]
+          for (const [from, hostFrom] of pairs)
+            for (const [to, hostTo] of pairs) {
+              // What others may do among themselves is no tenant's matter.
+              if (!('labels' in from) && !('labels' in to)) continue
+              for (const protocol of PROTOCOLS)
+                for (const port of PORTS) {
+                  const walled = wall !== undefined && (strangers.has(hostFrom) || hostTo.ip.startsWith('10.1.1.'))
+                  const wanted = !walled && allows(tenant, { from, to, protocol, port })
+                  // The name of a port is the receiving pod's; an address outside has none.
+                  const receiver = 'labels' in to ? hostTo : { ...hostTo, ports: [] }
+                  const connection: Connection = { from: hostFrom, to: receiver, protocol, port }
+                  if (wanted) yes++
+                  else no++
+                  if (allows(host, connection) !== wanted)
+                  assert.fail(`seed ${seed}: ${wanted ? 'refused' : 'let through'}: ${JSON.stringify({ connection, tenant, host }, null, 1)}`) // prettier-ignore
+                }
+            }
+        }
+        assert.ok(yes > 1000 && no > 1000, `${yes} and ${no}`)
+      })
+
+    test('the host’s own pods beside a tenant’s are free of its policies', () => {
+      const view = tenantView({ mode })
+      const namespace = view.tenant.placement.namespace('shop')
+      const spec = translate({ podSelector: {}, policyTypes: ['Ingress'] }, view)
+      const to: ModelPod = { namespace, labels: { app: 'backup' }, ip: '10.1.0.1', ports }
+      const host = { namespaces: { [namespace]: {} }, policies: [{ namespace, spec }] }
+      assert.equal(allows(host, { from: { ip: '198.51.100.7' }, to, protocol: 'TCP', port: 80 }), true)
+    })
+
+    /** Whether a pod with one rule gets to a server where it really is. */
+    const reaches = (answers: 'api' | 'dns', rule: object, namespace = 'shop'): boolean => {
+      const namespaces = { shop: {}, 'kube-system': { [METADATA_NAME]: 'kube-system' } }
+      const view = tenantView({ mode, servers, namespaces })
+      const spec = translate({ podSelector: {}, policyTypes: ['Egress'], egress: [rule] }, view, namespace)
+      const from = onHost({ namespace, labels: {}, ip: '10.1.0.1', ports }, 0, view)
+      const { addresses, protocol, port } = servers.find((server) => server.answers === answers)!
+      const host = { namespaces: { [from.namespace]: {} }, policies: [{ namespace: from.namespace, spec }] }
+      return allows(host, { from, to: { ip: addresses[0]! }, protocol, port })
+    }
+    const toPort = (port: number | string, protocol = 'TCP') => ({ ports: [{ protocol, port }] })
+    const kubeSystem = { namespaceSelector: { matchLabels: { [METADATA_NAME]: 'kube-system' } } }
+
+    test('rules for DNS lead to the virtual cluster’s', () => {
+      const dnsPods = { podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } } }
+      for (const rule of [
+        toPort(53, 'UDP'),
+        toPort('dns', 'UDP'),
+        { to: [{ ...kubeSystem, ...dnsPods }], ...toPort(53, 'UDP') },
+        { to: [kubeSystem] },
+        { to: [{ namespaceSelector: {} }], ...toPort(53, 'UDP') },
+        { to: [{ ipBlock: { cidr: '10.96.0.21/32' } }], ...toPort(53, 'UDP') },
+      ])
+        assert.equal(reaches('dns', rule), true, JSON.stringify(rule))
+      assert.equal(reaches('dns', { to: [dnsPods] }, 'kube-system'), true)
+      for (const rule of [
+        toPort(53, 'TCP'),
+        toPort(443),
+        { to: [dnsPods] },
+        { to: [{ ...kubeSystem, podSelector: { matchLabels: { app: 'x' } } }], ...toPort(53, 'UDP') },
+        { to: [{ ipBlock: { cidr: '10.96.0.0/16', except: ['10.96.0.21/32'] } }], ...toPort(53, 'UDP') },
+      ])
+        assert.equal(reaches('dns', rule), false, JSON.stringify(rule))
+    })
+
+    test('rules for the API server lead to the virtual cluster’s', () => {
+      for (const rule of [
+        toPort(443),
+        toPort(6443),
+        { to: [{ ipBlock: { cidr: '10.96.0.20/32' } }], ...toPort(443) },
+        { to: [{ ipBlock: { cidr: '10.9.0.2/32' } }], ...toPort(40_001) },
+      ])
+        assert.equal(reaches('api', rule), true, JSON.stringify(rule))
+      for (const rule of [
+        toPort(80),
+        { to: [kubeSystem] },
+        { to: [{ ipBlock: { cidr: '10.1.0.0/16' } }], ...toPort(443) },
+      ])
+        assert.equal(reaches('api', rule), false, JSON.stringify(rule))
+    })
+
+    test('a selector that selects too many namespaces lets nothing through, and is told', () => {
+      const namespaces = Object.fromEntries(Array.from({ length: 5001 }, (_, i) => [`n-${i}`, { team: 'a' }]))
+      const view = tenantView({ mode, namespaces })
+      const from = [{ namespaceSelector: { matchLabels: { team: 'a' } } }]
+      const spec = { podSelector: {}, policyTypes: ['Ingress'], ingress: [{ from }] }
+      const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'p', namespace: 'shop', uid: 'u' }, spec } // prettier-ignore
+      const made = networkPolicies.toHost(policy, view) as { object: KubeObject; told: string[] }
+      assert.equal(made.object['spec'].ingress, undefined)
+      assert.match(made.told.join(), /more than 5000 namespaces/)
+    })
+  })
+}

@@ -1,0 +1,306 @@
+/**
+ * NetworkPolicies: for the same pods of the tenant they let the same through on the host. To a tenant, pods of others are what
+ * is outside its cluster: selectors never mean them, ranges of addresses and rules for everybody do.
+ *
+ * A model of their semantics compares both clusters for random policies and pods. Namespaces that a selector selects
+ * are named one by one, again when their labels change. A rule that lets pods ask for DNS or the API server leads to
+ * where the manager answers for the virtual cluster. What the host's network plug-in does not enforce, nobody does.
+ *
+ * A wall around the tenant's network (`spec.isolation.networkPolicy`) is made of policies, too. Policies only add up: so each
+ * of the tenant's lets through no more than the wall does, and those of the wall select the pods that none of them selects.
+ */
+import { resources } from '../../client/resources.ts'
+import { isInRange } from '../../machinery/ip.ts'
+import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
+import type { Descriptor, TenantView, Translation } from '../types.ts'
+import { mergeDiff } from '../translate/merge-patch.ts'
+import type { Fields } from '../policy/fields.ts'
+import { DOMAIN, labels } from '../identity.ts'
+import { hostSelector, type LabelSelector } from '../translate/metadata.ts'
+import { covers, type Block } from '../policy/ip-blocks.ts'
+import { egressOpenings, ingressOpenings, narrowed, POLICED, type Opening } from '../policy/network-isolation.ts'
+import type { Server } from '../host/control-plane-services.ts'
+
+export interface Peer {
+  readonly podSelector?: LabelSelector
+  readonly namespaceSelector?: LabelSelector
+  readonly ipBlock?: { readonly cidr: string; readonly except?: readonly string[] }
+}
+
+export interface Port {
+  /** @default 'TCP' */
+  readonly protocol?: string
+  readonly port?: number | string
+  readonly endPort?: number
+}
+
+export interface PolicySpec {
+  readonly podSelector?: LabelSelector
+  readonly policyTypes?: readonly string[]
+  readonly ingress?: readonly { readonly from?: readonly Peer[]; readonly ports?: readonly Port[] }[]
+  readonly egress?: readonly { readonly to?: readonly Peer[]; readonly ports?: readonly Port[] }[]
+}
+
+export const NETWORK_POLICY_FIELDS: Fields = {
+  NetworkPolicySpec: { carried: 'podSelector ingress egress policyTypes' },
+  NetworkPolicyIngressRule: { carried: 'ports from' },
+  NetworkPolicyEgressRule: { carried: 'ports to' },
+  NetworkPolicyPeer: { carried: 'podSelector namespaceSelector ipBlock' },
+  IPBlock: { carried: 'cidr except' },
+  NetworkPolicyPort: { carried: 'protocol port endPort' },
+  LabelSelector: { carried: 'matchLabels matchExpressions' },
+  LabelSelectorRequirement: { carried: 'key operator values' },
+}
+
+/** Names of namespaces that one policy can hold: an object of the host has a largest size. */
+export const MAX_NAMES = 5000
+/** How charts and manuals name the pods behind a cluster's DNS. */
+const DNS_PODS = { namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } } as const
+/** What clients and policies take for the port of an API server. */
+const API_PORTS: readonly number[] = [443, 6443]
+/** Ports of the DNS server and the API server at their cluster IPs. */
+const SERVICE_PORTS = { dns: 53, api: 443 } as const
+/** The manager's own pods, wherever it is installed. Tenants' pods have no such label. */
+const MANAGER_PODS: Peer = {
+  namespaceSelector: {},
+  podSelector: { matchLabels: { [`${DOMAIN}/component`]: 'manager' } },
+}
+
+const NAMESPACE_NAME = 'kubernetes.io/metadata.name'
+const NAMESPACE_LABEL = 'vcluster.loft.sh/namespace'
+
+/**
+ * The policies of the wall in each namespace, with the directions in which they let through what the wall does. The first one
+ * selects all pods and opens nothing: so none is outside of the wall for want of a policy, whatever becomes of the tenant's.
+ * No object of a tenant has such a name.
+ */
+export const WALL_POLICIES = {
+  'isolation:closed': [],
+  'isolation:ingress': ['Ingress'],
+  'isolation:egress': ['Egress'],
+} as const satisfies Record<string, readonly string[]>
+
+export const isWallPolicy = (name: string): name is keyof typeof WALL_POLICIES => Object.hasOwn(WALL_POLICIES, name)
+
+export function wallPolicy(namespace: string, name: keyof typeof WALL_POLICIES, uid: string): KubeObject {
+  const [opens] = WALL_POLICIES[name]
+  const spec = {
+    podSelector: {},
+    policyTypes: opens === undefined ? ['Ingress', 'Egress'] : [opens],
+    ...(opens !== undefined && { [opens.toLowerCase()]: [{}] }),
+  }
+  const metadata = { name, namespace, uid: `${uid}-${name.replace(':', '-')}`, resourceVersion: '0' }
+  return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec }
+}
+
+/** For which directions policies of its tenant select a pod, as the value of a label. */
+export function policed(pod: KubeObject, policies: readonly KubeObject[]): string {
+  const own = policies.map(({ spec }) => spec as PolicySpec)
+  const selecting = own.filter(({ podSelector = {} }) =>
+    matchesLabels(labelSelectorOf(podSelector), pod.metadata.labels),
+  )
+  const by = (type: string): boolean => selecting.some(({ policyTypes = ['Ingress'] }) => policyTypes.includes(type))
+  return by('Ingress') ? (by('Egress') ? 'both' : 'ingress') : by('Egress') ? 'egress' : 'none'
+}
+
+/** Pods that no policy of the tenant's selects for a direction. */
+function unpoliced(type: 'Ingress' | 'Egress'): NonNullable<LabelSelector['matchExpressions']>[number] {
+  return { key: POLICED, operator: 'NotIn', values: ['both', type.toLowerCase()] }
+}
+
+export const networkPolicies: Descriptor = {
+  kind: 'NetworkPolicy',
+  resource: resources.networkpolicies,
+
+  toHost(policy, view): Translation {
+    const { placement } = view.tenant
+    const namespace = policy.metadata.namespace!
+    const spec = (policy['spec'] ?? {}) as PolicySpec
+    const peers = new Peers(view, namespace)
+    const { podSelector = {}, policyTypes = ['Ingress'] } = spec
+    const ingress = (spec.ingress ?? []).flatMap((rule) => peers.rules('from', rule.from, rule.ports))
+    const egress = (spec.egress ?? []).flatMap((rule) => [
+      ...peers.rules('to', rule.to, rule.ports),
+      ...serverRules(rule, namespace, view),
+    ])
+    const name = policy.metadata.name!
+    const selected = ownPods(view, podSelector, placement.labels(namespace))
+    const others = isWallPolicy(name) ? WALL_POLICIES[name].map(unpoliced) : []
+    return {
+      object: {
+        apiVersion: 'networking.k8s.io/v1',
+        kind: 'NetworkPolicy',
+        metadata: { name: placement.name(namespace, name), namespace: placement.namespace(namespace) },
+        spec: {
+          podSelector: others.length === 0 ? selected : { ...selected, matchExpressions: others },
+          policyTypes,
+          // API servers do not keep empty lists.
+          ...(ingress.length > 0 && { ingress }),
+          ...(egress.length > 0 && { egress }),
+        },
+      },
+      told: [
+        ...peers.left.map(
+          (selector) =>
+            `a namespaceSelector is left out, so that it lets nothing through: the policy would name more than ${MAX_NAMES} namespaces on the host: ${JSON.stringify(selector).slice(0, 200)}`,
+        ),
+        ...peers.closed.map(
+          (cidr) =>
+            `the ipBlock ${cidr} lets nothing through: the host's operator keeps this virtual cluster from these addresses; pods of your own are let through by selectors`,
+        ),
+      ],
+    }
+  },
+
+  change(desired, host) {
+    const spec = mergeDiff(host['spec'] ?? {}, desired['spec'])
+    return spec === undefined ? undefined : { type: 'merge', body: { spec } }
+  },
+}
+
+/** Whether namespaces decide what a policy means on the host. */
+export function choosesNamespaces({ spec }: KubeObject): boolean {
+  const { ingress = [], egress = [] } = (spec ?? {}) as PolicySpec
+  const all = [...ingress.flatMap(({ from = [] }) => from), ...egress.flatMap(({ to = [] }) => to)]
+  return all.some(({ namespaceSelector }) => namespaceSelector !== undefined && !isEmpty(namespaceSelector))
+}
+
+/** Selects pods of the tenant that a selector of its own selects, and never others that are beside them. */
+function ownPods(view: TenantView, selector: LabelSelector, more: StringMap): LabelSelector {
+  const own = hostSelector(view, selector)
+  return { ...own, matchLabels: { ...own.matchLabels, ...more, [labels.cluster]: view.tenant.uid } }
+}
+
+/** Translates the peers of one policy's rules. */
+class Peers {
+  readonly #view: TenantView
+  readonly #namespace: string
+  #names = 0
+  /** Namespace selectors that select too many. */
+  readonly left: LabelSelector[] = []
+  /** Blocks of which the wall lets nothing through. */
+  readonly closed: string[] = []
+  readonly #openings: Readonly<Record<'from' | 'to', readonly Opening[]>> | undefined
+
+  constructor(view: TenantView, namespace: string) {
+    this.#view = view
+    this.#namespace = namespace
+    const { networkPolicy: wall } = view.walls
+    if (wall === undefined) return
+    const named = view.servers.some(({ answers }) => answers === 'dns')
+    this.#openings = {
+      from: ingressOpenings(wall, view.hostAddresses),
+      to: egressOpenings(wall, view.hostAddresses, named),
+    }
+  }
+
+  /** Host rules for those peers, perhaps none: a list of peers that is empty would mean everybody. */
+  rules(side: 'from' | 'to', peers: readonly Peer[] = [], ports?: readonly Port[]): readonly object[] {
+    const withPorts = ports === undefined ? {} : { ports }
+    const openings = this.#openings?.[side]
+    if (openings === undefined) {
+      if (peers.length === 0) return [withPorts]
+      const own = peers.map((peer) => this.#peer(peer)).filter((peer) => peer !== undefined)
+      return own.length === 0 ? [] : [{ [side]: own, ...withPorts }]
+    }
+    const { hostAddresses } = this.#view
+    const blocks = peers.flatMap(({ ipBlock }) => ipBlock ?? [])
+    const everybody = peers.length === 0 || blocks.some((block) => covers(block, hostAddresses.pods))
+    const own = [
+      ...peers.filter(({ ipBlock }) => ipBlock === undefined),
+      ...(everybody ? [{ namespaceSelector: {} }] : []),
+    ]
+      .map((peer) => this.#peer(peer))
+      .filter((peer) => peer !== undefined)
+    const others = (which: readonly Block[] | undefined) =>
+      openings.flatMap((opening) => narrowed(opening, which, ports, hostAddresses) ?? [])
+    for (const block of blocks) if (others([block]).length === 0) this.closed.push(block.cidr)
+    return [
+      ...(own.length === 0 ? [] : [{ [side]: own, ...withPorts }]),
+      ...(peers.length === 0 || blocks.length > 0 ? others(peers.length === 0 ? undefined : blocks) : []).map(
+        (opening) => ({ [side]: opening.peers, ...(opening.ports !== undefined && { ports: opening.ports }) }),
+      ),
+    ]
+  }
+
+  #peer({ podSelector = {}, namespaceSelector, ipBlock }: Peer): Peer | undefined {
+    if (ipBlock !== undefined) return { ipBlock }
+    const { placement, uid } = this.#view.tenant
+    if (namespaceSelector === undefined)
+      return { podSelector: ownPods(this.#view, podSelector, placement.labels(this.#namespace)) }
+    const { [NAMESPACE_LABEL]: _, ...everywhere } = placement.labels(this.#namespace)
+    const pods = ownPods(this.#view, podSelector, everywhere)
+    const single = placement.mode === 'single'
+    if (isEmpty(namespaceSelector))
+      return single
+        ? { podSelector: pods }
+        : { podSelector: pods, namespaceSelector: { matchLabels: { [labels.cluster]: uid } } }
+    const names = this.#view.namespacesWith(namespaceSelector)
+    if (names.length === 0) return undefined
+    this.#names += names.length
+    if (this.#names > MAX_NAMES) {
+      this.left.push(namespaceSelector)
+      return undefined
+    }
+    if (single) {
+      const here = { key: NAMESPACE_LABEL, operator: 'In', values: names }
+      return { podSelector: { ...pods, matchExpressions: [...(pods.matchExpressions ?? []), here] } }
+    }
+    const there = { key: NAMESPACE_NAME, operator: 'In', values: names.map((name) => placement.namespace(name)) }
+    return { podSelector: pods, namespaceSelector: { matchExpressions: [there] } }
+  }
+}
+
+function isEmpty({ matchLabels = {}, matchExpressions = [] }: LabelSelector): boolean {
+  return Object.keys(matchLabels).length + matchExpressions.length === 0
+}
+
+type EgressRule = NonNullable<PolicySpec['egress']>[number]
+
+/** Where a rule lets pods ask the virtual cluster's API server or DNS, it does so at the places where these are. */
+function serverRules(rule: EgressRule, namespace: string, view: TenantView): readonly object[] {
+  // It lets everything through as it is.
+  if (view.walls.networkPolicy === undefined && (rule.to ?? []).length + (rule.ports ?? []).length === 0) return []
+  const allowsEverywhere = (protocol: string, port: number): boolean =>
+    view.walls.networkPolicy === undefined &&
+    (rule.to ?? []).length === 0 &&
+    (rule.ports ?? []).some((one) => (one.protocol ?? 'TCP') === protocol && one.port === port)
+  return view.servers
+    .filter((server) => meansPort(rule.ports, server) && meansPeer(rule.to, server, namespace, view))
+    .flatMap(({ answers, addresses, clusterIPs, protocol, port }) => [
+      { to: [MANAGER_PODS, ...addresses.map(toPeer)], ports: [{ protocol, port }] },
+      // The Amazon VPC CNI checks egress before the cluster IP is translated. An empty list of peers would allow all.
+      ...(clusterIPs.length === 0 || allowsEverywhere(protocol, SERVICE_PORTS[answers])
+        ? []
+        : [{ to: clusterIPs.map(toPeer), ports: [{ protocol, port: SERVICE_PORTS[answers] }] }]),
+    ])
+}
+
+const toPeer = (address: string): Peer => ({ ipBlock: { cidr: `${address}/${address.includes(':') ? 128 : 32}` } })
+
+function meansPort(ports: readonly Port[] = [], { answers, protocol, portName, port: real }: Server): boolean {
+  if (ports.length === 0) return true
+  const known = answers === 'dns' ? [53, real] : [...API_PORTS, real]
+  return ports.some(({ protocol: wanted = 'TCP', port, endPort }) => {
+    if (wanted !== protocol) return false
+    if (port === undefined || port === portName) return true
+    return typeof port === 'number' && known.some((one) => one >= port && one <= (endPort ?? port))
+  })
+}
+
+function meansPeer(peers: readonly Peer[] = [], server: Server, namespace: string, view: TenantView): boolean {
+  if (peers.length === 0) return true
+  return peers.some(({ ipBlock, podSelector = {}, namespaceSelector }) => {
+    if (ipBlock !== undefined)
+      return [...server.clusterIPs, ...server.addresses].some((address) => isIn(address, ipBlock))
+    if (server.answers !== 'dns' || !matchesLabels(labelSelectorOf(podSelector), DNS_PODS.labels)) return false
+    if (namespaceSelector === undefined) return namespace === DNS_PODS.namespace
+    return view.namespacesWith(namespaceSelector).includes(DNS_PODS.namespace)
+  })
+}
+
+/** Whether an address is in a block. */
+export function isIn(address: string, { cidr, except = [] }: NonNullable<Peer['ipBlock']>): boolean {
+  return isInRange(address, cidr) && !except.some((range) => isInRange(address, range))
+}

@@ -1,0 +1,160 @@
+/** Which nodes a pod wants, and near which pods: of its own tenant alone. */
+import { equalJson } from '../../../machinery/equality.ts'
+import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import type { TenantView } from '../../types.ts'
+import { labels } from '../../identity.ts'
+import { hostSelector } from '../../translate/metadata.ts'
+import { KARPENTER_NODE_LABEL } from './autoscaling.ts'
+
+type Spec = KubeObject['spec']
+
+/** Namespaces that one term of a pod can name: each is a text in the host's pod. */
+const MAX_NAMESPACES = 500
+/** No namespace has such a name. */
+const NOWHERE = 'NONE'
+const NAME = 'metadata.name'
+const HOSTNAME = 'kubernetes.io/hostname'
+
+/**
+ * In one shared namespace, (anti-)affinity and spreading count this tenant namespace's pods only.
+ *
+ * @returns why it cannot be said on the host
+ */
+export function restrictAffinity(spec: Spec, view: TenantView, { metadata }: KubeObject): string | undefined {
+  const { placement } = view.tenant
+  const { namespace = '', labels: labelsOf = {} } = metadata
+  for (const term of affinityTerms(spec)) {
+    matchKeys(term, labelsOf)
+    const names = namespacesOf(term, namespace, view)
+    if (names !== undefined && names.length > MAX_NAMESPACES)
+      return `a namespaceSelector of spec.affinity selects ${names.length} namespaces, more than ${MAX_NAMESPACES}: leave it empty for all`
+    delete term.namespaces
+    delete term.namespaceSelector
+    if (term.labelSelector !== undefined) term.labelSelector = hostSelector(view, term.labelSelector)
+    if (placement.mode === 'namespaces') {
+      const own = { matchLabels: { [labels.cluster]: view.tenant.uid } }
+      const none = { ...own, matchExpressions: [{ key: labels.cluster, operator: 'DoesNotExist' }] }
+      if (names === undefined) term.namespaceSelector = own
+      else if (names.length > 0) term.namespaces = names.map((n) => placement.namespace(n))
+      else term.namespaceSelector = none
+      continue
+    }
+    // Without a selector a term matches no pod, and must go on doing so.
+    if (term.labelSelector === undefined) continue
+    const { 'vcluster.loft.sh/namespace': _, ...own } = placement.labels(namespace)
+    const here = { key: 'vcluster.loft.sh/namespace', operator: 'In', values: names?.length === 0 ? [NOWHERE] : names }
+    term.labelSelector = {
+      ...term.labelSelector,
+      matchLabels: { ...term.labelSelector.matchLabels, ...own },
+      matchExpressions: [...(term.labelSelector.matchExpressions ?? []), ...(names === undefined ? [] : [here])],
+    }
+  }
+  for (const spread of spec.topologySpreadConstraints ?? []) {
+    matchKeys(spread, labelsOf)
+    if (spread.labelSelector === undefined) continue
+    const selector = hostSelector(view, spread.labelSelector)
+    spread.labelSelector = {
+      ...selector,
+      ...(placement.mode === 'single' && {
+        matchLabels: { ...selector.matchLabels, ...placement.labels(namespace) },
+      }),
+    }
+  }
+  return undefined
+}
+
+/** The tenant's namespaces that a term means; `undefined`: all. What a selector selects is looked up when the pod is made. */
+function namespacesOf(term: Spec, own: string, view: TenantView): readonly string[] | undefined {
+  const { namespaces = [], namespaceSelector: selector } = term
+  if (selector === undefined) return namespaces.length > 0 ? namespaces : [own]
+  const { matchLabels = {}, matchExpressions = [] } = selector
+  if (Object.keys(matchLabels).length + matchExpressions.length === 0) return undefined
+  return [...new Set([...namespaces, ...view.namespacesWith(selector)])]
+}
+
+/**
+ * Keys whose values are this pod's own become requirements. Servers do that when they take a pod, and refuse one that has
+ * both; some older ones leave it to the scheduler.
+ */
+function matchKeys(term: Spec, own: StringMap): void {
+  const { matchLabelKeys = [], mismatchLabelKeys = [] } = term
+  delete term.matchLabelKeys
+  delete term.mismatchLabelKeys
+  if (term.labelSelector === undefined) return
+  const there: readonly Requirement[] = term.labelSelector.matchExpressions ?? []
+  const keys = (list: readonly string[], operator: string): Requirement[] =>
+    list
+      .filter((key) => Object.hasOwn(own, key))
+      .map((key) => ({ key, operator, values: [own[key]!] }))
+      .filter((one) => !there.some((other) => equalJson(one, other)))
+  const added = [...keys(matchLabelKeys, 'In'), ...keys(mismatchLabelKeys, 'NotIn')]
+  if (added.length > 0) term.labelSelector = { ...term.labelSelector, matchExpressions: [...there, ...added] }
+}
+
+interface Requirement {
+  readonly key: string
+  readonly operator: string
+  readonly values?: readonly string[]
+}
+
+/** The terms of pod affinity and anti-affinity, required and preferred. */
+export function affinityTerms(spec: Spec): Spec[] {
+  return ['podAffinity', 'podAntiAffinity'].flatMap((kind) => {
+    const affinity = spec.affinity?.[kind]
+    return [
+      ...(affinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
+      ...(affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map((p: Spec) => p.podAffinityTerm),
+    ]
+  })
+}
+
+/**
+ * Keeps a new pod off the nodes that the tenant cordoned or tainted. A node is named by its hostname label, which may differ from
+ * its name; only a node without that label needs `matchFields`. Each node has its own requirement, because a gated pod may gain
+ * requirements but not change them.
+ */
+export function avoidClosedNodes(spec: Spec, closed: readonly string[], view: Pick<TenantView, 'hostNode'>): void {
+  for (const name of closed) {
+    const hostname = view.hostNode(name)?.metadata.labels?.[HOSTNAME]
+    if (hostname === undefined) requireOfNode(spec, 'matchFields', { key: NAME, operator: 'NotIn', values: [name] })
+    else requireOfNode(spec, 'matchExpressions', { key: HOSTNAME, operator: 'NotIn', values: [hostname] })
+  }
+}
+
+/**
+ * Returns a warning for an unschedulable pod that avoids closed nodes on a host with Karpenter. Karpenter provisions no node for
+ * a pod that names nodes, whether by `matchFields` or by the hostname label, and Kubernetes has no third way to exclude a node.
+ */
+export function checkScaleUp(
+  pod: KubeObject,
+  view: Pick<TenantView, 'closedNodes' | 'labelledNodes'>,
+): string | undefined {
+  const closed = pod['spec'].nodeName === undefined ? view.closedNodes(pod['spec'].tolerations ?? []) : []
+  if (closed.length === 0) return undefined
+  if (view.labelledNodes.nodes().every(({ metadata }) => metadata.labels?.[KARPENTER_NODE_LABEL] === undefined))
+    return undefined
+  return `Karpenter adds no node for this pod while it has to avoid nodes that are cordoned or tainted in the virtual cluster, such as ${closed[0]!}; uncordon them, or remove their taints`
+}
+
+/**
+ * Leaves a pod the one node that was chosen for it. The host's scheduler puts it there, so that taints and what is free
+ * there go on counting.
+ */
+export function pinTo(spec: Spec, node: string): void {
+  requireOfNode(spec, 'matchFields', { key: NAME, operator: 'In', values: [node] })
+}
+
+function requireOfNode(spec: Spec, list: 'matchExpressions' | 'matchFields', requirement: Requirement): void {
+  spec.affinity ??= {}
+  spec.affinity.nodeAffinity ??= {}
+  const every: Spec = {}
+  const required = (spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution ??= {
+    nodeSelectorTerms: [every],
+  })
+  for (const term of required.nodeSelectorTerms) {
+    // A tenant's empty term matches no node, and must go on doing so.
+    if (term !== every && (term.matchExpressions ?? []).length + (term.matchFields ?? []).length === 0) continue
+    term[list] ??= []
+    term[list].push(requirement)
+  }
+}

@@ -1,0 +1,72 @@
+/** What a pod reads of itself: names, labels and annotations as the tenant has them. */
+import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import { goQuote } from '../../../machinery/quote.ts'
+import type { TenantView } from '../../types.ts'
+import { DOMAIN } from '../../identity.ts'
+import { annotationKey, labelKey } from '../../translate/metadata.ts'
+
+type Spec = KubeObject['spec']
+
+/** Changes the paths in a host pod's spec. Answers the annotations that they lead to, for the host pod to have. */
+export function translateDownwardApi(pod: KubeObject, spec: Spec, view: TenantView): StringMap {
+  const own: Record<string, string> = {
+    'metadata.name': pod.metadata.name!,
+    'metadata.namespace': pod.metadata.namespace!,
+    'metadata.uid': pod.metadata.uid!,
+    'spec.serviceAccountName': pod['spec'].serviceAccountName ?? 'default',
+  }
+  const needed: StringMap = {}
+  for (const list of [spec.initContainers, spec.containers, spec.ephemeralContainers]) {
+    for (const container of list ?? []) {
+      for (const env of container.env ?? []) {
+        const field = env.valueFrom?.fieldRef
+        const path = field?.fieldPath
+        if (typeof path !== 'string') continue
+        if (Object.hasOwn(own, path)) {
+          delete env.valueFrom
+          env.value = own[path]
+        } else field.fieldPath = hostPath(path, pod, view, needed)
+      }
+    }
+  }
+  for (const volume of spec.volumes ?? []) {
+    const items = [
+      ...(volume.downwardAPI?.items ?? []),
+      ...(volume.projected?.sources ?? []).flatMap((s: Spec) => s.downwardAPI?.items ?? []),
+    ]
+    for (const { fieldRef } of items) {
+      if (fieldRef === undefined) continue
+      const path = fieldRef.fieldPath as string
+      fieldRef.fieldPath =
+        path === 'metadata.name' || path === 'metadata.namespace' || path === 'metadata.uid'
+          ? `metadata.annotations['${DOMAIN}/${path.slice('metadata.'.length)}']`
+          : hostPath(path, pod, view, needed)
+    }
+  }
+  return needed
+}
+
+const ONE = /^metadata\.(labels|annotations)\['(.*)'\]$/s
+
+function hostPath(path: string, pod: KubeObject, view: TenantView, needed: StringMap): string {
+  const { labels, annotations } = pod.metadata
+  if (path === 'metadata.labels' || path === 'metadata.annotations') {
+    const key = `${DOMAIN}/all-${path.slice('metadata.'.length)}`
+    needed[key] = asFile(path === 'metadata.labels' ? labels : annotations)
+    return `metadata.annotations['${key}']`
+  }
+  const [, section, key] = ONE.exec(path) ?? []
+  if (section === 'labels') return `metadata.labels['${labelKey(view, key!)}']`
+  if (section === undefined) return path
+  const hostKey = annotationKey(key!)
+  if (annotations !== undefined && Object.hasOwn(annotations, key!)) needed[hostKey] = annotations[key!]!
+  return `metadata.annotations['${hostKey}']`
+}
+
+/** As the kubelet writes a map. */
+function asFile(map: StringMap | undefined): string {
+  return Object.keys(map ?? {})
+    .sort()
+    .map((key) => `${key}=${goQuote(map![key]!)}`)
+    .join('\n')
+}

@@ -1,0 +1,29 @@
+import { fieldsSuite } from '../../policy/fields.suite.ts'
+import { tenantPod, tenantView } from '../../fixture.ts'
+import { pods } from './pod.ts'
+import { POD_FIELDS } from './fields.ts'
+
+const view = tenantView({ namespaces: { one: { key: 'sample' }, two: { sample: 'one' } } })
+
+fieldsSuite({
+  fields: POD_FIELDS,
+  type: 'io.k8s.api.core.v1.PodSpec',
+  // Debug containers go to pods that are there.
+  carry(spec) {
+    const pod = tenantPod(spec)
+    pod.metadata.labels = { sample: 'sample' }
+    const made = pods.toHost(pod, view, pod)
+    return 'object' in made ? made.object['spec'] : made
+  },
+  samples: {
+    'SeccompProfile.type': ['Localhost', 'RuntimeDefault'],
+    'SeccompProfile+': { localhostProfile: 'one' },
+    'AppArmorProfile.type': ['Localhost', 'RuntimeDefault'],
+    'AppArmorProfile+': { localhostProfile: 'one' },
+    'PodAffinityTerm+': { labelSelector: {} },
+    'TopologySpreadConstraint+': { labelSelector: {} },
+    'LabelSelectorRequirement.operator': ['In', 'NotIn'],
+    'LabelSelectorRequirement.values': [['one'], ['other']],
+    'LabelSelectorRequirement+': { values: ['one'] },
+  },
+})

@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { Node } from '../../../controllers/objects.ts'
+import { tenantPod, tenantView, type ViewOptions } from '../../fixture.ts'
+import { pods } from './pod.ts'
+import { isStraight } from './named-node.ts'
+
+const NAMED = { nodeName: 'node-1' }
+const trusted: ViewOptions = { walls: { podSecurity: 'privileged' } }
+
+/** The node that the host's pod names itself; `false`: the host's scheduler puts it there. */
+function straight(options: ViewOptions, spec: object = {}): unknown {
+  const answer = pods.toHost(tenantPod({ ...NAMED, ...spec }), tenantView(options))
+  assert.ok('object' in answer, JSON.stringify(answer))
+  const { nodeName, affinity } = answer.object['spec']
+  const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms ?? []
+  assert.equal(terms.length, nodeName === undefined ? 1 : 0)
+  return nodeName ?? false
+}
+
+test('a pod of somebody who is trusted with nodes goes straight to the one that it names', () => {
+  assert.equal(straight(trusted), 'node-1')
+  assert.equal(straight({}), false)
+})
+
+test('the scheduler places what it has more to do for, and what another one knows too little about', () => {
+  const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }]
+  assert.equal(straight(trusted, { volumes }), false)
+  assert.equal(straight(trusted, { schedulerName: 'bin-packer' }), false)
+})
+
+test('who keeps failed pods gets none', () => {
+  const { walls, rules } = tenantView(trusted)
+  const owned = (kind: string) => {
+    const pod = tenantPod(NAMED)
+    pod.metadata.ownerReferences = [{ apiVersion: 'apps/v1', kind, name: 'web', uid: 'u', controller: true }]
+    return isStraight(pod, pod['spec'], { metadata: { name: 'node-1' } }, { walls, rules })
+  }
+  assert.deepEqual(['ReplicaSet', 'StatefulSet'].map(owned), [false, true])
+})
+
+test('nodes that others are kept away from stay so', () => {
+  assert.equal(straight({ ...trusted, taints: ['node-role.kubernetes.io/control-plane'] }), false)
+  assert.equal(straight({ ...trusted, taints: ['tenantry.dev/virtual-cluster'] }), false)
+  assert.equal(straight({ ...trusted, taints: ['gpu'] }), 'node-1')
+})
+
+test('isolation says on which nodes pods are, and which taints of the operator they overcome', () => {
+  const key = 'tenantry.dev/virtual-cluster'
+  const taint = { key, value: 'a.b', effect: 'NoSchedule' } as const
+  const node = (value: string): Node => ({
+    metadata: { name: 'node-1', labels: { [key]: value } },
+    spec: { taints: [taint] },
+  })
+  const { walls, rules } = tenantView({
+    walls: {
+      podSecurity: 'privileged',
+      nodeSelector: { [key]: 'a.b' },
+      tolerations: [{ key, operator: 'Equal', value: 'a.b' }],
+    },
+  })
+  const pod = tenantPod(NAMED)
+  assert.equal(isStraight(pod, pod['spec'], node('a.b'), { walls, rules }), true)
+  assert.equal(isStraight(pod, pod['spec'], node('c.d'), { walls, rules }), false)
+})

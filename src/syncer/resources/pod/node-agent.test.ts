@@ -1,0 +1,87 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { KubeObject } from '../../../machinery/object.ts'
+import type { Runtime } from './runtime.ts'
+import type { Walls } from '../../policy/isolation.ts'
+import { GATE_CONTAINER, holdBack, servicesLabel } from './node-agent.ts'
+
+const led: Walls = { podSecurity: 'baseline', services: 'node', gate: 'tenantry:1' }
+const unled: Walls = { podSecurity: 'baseline' }
+const pod = (qosClass = 'BestEffort'): KubeObject => ({ metadata: {}, spec: {}, status: { qosClass } })
+
+/** As the syncer's own, it has its methods from its class. */
+class View {
+  readonly walls: Walls
+
+  constructor(walls: Walls) {
+    this.walls = walls
+  }
+
+  runtimes(): readonly Runtime[] {
+    return [{ name: 'safe', handler: 'runsc' }]
+  }
+}
+const seenBy = (walls: Walls): View => new View(walls)
+
+function held(walls: Walls, host?: KubeObject, own: readonly object[] = [{ name: 'first' }]): readonly KubeObject[] {
+  const spec = { initContainers: own }
+  holdBack(spec, pod(), seenBy(walls), host)
+  return spec.initContainers as readonly KubeObject[]
+}
+
+test('the gate is in front of all containers of a new pod', () => {
+  assert.deepEqual(
+    held(led).map(({ name }) => name as string),
+    [GATE_CONTAINER, 'first'],
+  )
+  assert.deepEqual(held(unled), [{ name: 'first' }])
+})
+
+test('a pod that is there keeps what it was made with', () => {
+  const own = { name: GATE_CONTAINER, image: 'tenantry:0' }
+  const host = (initContainers: readonly object[]): KubeObject => ({ metadata: {}, spec: { initContainers } })
+  assert.deepEqual(held(led, host([own])), [own, { name: 'first' }])
+  assert.deepEqual(held(unled, host([own])), [own, { name: 'first' }])
+  assert.deepEqual(held(led, host([])), [{ name: 'first' }])
+})
+
+test('pods in gVisor wait for nothing: the rules of the node lead them', () => {
+  for (const [runtimeClassName, count] of [
+    ['safe', 0],
+    ['gvisor', 0],
+    ['kata', 1],
+  ] as const) {
+    const spec: { runtimeClassName: string; initContainers?: readonly object[] } = { runtimeClassName }
+    holdBack(spec, pod(), seenBy(led))
+    assert.equal(spec.initContainers?.length ?? 0, count, runtimeClassName)
+  }
+})
+
+test('the gate changes the class of no pod', () => {
+  const resources = (qosClass: string): unknown => {
+    const spec: { initContainers?: { resources?: { requests: object; limits: object } }[] } = {}
+    holdBack(spec, pod(qosClass), seenBy(led))
+    return spec.initContainers![0]!.resources
+  }
+  assert.equal(resources('BestEffort'), undefined)
+  assert.equal(resources('Burstable'), undefined)
+  const { requests, limits } = resources('Guaranteed') as { requests: object; limits: object }
+  assert.deepEqual(requests, limits)
+  assert.deepEqual(Object.keys(limits), ['cpu', 'memory'])
+})
+
+test('objects are marked while nodes lead their connections, and unmarked ones are left alone', () => {
+  const marked = { metadata: { labels: servicesLabel(led) } }
+  assert.deepEqual(marked.metadata.labels, { 'tenantry.dev/services': 'node' })
+  assert.deepEqual(servicesLabel(unled, marked), { 'tenantry.dev/services': 'host' })
+  assert.deepEqual(servicesLabel(unled, { metadata: {} }), {})
+})
+
+test('the init container names a user id only if it would otherwise inherit root from the pod', () => {
+  const userOf = (securityContext?: object) => {
+    const spec: KubeObject['spec'] = { securityContext }
+    holdBack(spec, pod(), seenBy(led))
+    return spec.initContainers[0].securityContext.runAsUser
+  }
+  assert.deepEqual([userOf(), userOf({ runAsUser: 1000 }), userOf({ runAsUser: 0 })], [undefined, undefined, 65_532])
+})

@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { checkClaimLimits, OutdatedPods } from './outdated.ts'
+import { defaultRules } from '../../policy/host-rules.ts'
+import type { Walls } from '../../policy/isolation.ts'
+
+const pod = (spec: object) => ({
+  metadata: { namespace: 'default', name: 'p' },
+  spec: { containers: [{ name: 'c' }], ...spec },
+})
+
+test('pods that could not come today are told once, and counted while they run', () => {
+  const pods = new OutdatedPods()
+  const look = (walls: Partial<Walls>, host: object = pod({})) =>
+    pods.look(
+      pod({ hostNetwork: true }),
+      host as ReturnType<typeof pod>,
+      { podSecurity: 'privileged', ...walls },
+      defaultRules,
+    )
+  assert.equal(look({}), undefined)
+  assert.match(look({ podSecurity: 'baseline' })!, /^it runs on, and would be refused today: .*hostNetwork/)
+  assert.equal(look({ podSecurity: 'baseline' }), undefined)
+  assert.equal(pods.size, 1)
+  assert.equal(look({ podSecurity: 'baseline' }, { ...pod({}), status: { phase: 'Succeeded' } }), undefined)
+  assert.equal(pods.size, 0)
+  assert.match(look({ runtimeClass: 'gvisor' })!, /not in the runtime class gvisor/)
+  assert.equal(look({ runtimeClass: 'gvisor' }, pod({ runtimeClassName: 'gvisor' })), undefined)
+  assert.match(look({ nodeSelector: { pool: 'a' } })!, /nodes with the label pool=a/)
+  pods.forget(pod({}))
+  assert.equal(pods.size, 0)
+  const named = pod({ runtimeClassName: 'mine' })
+  const there = pod({ runtimeClassName: 'kata' })
+  const offering = (...runtimeClasses: string[]) =>
+    pods.look(named, there, { podSecurity: 'baseline' }, { ...defaultRules, runtimeClasses })
+  assert.equal(offering('kata'), undefined)
+  assert.match(offering('gvisor')!, /its runtime class on the host is kata, which the host's operator does not offer/)
+})
+
+test('checkClaimLimits warns about a claim above a new maximum', () => {
+  const claim = { metadata: { name: 'data' }, spec: { resources: { requests: { storage: '10Gi' } } } }
+  const check = (storage: string) =>
+    checkClaimLimits(claim, { podSecurity: 'baseline', limits: [{ type: 'PersistentVolumeClaim', max: { storage } }] })
+  assert.equal(check('10Gi'), undefined)
+  assert.match(check('1Gi')!, /maximum storage usage per PersistentVolumeClaim is 1Gi/)
+})

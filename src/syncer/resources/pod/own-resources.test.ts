@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { tenantPod, tenantView } from '../../fixture.ts'
+import { pods } from './pod.ts'
+
+const SEAT = 'example.com/seat'
+const view = tenantView({ ownResources: [SEAT] })
+const asked = { cpu: '1', 'example.com/gpu': '1', [SEAT]: '2' }
+const spec = { containers: [{ name: 'c', image: 'i', resources: { requests: asked, limits: { [SEAT]: '2' } } }] }
+const note = { 'tenantry.dev/own-resources': SEAT }
+
+/** A pod as the virtual cluster's scheduler has left it. */
+const placed = (annotations: object = note): KubeObject => {
+  const pod = tenantPod({ ...spec, nodeName: 'node-1' })
+  const conditions = [{ type: 'PodScheduled', status: 'True' }]
+  return { ...pod, metadata: { ...pod.metadata, annotations }, status: { phase: 'Pending', conditions } } as KubeObject
+}
+const resourcesOf = (pod: KubeObject, at = view, host?: KubeObject) =>
+  (pods.toHost(pod, at, host) as { object: KubeObject }).object['spec'].containers[0].resources
+
+test('a pod that asks for a resource of the tenant’s own waits for a node in the virtual cluster', () => {
+  assert.deepEqual(pods.toHost(tenantPod(spec), view), { absent: undefined })
+  const host = { metadata: {}, spec: { containers: [] } }
+  assert.deepEqual(pods.toHost(tenantPod(spec), view, host), { absent: undefined }, 'the resource came later')
+  const settled = { metadata: {}, spec: { ...spec, nodeName: 'node-1' } }
+  assert.ok('object' in pods.toHost(tenantPod(spec), view, settled), 'the host had it, and the pod runs')
+  assert.ok('object' in pods.toHost(tenantPod(spec), tenantView()))
+})
+
+test('with a node it goes there, and the host is not asked for what it does not know', () => {
+  const { object } = pods.toHost(placed(), view) as { object: KubeObject }
+  const { matchFields } =
+    object['spec'].affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0]
+  assert.deepEqual(matchFields, [{ key: 'metadata.name', operator: 'In', values: ['node-1'] }])
+  const rest = { requests: { cpu: '1', 'example.com/gpu': '1' } }
+  assert.deepEqual(resourcesOf(placed()), rest)
+  assert.deepEqual(resourcesOf(placed(), tenantView()), rest, 'the resource is gone since')
+  assert.deepEqual(resourcesOf(placed(), tenantView(), object), rest, 'what is on the host stays as it is')
+})
+
+test('the host’s scheduler has its say also where tenants are trusted with nodes', () => {
+  const { object } = pods.toHost(placed(), tenantView({ walls: { podSecurity: 'privileged' } })) as {
+    object: KubeObject
+  }
+  assert.equal(object['spec'].nodeName, undefined)
+})
+
+test('nobody gets around what the host counts', () => {
+  const pod = placed({ 'tenantry.dev/own-resources': 'cpu,memory' })
+  assert.equal(resourcesOf(pod).requests.cpu, '1')
+})

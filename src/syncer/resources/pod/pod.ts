@@ -1,0 +1,194 @@
+/** Pods: spec down, binding and status up. */
+import { copyJson } from '../../../apiserver/registry/json.ts'
+import { resources } from '../../../client/resources.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { equalJson } from '../../../machinery/equality.ts'
+import type { Descriptor, TenantView, Translation, Upward } from '../../types.ts'
+import { hostTolerations } from './tolerations.ts'
+import { avoidClosedNodes, pinTo, restrictAffinity } from './affinity.ts'
+import { getAutoscalerAnnotations, warnOfKarpenter } from './autoscaling.ts'
+import { awaitedResources, isBoundHere, waitsForScheduler } from './binding.ts'
+import { isElsewhere, podChange, podParts, podSubresources } from './changes.ts'
+import { translateConfigErrors } from './config-errors.ts'
+import { claimDevices, tellClaims } from './devices.ts'
+import { translateDownwardApi } from './downward.ts'
+import { nameHost } from './hostname.ts'
+import { useNames } from './dns.ts'
+import { refuseDebuggers, withheld } from './validation.ts'
+import { isStraight } from './named-node.ts'
+import { runtimeOf } from './runtime.ts'
+import { DECIDED, gatesOf, isNews, isOnlyScheduled, statusPatch, tenantStatus, withoutGeneration } from './status.ts'
+import { hostPriority } from './priority.ts'
+import { projectCertificates } from './certificates.ts'
+import { dropOwnResources } from './own-resources.ts'
+import { projectTokens } from './tokens.ts'
+import { projectTrust } from './trust.ts'
+import { setVariables } from './variables.ts'
+import { policed } from '../network-policy.ts'
+import { holdBack, servicesLabel } from './node-agent.ts'
+import { POLICED } from '../../policy/network-isolation.ts'
+import { chooseByOwnLabels } from '../../from-host/nodes/choice.ts'
+import { renameReferences } from './references.ts'
+import { keptTaints } from '../../policy/host-rules.ts'
+import { findSelectorConflict, wallIn } from '../../policy/isolation.ts'
+import { useOwnVolumes } from '../storage/own-volumes.ts'
+import { findAwaitedClaim, resolveHostName } from '../storage/references.ts'
+
+type Spec = KubeObject['spec']
+
+export const pods: Descriptor = {
+  kind: 'Pod',
+  resource: resources.pods,
+  paired: true,
+
+  toHost(pod, view, host): Translation {
+    const { placement } = view.tenant
+    const refused = host === undefined ? withheld(pod, view) : undefined
+    if (refused !== undefined) return { refused }
+    // A gated pod can gain a selector later, and the isolation settings can change. A pod that has a node keeps it.
+    const conflict = host?.['spec'].nodeName === undefined ? findSelectorConflict(pod, view.walls) : undefined
+    if (conflict !== undefined) return { refused: conflict }
+    if (host === undefined && waitsForScheduler(pod, view.rules)) return { absent: undefined }
+    if (host?.['spec'].nodeName === undefined && awaitedResources(pod, view).length > 0) return { absent: undefined }
+    const chosen = isBoundHere(pod) ? (pod['spec'].nodeName as string) : undefined
+    const node = chosen === undefined ? undefined : view.hostNode(chosen)
+    if (chosen !== undefined && node === undefined)
+      return {
+        refused: `spec.nodeName is ${chosen}, which is no node of the host: leave it out, or take one of the host`,
+      }
+    const spec = copyJson(pod['spec'] as Spec)
+    // They come when the pod is there.
+    const undebugged = host === undefined ? [] : refuseDebuggers(spec, view.walls.podSecurity)
+    if (host === undefined) delete spec.ephemeralContainers
+    const namespace = pod.metadata.namespace!
+    delete spec.nodeName
+    for (const field of DROPPED) delete spec[field]
+    if (!view.rules.schedulers.includes(spec.schedulerName)) delete spec.schedulerName
+    spec.serviceAccountName = view.rules.serviceAccount ?? placement.account
+    spec.automountServiceAccountToken = false
+    const runtime = runtimeOf(pod, view)
+    if (runtime !== undefined) spec.runtimeClassName = runtime.name
+    dropOwnResources(spec, pod, view, host)
+    const unranked = rank(spec, pod['spec'], view)
+    const unfit = nameHost(spec, pod.metadata, view)
+    // The virtual cluster makes their claims.
+    for (const volume of spec.volumes ?? []) {
+      if (volume.ephemeral === undefined) continue
+      delete volume.ephemeral
+      volume.persistentVolumeClaim = { claimName: `${pod.metadata.name!}-${volume.name}` }
+    }
+    if (!claimDevices(spec, pod, placement) && host === undefined) return { absent: undefined }
+    const unmounted = useOwnVolumes(spec, namespace, view)
+    if (unmounted !== undefined && host === undefined) return unmounted
+    const unclaimed = findAwaitedClaim(spec, namespace, view, host)
+    if (unclaimed !== undefined) return unclaimed
+    renameReferences(
+      spec,
+      (kind, name) =>
+        (kind === 'PersistentVolumeClaim' ? resolveHostName(view, kind, namespace, name) : undefined) ??
+        placement.sealed(namespace, name),
+    )
+    // After the renaming: token Secrets are host names already.
+    projectTokens(pod, spec, view)
+    projectTrust(pod, spec, view)
+    projectCertificates(pod, spec, view)
+    const unset = setVariables(spec, namespace, view)
+    const unnamed = useNames(spec, namespace, view.nameServers, view.tenant.searchDomains)
+    const annotations = translateDownwardApi(pod, spec, view)
+    const unseen = chooseByOwnLabels(spec, view.labelledNodes)
+    const unsaid = restrictAffinity(spec, view, pod)
+    if (unsaid !== undefined) return { refused: unsaid }
+    if (node === undefined) avoidClosedNodes(spec, view.closedNodes(spec.tolerations ?? []), view)
+    else if (isStraight(pod, spec, node, view)) spec.nodeName = node.metadata.name
+    else pinTo(spec, node.metadata.name!)
+    const { tolerations, told } = hostTolerations(spec.tolerations ?? [], keptTaints(view.rules), view.hostTaints())
+    if (spec.tolerations !== undefined) spec.tolerations = tolerations
+    wallIn(spec, view.walls)
+    holdBack(spec, pod, view, host)
+    return {
+      object: {
+        apiVersion: 'v1',
+        kind: 'Pod',
+        metadata: {
+          name: placement.name(namespace, pod.metadata.name!),
+          namespace: placement.namespace(namespace),
+          labels: {
+            ...(view.walls.networkPolicy !== undefined && { [POLICED]: policed(pod, view.policies(namespace)) }),
+            ...servicesLabel(view.walls, host),
+          },
+        },
+        spec,
+      },
+      annotations: { ...annotations, ...getAutoscalerAnnotations(pod) },
+      told: [
+        ...unranked,
+        ...unfit,
+        ...unset,
+        ...unnamed,
+        ...told,
+        ...unseen,
+        ...undebugged,
+        ...warnOfKarpenter(pod, view),
+      ],
+    }
+  },
+
+  parts: podParts,
+
+  change(desired, host, touched = () => undefined) {
+    const spec = podChange(desired['spec'], host['spec'], touched)
+    return Object.keys(spec).length === 0 ? undefined : { type: 'strategic', body: { spec } }
+  },
+
+  outdated: (desired, host, touched) => isElsewhere(desired['spec'], host, touched),
+
+  subresources: (desired, host, touched) => podSubresources(desired['spec'], host['spec'], touched),
+
+  statusChange(pod, host) {
+    const gates = gatesOf(pod)
+    if (gates.size === 0) return undefined
+    const there: readonly KubeObject[] = host['status']?.conditions ?? []
+    const conditions = ((pod['status']?.conditions ?? []) as KubeObject[])
+      .filter((c) => gates.has(c['type']))
+      .filter((c) => {
+        const now = there.find((h) => h['type'] === c['type'])
+        return now === undefined || DECIDED.some((field) => (now[field] ?? '') !== (c[field] ?? ''))
+      })
+    if (conditions.length === 0) return undefined
+    // The generation is the tenant object's, which says nothing on the host.
+    return { conditions: conditions.map(withoutGeneration) }
+  },
+
+  toTenant(pod, host, view): Upward {
+    const out: { bind?: string; status?: object; statusPatch?: object } = {}
+    if (host['spec'].nodeName !== undefined && pod['spec'].nodeName === undefined) out.bind = host['spec'].nodeName
+    // The binding says it too; what a kubelet says comes soon, and goes up at once.
+    if (out.bind !== undefined && isOnlyScheduled(host)) return out
+    const status = tenantStatus(pod, host)
+    tellClaims(status, pod, view.tenant.placement)
+    translateConfigErrors(status, host, pod, view.tenant)
+    if (!equalJson(status, pod['status'])) {
+      if (isNews(pod, host)) out.status = status
+      else out.statusPatch = statusPatch(pod['status'], status)
+    }
+    return out
+  },
+}
+
+/** Gives a pod for the host its priority. Answers what the tenant has to know. */
+function rank(spec: Spec, { priorityClassName, priority = 0, ...own }: Spec, view: TenantView): string[] {
+  const found = hostPriority({ ...own, priority, priorityClassName }, view.priorities())
+  if (found !== undefined) spec.priorityClassName = found.name
+  if (found !== undefined || priority <= 0) return []
+  const what = `spec.priorityClassName ${priorityClassName ?? 'of the default class'} means nothing on the host`
+  return [`${what}: its operator offers no priority class that is not above it`]
+}
+
+/**
+ * Fields that stay in the tenant: its service accounts, pod groups and eviction responders mean
+ * nothing on the host, and the host's may not be asked for. The overhead is that of the host's runtime class.
+ */
+const DROPPED = [
+  'serviceAccountName', 'serviceAccount', 'priority', 'priorityClassName', 'preemptionPolicy',
+  'overhead', 'workloadRef', 'schedulingGroup', 'evictionResponders',
+] as const // prettier-ignore

@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { tenantPod, tenantView } from '../../fixture.ts'
+import { pods } from './pod.ts'
+import { hostPriority, type Priority } from './priority.ts'
+
+const calm = (name: string, value: number): Priority => ({ name, value, preempts: false })
+const offered = [
+  calm('silver', 1000),
+  calm('gold', 5000),
+  calm('batch', -100),
+  calm('night', 0),
+  calm('also-gold', 5000),
+]
+
+test('the nearest class that is not above the pod', () => {
+  const className = (priority: number, priorityClassName = 'own') =>
+    hostPriority({ priority, priorityClassName }, offered)?.name
+  assert.deepEqual(
+    [2_000_000_000, 5000, 4999, 1000, 999, 0, -1, -100, -101].map((priority) => className(priority)),
+    ['also-gold', 'also-gold', 'silver', 'silver', undefined, undefined, 'batch', 'batch', undefined],
+  )
+  assert.equal(className(5000, 'gold'), 'gold')
+  assert.equal(className(0, 'night'), 'night')
+})
+
+test('random pods keep their order on the host', () => {
+  let seed = 5
+  const next = (below: number): number => (seed = (seed * 48_271) % 2_147_483_647) % below
+  for (let round = 0; round < 2000; round++) {
+    const classes = Array.from({ length: next(5) }, (_, i) => calm(`c${i}`, next(40) - 20))
+    const [low, high] = [next(50) - 25, next(50) - 25].toSorted((a, b) => a - b)
+    const value = (priority: number) => hostPriority({ priority }, classes)?.value ?? 0
+    // Below all classes nothing is said, which is 0.
+    if (classes.some((one) => one.value <= low!) || low! >= 0)
+      assert.ok(value(low!) <= value(high!), `${low} ${high} ${JSON.stringify(classes)}`)
+  }
+})
+
+test('who must not evict others gets a class that does not', () => {
+  const classes = [{ ...calm('loud', 50), preempts: true }, calm('calm', 10)]
+  assert.equal(hostPriority({ priority: 60 }, classes)?.name, 'loud')
+  assert.equal(hostPriority({ priority: 60, preemptionPolicy: 'Never' }, classes)?.name, 'calm')
+})
+
+test('a pod gets the class by name, or is told that its own means nothing', () => {
+  const pod = tenantPod({ priorityClassName: 'urgent', priority: 7000, preemptionPolicy: 'PreemptLowerPriority' })
+  const carried = pods.toHost(pod, tenantView({ priorities: offered })) as { object: KubeObject; told: string[] }
+  const { priorityClassName, priority, preemptionPolicy } = carried.object['spec']
+  assert.deepEqual([priorityClassName, priority, preemptionPolicy], ['also-gold', undefined, undefined])
+  assert.deepEqual(carried.told, [])
+  const left = pods.toHost(pod, tenantView()) as { object: KubeObject; told: string[] }
+  assert.equal(left.object['spec'].priorityClassName, undefined)
+  assert.deepEqual(left.told, [
+    'spec.priorityClassName urgent means nothing on the host: its operator offers no priority class that is not above it',
+  ])
+})

@@ -1,0 +1,36 @@
+/** Which of the host's runtime classes a pod gets that names one. */
+import type { KubeObject } from '../../../machinery/object.ts'
+import type { TenantView } from '../../types.ts'
+
+/** A runtime class of the host that its operator offers. */
+export interface Runtime {
+  readonly name: string
+  readonly handler: string
+}
+
+type Seen = Pick<TenantView, 'runtimes' | 'class'>
+
+/**
+ * The offered one of this name. A class of the tenant's own means the offered one that has its handler: what it says itself
+ * never reaches the host.
+ */
+export function runtimeOf({ spec }: KubeObject, view: Seen): Runtime | undefined {
+  const name = spec.runtimeClassName as string | undefined
+  if (name === undefined) return undefined
+  const offered = view.runtimes()
+  const named = offered.find((one) => one.name === name)
+  if (named !== undefined) return named
+  const handler: unknown = view.class('RuntimeClass', name)?.['handler']
+  return offered.find((one) => one.handler === handler)
+}
+
+/** Why a pod waits for its runtime class. */
+export function runtimeRefusal(pod: KubeObject, view: Seen): string | undefined {
+  const name = pod['spec'].runtimeClassName as string | undefined
+  if (name === undefined || runtimeOf(pod, view) !== undefined) return undefined
+  const handler = view.class('RuntimeClass', name)?.['handler'] as string | undefined
+  const asked = handler === undefined ? '' : ` with the handler ${handler}`
+  const offered = view.runtimes().map((one) => `${one.name} (${one.handler})`)
+  const all = offered.length === 0 ? 'none is' : `offered: ${offered.join(', ')}`
+  return `spec.runtimeClassName is ${name}${asked}, which the host's operator does not offer; ${all}`
+}

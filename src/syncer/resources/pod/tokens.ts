@@ -1,0 +1,20 @@
+/** Tokens of the tenant's service accounts in a host pod. */
+import type { KubeObject } from '../../../machinery/object.ts'
+import type { TenantView } from '../../types.ts'
+import { tokenAt, tokenSecretName } from '../projected/token-use.ts'
+
+type Spec = KubeObject['spec']
+
+/** The tenant's projected token volumes become Secrets that the syncer fills with tokens of the tenant's own API. */
+export function projectTokens(pod: KubeObject, spec: Spec, view: TenantView): void {
+  for (const volume of spec.volumes ?? []) {
+    for (const source of volume.projected?.sources ?? []) {
+      if (source.serviceAccountToken === undefined) continue
+      const { path, user } = source.serviceAccountToken
+      const { use, key } = tokenAt(pod, source.serviceAccountToken)
+      delete source.serviceAccountToken
+      const item = { key, path, ...(user !== undefined && { user }) }
+      source.secret = { name: tokenSecretName(view.tenant.uid, use), items: [item] }
+    }
+  }
+}

@@ -1,0 +1,89 @@
+/** The trust bundles of one tenant, followed as long as a pod asks for some. */
+import type { Client, Informer } from '../../../client/contract.ts'
+import { resources } from '../../../client/resources.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { labelSelectorOf, matchesLabels } from '../../../machinery/selector/labels.ts'
+import { parseTrustKey, trustKey, type TrustUse } from './trust-use.ts'
+
+const BLOCK = /-----BEGIN CERTIFICATE-----([^-]*)-----END CERTIFICATE-----/g
+const LINE = 64
+
+export class Bundles {
+  readonly #client: Client
+  readonly #changed: (use: TrustUse) => void
+  /** Keys of what pods ask for. */
+  readonly #uses = new Set<string>()
+  #followed: { readonly informer: Informer; readonly end: () => void } | undefined
+
+  /** @param changed called for each use when bundles are others than before */
+  constructor(client: Client, changed: (use: TrustUse) => void) {
+    this.#client = client
+    this.#changed = changed
+  }
+
+  wanted(use: TrustUse): boolean {
+    return this.#uses.has(trustKey(use))
+  }
+
+  /** Pods began or ceased to ask for it. */
+  want(use: TrustUse, wanted: boolean): void {
+    if (wanted) this.#uses.add(trustKey(use))
+    else this.#uses.delete(trustKey(use))
+    if (this.#uses.size === 0) this.stop()
+  }
+
+  /** All that pods ask for. */
+  uses(): TrustUse[] {
+    return [...this.#uses].map(parseTrustKey)
+  }
+
+  /** The certificates that a use means, each of them once; undefined: there is no bundle, and it must not be so. */
+  async select(use: TrustUse): Promise<string | undefined> {
+    const { informer } = (this.#followed ??= this.#follow())
+    await informer.ready()
+    const found = informer.list().filter((bundle) => chooses(use, bundle))
+    if (found.length === 0) return use.optional ? '' : undefined
+    return certificatesOf(found.map((bundle) => bundle['spec']?.trustBundle ?? ''))
+  }
+
+  stop(): void {
+    this.#followed?.end()
+    this.#followed = undefined
+  }
+
+  #follow(): { readonly informer: Informer; readonly end: () => void } {
+    const end = new AbortController()
+    const informer = this.#client.informer(resources.clustertrustbundles, { signal: end.signal })
+    const off = informer.onEvent(() => {
+      // Of a cache that fills nothing is news.
+      if (informer.synced) for (const use of this.uses()) this.#changed(use)
+    })
+    return {
+      informer,
+      end: () => {
+        off()
+        end.abort()
+      },
+    }
+  }
+}
+
+function chooses({ name, signer, selector }: TrustUse, bundle: KubeObject): boolean {
+  if (name !== undefined) return bundle.metadata.name === name
+  if (selector === undefined || (bundle['spec']?.signerName ?? '') !== signer) return false
+  return matchesLabels(labelSelectorOf(selector), bundle.metadata.labels)
+}
+
+/** In an order that does not depend on that of the bundles. */
+export function certificatesOf(bundles: readonly string[]): string {
+  const found = new Set<string>()
+  for (const bundle of bundles)
+    for (const [, body = ''] of bundle.matchAll(BLOCK)) found.add(Buffer.from(body, 'base64').toString('base64'))
+  return [...found]
+    .sort()
+    .map((body) => {
+      const lines = body.match(new RegExp(`.{1,${LINE}}`, 'g')) ?? []
+      return ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n')
+    })
+    .join('')
+}

@@ -1,0 +1,59 @@
+/** Which certificates a tenant's pods ask for, and the host Secrets that hold them: one for each place in a volume. */
+import { hash } from 'node:crypto'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { parseJson } from '../../../machinery/codec/json.ts'
+
+export interface CertificateUse {
+  readonly namespace: string
+  readonly pod: { readonly name: string; readonly uid: string }
+  readonly volume: string
+  /** Its place among the volume's sources. */
+  readonly source: number
+}
+
+/** What a pod says of it. */
+export interface PodCertificate {
+  readonly signerName: string
+  readonly keyType: string
+  readonly maxExpirationSeconds?: number
+  readonly userAnnotations?: Readonly<Record<string, string>>
+  readonly credentialBundlePath?: string
+  readonly keyPath?: string
+  readonly certificateChainPath?: string
+  readonly user?: number
+}
+
+/** Keys of the Secret, with the fields that say where each is in the volume. */
+export const PARTS = { bundle: 'credentialBundlePath', key: 'keyPath', chain: 'certificateChainPath' } as const
+
+/** The host Secret's name; unique by hash, so no tenant object can have it. */
+export function certificateSecretName(cluster: string, { pod, volume, source }: CertificateUse): string {
+  return `tenantry-certificate-${hash('sha256', JSON.stringify([cluster, pod.uid, volume, source])).slice(0, 24)}`
+}
+
+export function certificateUses(pod: KubeObject): CertificateUse[] {
+  const { namespace, name, uid } = pod.metadata as { namespace: string; name: string; uid: string }
+  const out: CertificateUse[] = []
+  for (const volume of pod['spec'].volumes ?? [])
+    for (const [source, { podCertificate }] of (volume.projected?.sources ?? []).entries())
+      if (podCertificate !== undefined) out.push({ namespace, pod: { name, uid }, volume: volume.name, source })
+  return out
+}
+
+/** `undefined`: this pod does not ask for it. */
+export function certificateOf(pod: KubeObject, { pod: { uid }, volume, source }: CertificateUse) {
+  if (pod.metadata.uid !== uid) return undefined
+  const found = (pod['spec'].volumes ?? []).find(({ name }: { name: string }) => name === volume)
+  return found?.projected?.sources?.[source]?.podCertificate as PodCertificate | undefined
+}
+
+/** A use as a text, without its namespace. */
+export function certificateKey({ pod, volume, source }: CertificateUse): string {
+  return JSON.stringify([pod.name, pod.uid, volume, source])
+}
+
+/** @throws SyntaxError */
+export function parseCertificateKey(namespace: string, text: string): CertificateUse {
+  const [name, uid, volume, source] = parseJson(text) as [string, string, string, number]
+  return { namespace, pod: { name, uid }, volume, source }
+}

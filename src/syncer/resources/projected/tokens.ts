@@ -1,0 +1,186 @@
+/**
+ * Tokens of the tenant's service accounts, for pods on the host: made by TokenRequest on the tenant's API server, put into
+ * host Secrets, and renewed there as a kubelet renews them.
+ *
+ * Kubelet-made tokens are not possible: the host's kubelet cannot ask the tenant's API server. Each pod has one Secret
+ * with every token that it asks for, bound to it and its node. Only pods of the account `default` share one for each
+ * audience, bound to no pod, unless they ask for a lifetime: most of them never use it, and each Secret more costs the
+ * host two writes.
+ */
+import { resources } from '../../../client/resources.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { isReason } from '../../../machinery/status.ts'
+import type { Host } from '../../host/host.ts'
+import { annotations, labels, MANAGER } from '../../identity.ts'
+import type { Session } from '../../tenant/session.ts'
+import {
+  parseTokenKey,
+  tokenKey,
+  tokenSecretName,
+  tokensOf,
+  USUAL_SECONDS,
+  type PodToken,
+  type TokenUse,
+} from './token-use.ts'
+
+const USE = 'tenantry.dev/token'
+/** Of the token that ends first. */
+const EXPIRES = 'tenantry.dev/token-expires'
+const ISSUED = 'tenantry.dev/token-issued'
+/** The node that the tokens name: they are made before the pod has one, so that it never waits for them, and again then. */
+const NODE = 'tenantry.dev/token-node'
+/** Milliseconds after which a token is renewed at the latest. */
+const DAY = 24 * 60 * 60_000
+/**
+ * Tokens with at most this lifetime are renewed at half of it. A new token reaches the container up to 150 s after it is due
+ * (60 s until the next scan, 90 s until the kubelet refreshes the volume), and a fifth of the shortest lifetime is only 120 s.
+ */
+const SHORT_LIFETIME_MS = 60 * 60_000
+
+/** Returns when a token is due for renewal. All times are milliseconds since the epoch. */
+export function computeRenewalTime(issued: number, expires: number): number {
+  const lifetime = expires - issued
+  return issued + Math.min(lifetime * (lifetime <= SHORT_LIFETIME_MS ? 0.5 : 0.8), DAY)
+}
+
+/** What a Secret holds, and until when. */
+interface Issued {
+  readonly data: Readonly<Record<string, string>>
+  readonly expires: number
+}
+
+export class Tokens {
+  readonly #host: Host
+  readonly #now: () => number
+
+  constructor(host: Host, now: () => number) {
+    this.#host = host
+    this.#now = now
+  }
+
+  /** The use that a host Secret serves, if it is a token Secret. */
+  useOf({ metadata }: KubeObject): TokenUse | undefined {
+    const text = metadata.annotations?.[USE]
+    if (text === undefined) return undefined
+    // Somebody on the host may have written into it.
+    try {
+      return parseTokenKey(metadata.annotations![annotations.namespace]!, text)
+    } catch {
+      return undefined
+    }
+  }
+
+  /** Returns the uses whose token Secrets are due for renewal. */
+  due(session: Session): TokenUse[] {
+    const out: TokenUse[] = []
+    for (const secret of this.#host.ofTenant('Secret', session.tenant.uid)) {
+      const use = this.useOf(secret)
+      if (use !== undefined && this.#stale(secret)) out.push(use)
+    }
+    return out
+  }
+
+  #stale({ metadata }: KubeObject): boolean {
+    const issued = Number(metadata.annotations?.[ISSUED])
+    const expires = Number(metadata.annotations?.[EXPIRES])
+    return !(this.#now() < computeRenewalTime(issued, expires))
+  }
+
+  async sync(session: Session, use: TokenUse, ensureNamespace: (namespace: string) => Promise<unknown>): Promise<void> {
+    const { tenant } = session
+    const namespace = tenant.placement.namespace(use.namespace)
+    const name = tokenSecretName(tenant.uid, use)
+    const there = this.#host.informers.Secret.get(namespace, name)
+    if (!session.tokenWanted(use) && !this.#host.isReferred('Secret', namespace, name)) {
+      if (there !== undefined) await this.#host.delete(resources.secrets, there)
+      return
+    }
+    const pod = use.pod && session.get('Pod', use.namespace, use.pod.name)
+    const node = (pod?.['spec'].nodeName as string | undefined) ?? ''
+    if (there !== undefined && !this.#stale(there) && (there.metadata.annotations?.[NODE] ?? '') === node) return
+    const issued = await this.#issue(session, use, pod)
+    if (issued === undefined) return
+    const marks = {
+      [ISSUED]: String(this.#now()),
+      [EXPIRES]: String(issued.expires),
+      ...(node !== '' && { [NODE]: node }),
+    }
+    const { data } = issued
+    if (there !== undefined) {
+      await this.#host.patch(resources.secrets, there, 'merge', {
+        metadata: { uid: there.metadata.uid, annotations: marks },
+        data,
+      })
+      return
+    }
+    await ensureNamespace(use.namespace)
+    if (session.stopped) return
+    const secret: KubeObject = {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: {
+        name,
+        namespace,
+        labels: {
+          ...tenant.placement.labels(use.namespace),
+          [labels.managedBy]: MANAGER,
+          [labels.cluster]: tenant.uid,
+        },
+        annotations: {
+          [annotations.cluster]: `${tenant.namespace}/${tenant.name}`,
+          [annotations.namespace]: use.namespace,
+          // No Kubernetes name has a space: this identity is no tenant object's.
+          [annotations.name]: `token ${name}`,
+          [annotations.uid]: use.pod?.uid ?? name,
+          [USE]: tokenKey(use),
+          ...marks,
+        },
+      },
+      type: 'Opaque',
+      data,
+    }
+    try {
+      await this.#host.create(resources.secrets, secret)
+    } catch (error) {
+      if (!isReason(error, 'AlreadyExists')) throw error
+    }
+  }
+
+  /** `undefined`: the account or the pod is gone, and tokens are of no use. */
+  async #issue(session: Session, use: TokenUse, pod: KubeObject | undefined): Promise<Issued | undefined> {
+    const shared = { key: 'token', audience: use.audience, seconds: USUAL_SECONDS }
+    const data: Record<string, string> = {}
+    let expires = Infinity
+    try {
+      for (const token of use.pod === undefined ? [shared] : pod === undefined ? [] : tokensOf(pod)) {
+        const status = await this.#request(session, use, token)
+        data[token.key] = Buffer.from(status.token).toString('base64')
+        expires = Math.min(expires, Date.parse(status.expirationTimestamp))
+      }
+    } catch (error) {
+      if (isReason(error, 'NotFound')) return undefined
+      throw error
+    }
+    return expires === Infinity ? undefined : { data, expires }
+  }
+
+  async #request({ tenant }: Session, use: TokenUse, { audience, seconds }: PodToken): Promise<Status> {
+    const request: KubeObject = {
+      apiVersion: 'authentication.k8s.io/v1',
+      kind: 'TokenRequest',
+      metadata: {},
+      spec: {
+        expirationSeconds: seconds,
+        ...(audience !== undefined && { audiences: [audience] }),
+        ...(use.pod !== undefined && { boundObjectRef: { apiVersion: 'v1', kind: 'Pod', ...use.pod } }),
+      },
+    }
+    const where = { namespace: use.namespace, name: use.account, subresource: 'token' }
+    return (await tenant.client.create(resources.serviceaccounts, request, where))['status'] as Status
+  }
+}
+
+interface Status {
+  readonly token: string
+  readonly expirationTimestamp: string
+}

@@ -1,0 +1,74 @@
+/**
+ * Trust bundles of tenants for pods on the host: one ConfigMap for each choice that a pod's volumes make.
+ *
+ * Bundles are followed while a pod asks for some.
+ */
+import { resources } from '../../../client/resources.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { isReason } from '../../../machinery/status.ts'
+import type { Host } from '../../host/host.ts'
+import { annotations, DOMAIN, marks } from '../../identity.ts'
+import type { Session } from '../../tenant/session.ts'
+import { parseTrustKey, TRUST_KEY, trustKey, trustMapName, type TrustUse } from './trust-use.ts'
+
+const USE = `${DOMAIN}/trust`
+
+export class Trust {
+  readonly #host: Host
+
+  constructor(host: Host) {
+    this.#host = host
+  }
+
+  /** The use that a host ConfigMap serves, if it is one of these. */
+  useOf(host: KubeObject): TrustUse | undefined {
+    const text = host.metadata.annotations?.[USE]
+    if (text === undefined) return undefined
+    // Somebody on the host may have written into it.
+    try {
+      return { ...parseTrustKey(text), namespace: host.metadata.annotations![annotations.namespace]! }
+    } catch {
+      return undefined
+    }
+  }
+
+  async sync(session: Session, use: TrustUse, ensureNamespace: (namespace: string) => Promise<unknown>): Promise<void> {
+    const { tenant, bundles } = session
+    const namespace = tenant.placement.namespace(use.namespace)
+    const name = trustMapName(tenant.uid, use)
+    const text = bundles.wanted(use) ? await bundles.select(use) : undefined
+    const there = this.#host.informers.ConfigMap.get(namespace, name)
+    if (text === undefined) {
+      // Pods that need it wait for it, as they do for a ConfigMap.
+      if (there !== undefined) await this.#host.delete(resources.configmaps, there)
+      return
+    }
+    const data = { [TRUST_KEY]: text }
+    if (there !== undefined) {
+      if (there['data']?.[TRUST_KEY] === text) return
+      await this.#host.patch(resources.configmaps, there, 'merge', { metadata: { uid: there.metadata.uid }, data })
+      return
+    }
+    await ensureNamespace(use.namespace)
+    if (session.stopped) return
+    // No Kubernetes name has a space: this identity is no tenant object's.
+    const source = { metadata: { name: `trust ${name}`, namespace: use.namespace, uid: name } } as KubeObject
+    const own = marks(source, tenant)
+    const object: KubeObject = {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: {
+        name,
+        namespace,
+        labels: { ...tenant.placement.labels(use.namespace), ...own.labels },
+        annotations: { ...own.annotations, [USE]: trustKey(use) },
+      },
+      data,
+    }
+    try {
+      await this.#host.create(resources.configmaps, object)
+    } catch (error) {
+      if (!isReason(error, 'AlreadyExists')) throw error
+    }
+  }
+}

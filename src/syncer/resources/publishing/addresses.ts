@@ -1,0 +1,20 @@
+/** Fixed addresses that a tenant requests. Nodes send all traffic for such an address to the tenant, also that of other pods. */
+import { isInRange } from '../../../machinery/ip.ts'
+import type { TenantView } from '../../types.ts'
+
+/** Why a tenant may not have an address, as the rest of a sentence about the field; undefined: it may. */
+export function checkRequestedAddress({ rules }: TenantView, address: string): string | undefined {
+  if (rules.addresses.some((range) => isInRange(address, range))) return undefined
+  const offered = rules.addresses.join(', ') || 'none'
+  return `requests the address ${address}, which the host's operator does not offer (rule addresses): remove it to get an assigned address; offered: ${offered}`
+}
+
+/**
+ * The same for `spec.loadBalancerIP`. The host's load balancer decides which addresses it assigns, so without the rule only
+ * those of the host's nodes, API servers and Services are rejected.
+ */
+export function checkLoadBalancerIp(view: TenantView, address: string): string | undefined {
+  if (view.rules.addresses.length > 0) return checkRequestedAddress(view, address)
+  if (!view.hostAddresses.own.some((range) => isInRange(address, range))) return undefined
+  return `requests the address ${address}, which belongs to the host cluster: remove it to get an assigned address`
+}

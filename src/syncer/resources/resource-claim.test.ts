@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { tenantView } from '../fixture.ts'
+import { fieldsSuite } from '../policy/fields.suite.ts'
+import { DEVICE_CLAIM_FIELDS, deviceClaims } from './resource-claim.ts'
+
+const view = tenantView({ classes: { gpu: 'host', other: 'own' } })
+const metadata = { name: 'one', namespace: 'shop', uid: 'c' }
+const made = (spec: object) => deviceClaims.toHost({ kind: 'ResourceClaim', metadata, spec }, view)
+
+fieldsSuite({
+  fields: DEVICE_CLAIM_FIELDS,
+  type: 'io.k8s.api.resource.v1.ResourceClaimSpec',
+  carry(spec) {
+    const answer = made(spec)
+    return 'object' in answer ? answer.object['spec'] : answer
+  },
+  samples: {
+    'ExactDeviceRequest+': { deviceClassName: 'gpu' },
+    'DeviceSubRequest+': { deviceClassName: 'gpu' },
+  },
+})
+
+test('classes that are not offered, in any of the alternatives', () => {
+  const asking = (deviceClassName: string) => ({
+    devices: {
+      requests: [
+        {
+          name: 'a',
+          firstAvailable: [
+            { name: 'x', deviceClassName: 'gpu' },
+            { name: 'y', deviceClassName },
+          ],
+        },
+      ],
+    },
+  })
+  assert.ok('object' in made(asking('gpu')))
+  assert.deepEqual(made(asking('other')), {
+    absent:
+      'spec.devices.requests[0].firstAvailable[1].deviceClassName is "other", which the host does not offer; offered: gpu',
+  })
+})
+
+test('what was allocated, for whom, and nothing of what the class says to the driver', () => {
+  const devices = { results: [{ request: 'a', driver: 'd', pool: 'p', device: 'one' }] }
+  const of = (source: string) => ({ source, opaque: { driver: 'd', parameters: { of: source } } })
+  const status = {
+    allocation: { devices: { ...devices, config: [of('FromClass'), of('FromClaim')] } },
+    reservedFor: [
+      { resource: 'pods', name: view.tenant.placement.name('shop', 'web'), uid: 'h' },
+      { resource: 'pods', name: 'of-others', uid: 'o' },
+    ],
+  }
+  assert.deepEqual(deviceClaims.toTenant!({ metadata, spec: {} }, { metadata: { name: 'x' }, status }, view), {
+    status: {
+      allocation: { devices: { ...devices, config: [of('FromClaim')] } },
+      reservedFor: [{ resource: 'pods', name: 'web', uid: 'u-web' }],
+    },
+  })
+})

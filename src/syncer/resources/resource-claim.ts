@@ -1,0 +1,107 @@
+/**
+ * Claims of devices: what is asked for down, what was allocated up. Which devices there are is the host's matter: tenants name
+ * the classes that its operator offers.
+ *
+ * Claims that a pod has by a template are made in the virtual cluster, as those of ephemeral volumes are.
+ */
+import { resources } from '../../client/resources.ts'
+import { equalJson } from '../../machinery/equality.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import type { Descriptor, TenantView, Translation } from '../types.ts'
+import { notOffered } from '../from-host/classes.ts'
+import { refusedIn, type Fields } from '../policy/fields.ts'
+
+const REQUEST = 'selectors allocationMode count tolerations capacity derivedAttributes'
+
+export const DEVICE_CLAIM_FIELDS = {
+  ResourceClaimSpec: { carried: 'devices' },
+  DeviceClaim: { carried: 'requests constraints config' },
+  DeviceRequest: { carried: 'name exactly firstAvailable' },
+  ExactDeviceRequest: {
+    carried: REQUEST,
+    offered: 'deviceClassName',
+    refused: { adminAccess: 'would open devices that others use: leave it out' },
+  },
+  DeviceSubRequest: { carried: `name ${REQUEST}`, offered: 'deviceClassName' },
+  DeviceSelector: { carried: 'cel' },
+  CELDeviceSelector: { carried: 'expression' },
+  DeviceToleration: { carried: 'key operator value effect tolerationSeconds' },
+  CapacityRequirements: { carried: 'requests' },
+  DeviceDerivedAttribute: { carried: 'name expression' },
+  DeviceConstraint: { carried: 'requests matchAttribute distinctAttribute' },
+  DeviceClaimConfiguration: { carried: 'requests opaque' },
+  OpaqueDeviceConfiguration: { carried: 'driver parameters' },
+} as const satisfies Fields
+const refusals = refusedIn(DEVICE_CLAIM_FIELDS, 'io.k8s.api.resource.v1.ResourceClaimSpec')
+
+interface Named {
+  readonly deviceClassName: string
+}
+interface Request {
+  readonly exactly?: Named
+  readonly firstAvailable?: readonly Named[]
+}
+
+export const deviceClaims: Descriptor = {
+  kind: 'ResourceClaim',
+  resource: resources.resourceclaims,
+
+  toHost(claim, view, host): Translation {
+    const { placement } = view.tenant
+    const namespace = claim.metadata.namespace!
+    const why = host === undefined ? (refusals(claim['spec'], 'spec')[0] ?? unoffered(claim, view)) : undefined
+    if (why !== undefined) return { absent: why }
+    return {
+      object: {
+        kind: 'ResourceClaim',
+        metadata: {
+          name: placement.sealed(namespace, claim.metadata.name!),
+          namespace: placement.namespace(namespace),
+        },
+        spec: claim['spec'] as object,
+      },
+    }
+  },
+
+  // It never changes.
+  change: () => undefined,
+
+  toTenant(claim, host, view) {
+    const { allocation, reservedFor, devices } = (host['status'] ?? {}) as KubeObject['status']
+    const status = {
+      ...(allocation !== undefined && { allocation: tenantAllocation(allocation) }),
+      ...(reservedFor !== undefined && { reservedFor: tenantPods(claim, reservedFor, view) }),
+      ...(devices !== undefined && { devices }),
+    }
+    return equalJson(status, claim['status'] ?? {}) ? {} : { status }
+  },
+}
+
+function unoffered(claim: KubeObject, view: TenantView): string | undefined {
+  const requests: readonly Request[] = claim['spec'].devices?.requests ?? []
+  for (const [i, { exactly, firstAvailable = [] }] of requests.entries()) {
+    const at = `devices.requests[${i}]`
+    const all = [
+      ...(exactly === undefined ? [] : [[`${at}.exactly`, exactly] as const]),
+      ...firstAvailable.map((one, j) => [`${at}.firstAvailable[${j}]`, one] as const),
+    ]
+    for (const [path, { deviceClassName }] of all)
+      if (view.classOf('DeviceClass', deviceClassName) !== 'host')
+        return notOffered(view, 'DeviceClass', `${path}.deviceClassName`, deviceClassName)
+  }
+  return undefined
+}
+
+/** Without what the host's class says to its driver. */
+function tenantAllocation(allocation: KubeObject): object {
+  const { config, ...devices } = allocation['devices'] as { config?: readonly { source?: string }[] }
+  const own = (config ?? []).filter(({ source }) => source !== 'FromClass')
+  return { ...allocation, devices: { ...devices, ...(own.length > 0 && { config: own }) } }
+}
+
+function tenantPods(claim: KubeObject, reserved: readonly KubeObject[], view: TenantView): object[] {
+  return reserved.flatMap((one) => {
+    const pod = one['resource'] === 'pods' && view.podOf(claim.metadata.namespace!, one['name'] as string)
+    return pod === undefined || pod === false ? [] : [{ ...one, name: pod.name, uid: pod.uid }]
+  })
+}

@@ -1,0 +1,140 @@
+/**
+ * Services that tenants are about to write. The host has them first, because it alone gives cluster IPs, node ports and
+ * load balancers, and its answer becomes part of the answer to the tenant.
+ *
+ * The host Service is the one that the syncer would make: it has the uid that the tenant's Service will have, and is
+ * adopted when that is stored. What a crash leaves behind has no object of its uid in the tenant, and goes as all such do.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ipsOf } from '../../../apiserver/registry/services/spec.ts'
+import type { AskedService, GivenService, ServiceHost } from '../../../apiserver/registry/services/host.ts'
+import type { KubeObject, ObjectMeta } from '../../../machinery/object.ts'
+import { errors } from '../../../machinery/status.ts'
+import { Holds } from '../../throttle/write-locks.ts'
+import { identityOf } from '../../identity.ts'
+import type { Ranges } from '../../from-host/service-ranges.ts'
+import type { Queues } from '../../engine/queues.ts'
+import type { Done, Pending, ServiceWriter } from './writer.ts'
+import type { Session } from '../../tenant/session.ts'
+
+export interface ServiceRequestsOptions {
+  readonly writer: ServiceWriter
+  readonly ranges: Ranges
+  readonly queues: Queues
+  /** By tenant. */
+  readonly sessions: ReadonlyMap<string, Session>
+  /** Milliseconds since some moment. */
+  steady(): number
+}
+
+/** Requests of one tenant that may wait for their turn at the host. */
+const WAITING = 256
+/** Milliseconds that a request waits for the host's answer. */
+const PATIENCE = 25_000
+/** Milliseconds that a request waits for a tenant that is just being started. */
+const START = 10_000
+
+export class ServiceRequests {
+  readonly #options: ServiceRequestsOptions
+  readonly #holds = new WeakMap<Session, Holds>()
+  /** Tenants whose API servers ask before the syncer knows them. */
+  readonly #starting = new Map<string, PromiseWithResolvers<void>>()
+
+  constructor(options: ServiceRequestsOptions) {
+    this.#options = options
+  }
+
+  /** For the API server of one tenant. */
+  of(uid: string): ServiceHost {
+    return { ask: (asked) => this.#ask(uid, asked) }
+  }
+
+  /** A tenant is known from now on. */
+  started(uid: string): void {
+    this.#starting.get(uid)?.resolve()
+    this.#starting.delete(uid)
+  }
+
+  /** See {@link Holds.pause}. */
+  pause(session: Session, namespace: string, name: string): number {
+    return this.#holds.get(session)?.pause(`${namespace}/${name}`) ?? 0
+  }
+
+  async #ask(uid: string, { service, old, dryRun }: AskedService): Promise<GivenService> {
+    const session = await this.#session(uid)
+    const { queues, writer } = this.#options
+    if (queues.of('requests').length(uid) >= WAITING)
+      throw errors.tooManyRequests('too many Services wait for the host cluster, please try again later', 1)
+    if (dryRun) {
+      const { host, told } = await within(queues.request(session, () => writer.try(session, service, old)))
+      return { spec: host['spec'], warnings: told, end: () => {} }
+    }
+    const end = this.#hold(session, service)
+    const own = keyOf(service.metadata)
+    const pending: Pending = (host) => {
+      const key = keyOf(identityOf(host)!)
+      return this.#holds.get(session)!.requests(key) > (key === own ? 1 : 0)
+    }
+    const doing = queues.request(session, () =>
+      old === undefined ? writer.make(session, service, pending) : writer.change(session, service, pending),
+    )
+    const undo = (done: Done): void => void done.undo().then(() => end(), () => end()) // prettier-ignore
+    try {
+      const done = await within(doing)
+      for (const ip of ipsOf(done.host['spec'])) this.#options.ranges.gave(ip)
+      return {
+        spec: done.host['spec'],
+        warnings: done.told,
+        end: (revision) => (revision === undefined ? undo(done) : end(done, revision)),
+      }
+    } catch (error) {
+      // What comes about too late is taken back.
+      doing.then(undo, () => end())
+      throw error
+    }
+  }
+
+  /** Keeps the syncer away from a Service until the returned function is called. */
+  #hold(session: Session, service: KubeObject): (done?: Done, revision?: number) => void {
+    let holds = this.#holds.get(session)
+    if (holds === undefined) this.#holds.set(session, (holds = new Holds(this.#options.steady)))
+    const { namespace, name } = service.metadata as { namespace: string; name: string }
+    const key = keyOf(service.metadata)
+    holds.open(key)
+    return (done, revision = 0) => {
+      const stored = (): number => Number(session.get('Service', namespace, name)?.metadata.resourceVersion ?? 0)
+      holds.close(key, done && (() => stored() < revision || done.behind()))
+      for (const direction of ['down', 'up'] as const)
+        this.#options.queues.object(direction, session, 'Service', namespace, name)
+    }
+  }
+
+  async #session(uid: string): Promise<Session> {
+    const { sessions } = this.#options
+    if (!sessions.has(uid)) {
+      let starting = this.#starting.get(uid)
+      if (starting === undefined) this.#starting.set(uid, (starting = Promise.withResolvers()))
+      await Promise.race([starting.promise, sleep(START, undefined, { ref: false })])
+    }
+    const session = sessions.get(uid)
+    if (session === undefined || session.stopped)
+      throw errors.serviceUnavailable('the host cluster is not connected yet, please try again later')
+    return session
+  }
+}
+
+const keyOf = ({ namespace, name }: ObjectMeta): string => `${namespace!}/${name!}`
+
+/** @throws StatusError 504 when it takes too long */
+async function within<T>(work: Promise<T>): Promise<T> {
+  const over = new AbortController()
+  const late = sleep(PATIENCE, undefined, { ref: false, signal: over.signal }).then(() => {
+    throw errors.timeout('the host cluster did not answer in time')
+  })
+  late.catch(() => {})
+  try {
+    return await Promise.race([work, late])
+  } finally {
+    over.abort()
+  }
+}

@@ -1,0 +1,165 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { invalid } from '../../../machinery/field.ts'
+import { applyMergePatch } from '../../../machinery/patch/merge.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { errors } from '../../../machinery/status.ts'
+import { fieldsSuite } from '../../policy/fields.suite.ts'
+import { tenantView } from '../../fixture.ts'
+import { askedChange, collides, SERVICE_FIELDS, services } from './service.ts'
+
+const view = tenantView()
+/** What the selector `app: web` is on the host. */
+const hostSelector = { app: 'web', 'tenantry.dev/cluster-uid': view.tenant.uid }
+
+const service = (spec: object, more: object = {}): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name: 'web', namespace: 'shop', uid: 's' },
+  spec,
+  ...more,
+})
+
+/** What the host's service is after the change that the tenant's asks for. */
+function after(tenant: object, host: object): KubeObject['spec'] {
+  const desired = services.toHost(service(tenant), view) as { object: KubeObject }
+  const change = services.change(desired.object, service(host))
+  return change && (applyMergePatch(service(host), change.body) as KubeObject)['spec']
+}
+
+const given = { clusterIP: '10.0.0.1', clusterIPs: ['10.0.0.1'], ipFamilies: ['IPv4'], ipFamilyPolicy: 'SingleStack' }
+const port = (port_: number, nodePort?: number) => ({
+  port: port_,
+  protocol: 'TCP',
+  ...(nodePort !== undefined && { nodePort }),
+})
+
+test('change: addresses, node ports and defaults of the host are no difference', () => {
+  const host = { ...given, type: 'NodePort', sessionAffinity: 'None', internalTrafficPolicy: 'Cluster', ports: [port(80, 30080)] } // prettier-ignore
+  assert.equal(after({ type: 'NodePort', ports: [port(80, 31111)] }, host), undefined)
+})
+
+fieldsSuite({
+  fields: SERVICE_FIELDS,
+  type: 'io.k8s.api.core.v1.ServiceSpec',
+  carry(spec) {
+    const made = services.toHost(service(spec), view)
+    return 'object' in made ? made.object['spec'] : made
+  },
+  // Of another type it has no external traffic.
+  samples: { 'ServiceSpec+': { type: 'LoadBalancer' }, 'ServiceSpec.type': ['NodePort', 'LoadBalancer'] },
+})
+
+test('down: what is refused is told, and keeps nothing else from the host', () => {
+  const spec = {
+    type: 'ClusterIP',
+    externalTrafficPolicy: 'Local',
+    externalIPs: ['10.0.0.1'],
+    selector: { app: 'web' },
+  }
+  const made = services.toHost(service(spec), view) as { object: KubeObject; told: string[] }
+  assert.deepEqual(made.object['spec'], { type: 'ClusterIP', selector: hostSelector })
+  assert.match(made.told.join(), /^spec\.externalIPs would catch traffic of others/)
+  assert.equal('told' in services.toHost(service({ ...spec, externalIPs: [] }), view), false)
+})
+
+test('a refusal of one optional field leaves the others', () => {
+  const refusal = (...list: [field: string, why: string][]) =>
+    errors.invalid(
+      { group: '', kind: 'Service' },
+      'web',
+      list.map(([field, why]) => invalid(field, 0, why)),
+    )
+  const spec = { clusterIP: '10.9.9.9', clusterIPs: ['10.9.9.9'], type: 'NodePort', ports: [port(80, 31111)], trafficDistribution: 'New' } // prettier-ignore
+  const lesser = (...list: [field: string, why: string][]) => services.lesser!({ spec }, refusal(...list))
+  const { clusterIP: _ip, clusterIPs: _ips, ...rest } = spec
+  assert.deepEqual(lesser(['spec.clusterIPs', 'taken'])?.body, { spec: rest })
+  const { trafficDistribution: _distribution, ...known } = rest
+  assert.deepEqual(lesser(['spec.clusterIPs', 'taken'], ['spec.trafficDistribution', 'unknown'])?.body, { spec: known })
+  assert.deepEqual(lesser(['spec.ports[0].nodePort', 'taken'])?.body, { spec: { ...spec, ports: [port(80)] } })
+  for (const field of ['spec.ports[0].port', 'spec.selector', 'metadata.name', 'spec.loadBalancerClass'])
+    assert.equal(lesser([field, 'wrong']), undefined, field)
+  const health = errors.internal(
+    'failed to allocate requested HealthCheck NodePort 31000: provided port is already allocated',
+  )
+  assert.deepEqual(services.lesser!({ spec: { type: 'LoadBalancer', healthCheckNodePort: 31_000 } }, health)?.body, { spec: { type: 'LoadBalancer' } }) // prettier-ignore
+})
+
+test('change: a new port asks for its node port, old ones keep theirs', () => {
+  const host = { ...given, type: 'NodePort', ports: [port(80, 30080)] }
+  assert.deepEqual(after({ type: 'NodePort', ports: [port(443, 31111), port(80, 31112)] }, host).ports, [
+    port(443, 31111),
+    port(80, 30080),
+  ])
+})
+
+test('asked: node ports, families and addresses as the tenant has them now', () => {
+  const host = { ...given, type: 'NodePort', selector: hostSelector, ports: [port(80, 30080)] }
+  const asked = {
+    type: 'NodePort',
+    ipFamilyPolicy: 'PreferDualStack',
+    selector: { app: 'web' },
+    ports: [port(80, 31111)],
+  }
+  const { object } = services.toHost(service(asked), view) as { object: KubeObject }
+  assert.deepEqual(askedChange(object, service(host)), { ipFamilyPolicy: 'PreferDualStack', ports: [port(80, 31111)] })
+  assert.ok(collides(service(host), service({ ports: [port(1, 30080)] })))
+  assert.ok(collides(service(host), service({ clusterIPs: ['10.0.0.1'] })))
+  assert.ok(!collides(service({ clusterIPs: ['None'], ports: [port(80)] }), service({ clusterIPs: ['None'], ports: [port(80)] }))) // prettier-ignore
+})
+
+test('change: node ports go with the type', () => {
+  const host = { ...given, type: 'NodePort', ports: [port(80, 30080)] }
+  assert.deepEqual(after({ type: 'ClusterIP', ports: [port(80)] }, host), { ...given, type: 'ClusterIP', ports: [port(80)] }) // prettier-ignore
+})
+
+test('change: what the tenant took away is taken away, keys of the selector too', () => {
+  const host = {
+    type: 'LoadBalancer',
+    selector: { app: 'web', tier: 'a' },
+    loadBalancerSourceRanges: ['10.0.0.0/8'],
+    publishNotReadyAddresses: true,
+    sessionAffinity: 'ClientIP',
+    sessionAffinityConfig: { clientIP: { timeoutSeconds: 1 } },
+    loadBalancerClass: 'the-hosts',
+  }
+  assert.deepEqual(after({ type: 'LoadBalancer', selector: { app: 'web' }, sessionAffinity: 'None' }, host), {
+    type: 'LoadBalancer',
+    selector: hostSelector,
+    sessionAffinity: 'None',
+    loadBalancerClass: 'the-hosts',
+  })
+})
+
+test('change: no selector, and an empty one, select nothing', () => {
+  for (const selector of [undefined, {}]) {
+    const single = tenantView({ mode: 'single' })
+    const made = services.toHost(service({ selector, type: 'ClusterIP' }), single) as { object: KubeObject }
+    assert.equal(made.object['spec'].selector, undefined)
+    const change = services.change(made.object, service({ type: 'ClusterIP', selector: { app: 'web' } }))
+    assert.deepEqual(change, { type: 'merge', body: { spec: { selector: null } } })
+  }
+})
+
+test('up: addresses, families and node ports', () => {
+  const host = service({ ...given, type: 'NodePort', ports: [port(80, 30080), port(81, 30081)] }, { status: {} })
+  const tenant = service({ type: 'NodePort', clusterIP: '10.9.9.9', ports: [port(81), port(80, 30080)] })
+  assert.deepEqual(services.toTenant!(tenant, host, view), {
+    patch: { spec: { ...given, ports: [port(81, 30081), port(80, 30080)] } },
+  })
+})
+
+test('up: nothing while the types differ, for names, and when it is there', () => {
+  const status = { loadBalancer: {} }
+  const upward = (tenant: object, host: object) => services.toTenant!(service(tenant, { status }), service(host, { status }), view) // prettier-ignore
+  assert.deepEqual(upward({ type: 'ClusterIP' }, { ...given, type: 'NodePort' }), {})
+  assert.deepEqual(upward({ type: 'ExternalName' }, { type: 'ExternalName' }), {})
+  assert.deepEqual(upward({ ...given, type: 'ClusterIP' }, { ...given, type: 'ClusterIP' }), {})
+})
+
+test('up: what comes up asks for nothing down', () => {
+  const host = service({ ...given, type: 'NodePort', ports: [port(80, 30080)] })
+  const { patch } = services.toTenant!(service({ type: 'NodePort', ports: [port(80)] }), host, view)
+  const now = applyMergePatch(service({ type: 'NodePort', ports: [port(80)] }), patch!) as KubeObject
+  assert.equal(after(now['spec'], host['spec']), undefined)
+})

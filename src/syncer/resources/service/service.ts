@@ -1,0 +1,261 @@
+/** Services: what the tenant asks for down; what the host gives, and the load balancer's status, up. */
+import { resources } from '../../../client/resources.ts'
+import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import { equalJson } from '../../../machinery/equality.ts'
+import type { Descriptor, TenantView, Translation, Upward } from '../../types.ts'
+import { labels } from '../../identity.ts'
+import { refusedIn, type Fields } from '../../policy/fields.ts'
+import { hostLabels, SOURCE_RANGES_ANNOTATION } from '../../translate/metadata.ts'
+import { servicesLabel } from '../pod/node-agent.ts'
+import { describeDroppedRestrictions, findDroppedRestrictions } from '../publishing/access-control.ts'
+import { checkLoadBalancerIp } from '../publishing/addresses.ts'
+import { translateAnnotationReferences } from '../publishing/annotation-references.ts'
+import { isBackendKey } from '../publishing/annotations.ts'
+import { parseServiceName, translateDnsName } from '../publishing/dns-names.ts'
+
+export const SERVICE_FIELDS = {
+  ServiceSpec: {
+    carried:
+      'type selector ports externalName sessionAffinity sessionAffinityConfig publishNotReadyAddresses externalTrafficPolicy ' +
+      'internalTrafficPolicy trafficDistribution loadBalancerIP loadBalancerClass loadBalancerSourceRanges allocateLoadBalancerNodePorts',
+    // The tenant may ask for it, too.
+    given: 'clusterIP clusterIPs ipFamilies ipFamilyPolicy healthCheckNodePort',
+    refused: {
+      // CVE-2020-8554
+      externalIPs:
+        "would catch traffic of others on the host's nodes and is not carried there: use type LoadBalancer or NodePort",
+    },
+  },
+  ServicePort: { carried: 'name protocol appProtocol port targetPort', given: 'nodePort' },
+  SessionAffinityConfig: { carried: 'clientIP' },
+  ClientIPConfig: { carried: 'timeoutSeconds' },
+} as const satisfies Fields
+
+const CARRIED = SERVICE_FIELDS.ServiceSpec.carried.split(' ').filter((field) => field !== 'ports')
+const GIVEN = SERVICE_FIELDS.ServiceSpec.given.split(' ')
+const refused = refusedIn(SERVICE_FIELDS, 'io.k8s.api.core.v1.ServiceSpec')
+
+/** Carried fields that the host fills in by itself: absent in the tenant, they are left to it. */
+const DEFAULTED: ReadonlySet<string> = new Set([
+  'type', 'sessionAffinity', 'externalTrafficPolicy', 'internalTrafficPolicy', 'loadBalancerClass', 'allocateLoadBalancerNodePorts',
+]) // prettier-ignore
+
+/** Fields that are never left out when the host rejects them: the Service would be another one, or open to more clients. */
+const ESSENTIAL: ReadonlySet<string> = new Set([
+  'type', 'selector', 'ports', 'externalName', 'loadBalancerSourceRanges', 'loadBalancerClass',
+]) // prettier-ignore
+
+/** Why a Service may not have its load balancer on the host; undefined: it may. */
+function checkLoadBalancer(service: KubeObject, view: TenantView, host: KubeObject | undefined): string | undefined {
+  const dropped = findDroppedRestrictions(view, service, host).filter(
+    (key) => key !== SOURCE_RANGES_ANNOTATION && !isBackendKey(key),
+  )
+  if (dropped.length > 0) return describeDroppedRestrictions(dropped, 'Service')
+  const { loadBalancerIP = '' } = service['spec']
+  // A load balancer keeps the address that it has when the operator narrows the ranges.
+  const isKept = host?.['spec'].type === 'LoadBalancer' && host['spec'].loadBalancerIP === loadBalancerIP
+  const reason = loadBalancerIP === '' || isKept ? undefined : checkLoadBalancerIp(view, loadBalancerIP)
+  return reason && `spec.loadBalancerIP ${reason}`
+}
+
+export const services: Descriptor = {
+  kind: 'Service',
+  resource: resources.services,
+  paired: true,
+
+  references({ metadata, spec }) {
+    const named =
+      spec?.type === 'ExternalName' ? parseServiceName(spec.externalName ?? '', metadata.namespace!) : undefined
+    return named === undefined ? [] : [`Service/${named.namespace}/${named.name}`]
+  },
+
+  uses: (service, view) => translateAnnotationReferences(view, service).uses,
+
+  toHost(service, view, host): Translation {
+    const { tenant } = view
+    const namespace = service.metadata.namespace!
+    const from = service['spec']
+    const absent = from.type === 'LoadBalancer' ? checkLoadBalancer(service, view, host) : undefined
+    if (absent !== undefined) return { absent }
+    const spec: Record<string, unknown> = {}
+    for (const field of CARRIED) if (from[field] !== undefined) spec[field] = from[field]
+    for (const field of GIVEN) if (from[field] !== undefined) spec[field] = from[field]
+    if (from.ports !== undefined) spec['ports'] = from.ports
+    // Only external addresses gave it a meaning.
+    if (!hasNodePorts(from.type)) delete spec['externalTrafficPolicy']
+    // An empty selector selects nothing, and must go on doing so.
+    if (Object.keys(from.selector ?? {}).length === 0) delete spec['selector']
+    else {
+      // The Amazon VPC CNI allows a cluster IP only if the Service's selector has every label of the policy's peer.
+      const own = { ...tenant.placement.labels(namespace), [labels.cluster]: tenant.uid }
+      spec['selector'] = { ...hostLabels(view, from.selector), ...own }
+    }
+    if (from.externalName !== undefined) spec['externalName'] = translateDnsName(view, from.externalName, namespace)
+    const references = translateAnnotationReferences(view, service)
+    const annotations: StringMap = { ...references.annotations }
+    // The Service keeps its cluster IP. The name is blanked, and Ingresses and routes to the Service stay off the host.
+    for (const key of references.problems.keys()) annotations[key] = ''
+    const ranges = service.metadata.annotations?.[SOURCE_RANGES_ANNOTATION]?.trim() ?? ''
+    if (from.type === 'LoadBalancer' && ranges !== '' && (from.loadBalancerSourceRanges ?? []).length === 0)
+      spec['loadBalancerSourceRanges'] = ranges.split(',').map((range) => range.trim())
+    const told = [...refused(from, 'spec'), ...references.problems.values()]
+    return {
+      object: {
+        apiVersion: 'v1',
+        kind: 'Service',
+        metadata: {
+          name: tenant.placement.name(namespace, service.metadata.name!),
+          namespace: tenant.placement.namespace(namespace),
+          labels: servicesLabel(view.walls, host),
+        },
+        spec,
+      },
+      ...(Object.keys(annotations).length > 0 && { annotations }),
+      ...(told.length > 0 && { told }),
+    }
+  },
+
+  /** What the host gives is no change of the tenant's. */
+  parts({ spec }) {
+    const parts: Record<string, unknown> = {}
+    for (const field of CARRIED) if (spec[field] !== undefined) parts[field] = spec[field]
+    parts['ports'] = spec.ports?.map((port: Port) => ({ ...port, nodePort: undefined }))
+    return parts
+  },
+
+  change(desired, host) {
+    const spec = specChange(desired['spec'], host['spec'])
+    const type = desired['spec'].type ?? 'ClusterIP'
+    const ports = mergePorts(desired['spec'].ports, hasNodePorts(type) ? host['spec'].ports : undefined)
+    if (!equalJson(ports, host['spec'].ports)) spec['ports'] = ports ?? null
+    // What only stands for a name had no addresses to keep.
+    if (host['spec'].type === 'ExternalName' && type !== 'ExternalName')
+      for (const field of GIVEN) if (desired['spec'][field] !== undefined) spec[field] = desired['spec'][field]
+    return Object.keys(spec).length === 0 ? undefined : { type: 'merge', body: { spec } }
+  },
+
+  lesser(body, { status }) {
+    const spec = { ...(body['spec'] as Record<string, unknown>) }
+    const left: string[] = []
+    for (const { field, message = '' } of status.details?.causes ?? []) {
+      // Of the port of health checks upstream names no field.
+      const path = field ?? (message.includes('HealthCheck NodePort') ? 'spec.healthCheckNodePort' : '')
+      const away = /^spec\.ports\[\d+\]\.nodePort$/.test(path) ? withoutNodePorts(spec) : without(spec, path)
+      if (!away) return undefined
+      left.push(`${path}: ${message}`)
+    }
+    return left.length === 0 ? undefined : { body: { ...body, spec }, left }
+  },
+
+  toTenant(service, host): Upward {
+    const out: { status?: object; patch?: object } = {}
+    const same = service['spec'].type === host['spec'].type
+    // The status of another type says nothing of this one.
+    if (same && !equalJson(host['status'] ?? {}, service['status'] ?? {})) out.status = host['status'] ?? {}
+    const spec: Record<string, unknown> = {}
+    if (same && host['spec'].type !== 'ExternalName') {
+      for (const field of GIVEN) {
+        if (host['spec'][field] !== undefined && !equalJson(host['spec'][field], service['spec'][field]))
+          spec[field] = host['spec'][field]
+      }
+      const ports = tenantPorts(service['spec'].ports, host['spec'].ports)
+      if (ports !== undefined) spec['ports'] = ports
+    }
+    if (Object.keys(spec).length > 0) out.patch = { spec }
+    return out
+  },
+}
+
+/**
+ * What makes a host Service exactly what the tenant now asks for, addresses and node ports included, as a merge patch of
+ * its spec. {@link services}.change leaves what the host has given as it is.
+ */
+export function askedChange(desired: KubeObject, host: KubeObject): Record<string, unknown> {
+  const spec = specChange(desired['spec'], host['spec'])
+  for (const field of [...GIVEN, 'ports']) {
+    const wanted = desired['spec'][field]
+    if (wanted !== undefined && !equalJson(wanted, host['spec'][field])) spec[field] = wanted
+  }
+  return spec
+}
+
+/** Whether two Services cannot both have the addresses and node ports that stand in them. */
+export function collides(one: KubeObject, other: KubeObject): boolean {
+  const taken = claims(one['spec'])
+  return [...claims(other['spec'])].some((claim) => taken.has(claim))
+}
+
+function claims({ clusterIPs, ports, healthCheckNodePort }: Spec): Set<unknown> {
+  const nodePorts = (ports as Port[] | undefined)?.map((port) => port.nodePort) ?? []
+  const out = new Set<unknown>([...(clusterIPs ?? []), ...nodePorts, healthCheckNodePort])
+  for (const none of ['None', '', 0, undefined]) out.delete(none)
+  return out
+}
+
+type Spec = KubeObject['spec']
+
+/** The carried fields that differ, without the ports. */
+function specChange(desired: Spec, host: Spec): Record<string, unknown> {
+  const out: Record<string, unknown> = {}
+  for (const field of CARRIED) {
+    if (equalJson(desired[field], host[field])) continue
+    if (desired[field] === undefined && DEFAULTED.has(field)) continue
+    out[field] = field === 'selector' ? mapChange(desired[field], host[field]) : (desired[field] ?? null)
+  }
+  return out
+}
+
+const hasNodePorts = (type: unknown): boolean => type === 'NodePort' || type === 'LoadBalancer'
+
+/** Takes the optional field at a path out of a spec; answers whether it was there. `clusterIP` and `clusterIPs` are one. */
+function without(spec: Record<string, unknown>, path: string): boolean {
+  // Upstream writes one of them with a capital.
+  const field = (/^spec\.(\w+)/.exec(path)?.[1] ?? '').replace(/^L/, 'l')
+  if (ESSENTIAL.has(field) || !Object.hasOwn(spec, field)) return false
+  delete spec[field]
+  if (field === 'clusterIPs') delete spec['clusterIP']
+  return true
+}
+
+function withoutNodePorts(spec: Record<string, unknown>): boolean {
+  const ports = spec['ports'] as Port[]
+  if (ports.every((port) => port.nodePort === undefined)) return false
+  spec['ports'] = ports.map(({ nodePort: _nodePort, ...port }) => port)
+  return true
+}
+
+type Port = { name?: string; port: number; protocol?: string; nodePort?: number }
+
+const portKey = (port: Port): string => `${port.protocol ?? 'TCP'}/${port.port}`
+
+/** The desired ports with the node ports that the host has given them. */
+function mergePorts(desired: Port[] | undefined, host: Port[] | undefined): Port[] | undefined {
+  const given = new Map((host ?? []).map((p) => [portKey(p), p.nodePort]))
+  return desired?.map((p) => {
+    const nodePort = given.get(portKey(p))
+    return nodePort === undefined ? p : { ...p, nodePort }
+  })
+}
+
+/** The tenant's ports with the host's node ports, when one differs. */
+function tenantPorts(tenant: Port[] | undefined, host: Port[] | undefined): Port[] | undefined {
+  const given = new Map((host ?? []).map((p) => [portKey(p), p.nodePort]))
+  let changed = false
+  const out = tenant?.map((p) => {
+    const nodePort = given.get(portKey(p))
+    if (nodePort === undefined || nodePort === p.nodePort) return p
+    changed = true
+    return { ...p, nodePort }
+  })
+  return changed ? out : undefined
+}
+
+function mapChange(
+  desired: KubeObject['selector'],
+  actual: KubeObject['selector'],
+): Record<string, string | null> | null {
+  if (desired === undefined) return null
+  const out: Record<string, string | null> = { ...desired }
+  for (const key of Object.keys(actual ?? {})) if (!Object.hasOwn(desired, key)) out[key] = null
+  return out
+}

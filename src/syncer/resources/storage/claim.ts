@@ -1,0 +1,207 @@
+/**
+ * Claims for volumes: what is asked for down, the volume up. Volumes of the host are never named by tenants.
+ *
+ * The PersistentVolume that a tenant sees is made of the claim and its class (`syncer/storage`), so that nothing of the
+ * host shows. resources/storage/retention.ts applies its reclaim policy. A claim whose host claim has gone is Lost, as
+ * upstream has it: a new and empty volume in its place would hide that data are gone.
+ */
+import { resources } from '../../../client/resources.ts'
+import { equalJson } from '../../../machinery/equality.ts'
+import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import { parseQuantity } from '../../../machinery/quantity.ts'
+import type { Descriptor, TenantView, Translation, Upward } from '../../types.ts'
+import { mergeDiff } from '../../translate/merge-patch.ts'
+import { notOffered } from '../../from-host/classes.ts'
+import { refusedIn, type Fields } from '../../policy/fields.ts'
+import { tenantText } from '../event.ts'
+import { hostSource, sourceRefusal, type Source } from './data-source.ts'
+import { isBinding, matchRetained } from './matching.ts'
+import { ownVolumeOf } from './own-volumes.ts'
+import { differs, volumeView } from './mirrored-volume.ts'
+
+const NAMES = 'would name a volume of the host'
+
+export const CLAIM_FIELDS = {
+  PersistentVolumeClaimSpec: {
+    carried: 'accessModes resources volumeMode dataSource dataSourceRef',
+    offered: 'storageClassName volumeAttributesClassName',
+    given: 'volumeName',
+    refused: { selector: 'would choose among volumes of the host: name a storage class' },
+  },
+  VolumeResourceRequirements: { carried: 'limits requests' },
+  TypedLocalObjectReference: { carried: 'apiGroup kind name' },
+  TypedObjectReference: { carried: 'apiGroup kind name', offered: 'namespace' },
+} as const satisfies Fields
+const refusals = refusedIn(CLAIM_FIELDS, 'io.k8s.api.core.v1.PersistentVolumeClaimSpec')
+
+const CLASS = 'volume.beta.kubernetes.io/storage-class'
+const BOUND = 'pv.kubernetes.io/bind-completed'
+/** What binders and schedulers of the host say about a claim. */
+const TOLD = [
+  BOUND,
+  'pv.kubernetes.io/bound-by-controller',
+  'volume.kubernetes.io/selected-node',
+  'volume.kubernetes.io/storage-provisioner',
+  'volume.beta.kubernetes.io/storage-provisioner',
+]
+
+const isBound = ({ metadata }: KubeObject): boolean => metadata.annotations?.[BOUND] !== undefined
+
+/** The class that a claim asks for; undefined: any, '': none. */
+const classOf = ({ metadata, spec }: KubeObject): string | undefined =>
+  metadata.annotations?.[CLASS] ?? (spec as KubeObject['spec']).storageClassName
+
+export const claims: Descriptor = {
+  kind: 'PersistentVolumeClaim',
+  resource: resources.persistentvolumeclaims,
+
+  toHost(claim, view, host): Translation {
+    const { placement } = view.tenant
+    const namespace = claim.metadata.namespace!
+    const spec = claim['spec']
+    // What a volume is kept for is never taken back: its data would be lost.
+    const className =
+      host === undefined ? (classOf(claim) ?? view.defaultClass('StorageClass')) : host['spec'].storageClassName
+    if (host === undefined) {
+      if (ownVolumeOf(claim, view) !== undefined) return { absent: undefined }
+      const match = matchRetained('PersistentVolumeClaim', claim, view)
+      // The claim takes over the host claim of a retained volume.
+      if (isBinding(match)) return { absent: undefined }
+      const why = isBound(claim)
+        ? LOST
+        : (match?.blocked ?? refusals(spec, 'spec')[0] ?? unoffered(claim, className, view))
+      if (why !== undefined) return { absent: why }
+    } else {
+      const attributes = spec.volumeAttributesClassName as string | undefined
+      const changed = attributes !== undefined && attributes !== host['spec'].volumeAttributesClassName
+      if (changed && view.classOf('VolumeAttributesClass', attributes) !== 'host')
+        return { refused: notOffered(view, 'VolumeAttributesClass', 'volumeAttributesClassName', attributes) }
+    }
+    const wanted: Record<string, unknown> = {
+      accessModes: spec.accessModes,
+      resources: spec.resources,
+      storageClassName: className,
+    }
+    for (const field of ['volumeMode', 'volumeAttributesClassName'] as const)
+      if (spec[field] !== undefined) wanted[field] = spec[field]
+    for (const field of ['dataSource', 'dataSourceRef'] as const) {
+      const source = spec[field] as Source | undefined
+      if (source === undefined) continue
+      wanted[field] = host === undefined ? hostSource(source, namespace, view) : host['spec'][field]
+      if (host === undefined && wanted[field] === undefined)
+        return { absent: `spec.${field}: the ${source.kind} "${source.name}" does not exist or is not on the host yet` }
+    }
+    return {
+      object: {
+        apiVersion: 'v1',
+        kind: 'PersistentVolumeClaim',
+        metadata: {
+          name: placement.sealed(namespace, claim.metadata.name!),
+          namespace: placement.namespace(namespace),
+        },
+        spec: wanted,
+      },
+    }
+  },
+
+  /** All else stays as it was made. */
+  parts({ spec }) {
+    const { resources: asked, volumeAttributesClassName: attributes } = spec
+    return { resources: asked, ...(attributes !== undefined && { volumeAttributesClassName: attributes }) }
+  },
+
+  change(desired, host, touched = () => true) {
+    const spec: Record<string, unknown> = {}
+    const requests = { ...desired['spec'].resources?.requests }
+    if (isShrinking(desired, host)) requests.storage = host['spec'].resources.requests.storage
+    const change = mergeDiff(host['spec'].resources?.requests ?? {}, requests)
+    if (change !== undefined && touched('resources') !== false) spec['resources'] = { requests: change }
+    const attributes = desired['spec'].volumeAttributesClassName
+    if (attributes !== host['spec'].volumeAttributesClassName && touched('volumeAttributesClassName') === true)
+      spec['volumeAttributesClassName'] = attributes ?? null
+    return Object.keys(spec).length === 0 ? undefined : { type: 'merge', body: { spec } }
+  },
+
+  toTenant(claim, host, view): Upward {
+    const out: { status?: object; patch?: object; annotations?: StringMap; volume?: KubeObject } = {}
+    const status = statusOf(claim, host, view)
+    if (!equalJson(status, claim['status'] ?? {})) out.status = status
+    const annotations: StringMap = {}
+    for (const key of TOLD) {
+      const value = host.metadata.annotations?.[key]
+      if (value !== undefined && value !== claim.metadata.annotations?.[key]) annotations[key] = value
+    }
+    if (Object.keys(annotations).length > 0) out.annotations = annotations
+    const spec: Record<string, unknown> = {}
+    if (classOf(claim) === undefined && host['spec'].storageClassName !== undefined)
+      spec['storageClassName'] = host['spec'].storageClassName
+    if (isBound(host) && host['status']?.phase === 'Bound') {
+      const volume = volumeView(claim, host, view.class('StorageClass', host['spec'].storageClassName ?? ''))
+      if (differs(view.volume(volume.metadata.name!), volume)) out.volume = volume
+      if (claim['spec'].volumeName === undefined) {
+        spec['volumeName'] = volume.metadata.name!
+        // Clients wait for the phase Bound and then read the volume name, so the status follows in the next sync.
+        delete out.status
+      }
+    }
+    if (Object.keys(spec).length > 0) out.patch = { spec }
+    return out
+  },
+
+  lost: (claim, view) =>
+    isBound(claim) &&
+    ownVolumeOf(claim, view) === undefined &&
+    claim['status']?.phase !== 'Lost' &&
+    !isBinding(matchRetained('PersistentVolumeClaim', claim, view))
+      ? { ...claim['status'], phase: 'Lost' }
+      : undefined,
+}
+
+const bytesOf = (quantity: string | undefined): bigint => parseQuantity(quantity ?? '')?.nanos ?? 0n
+
+/**
+ * Whether a claim requests less than its volume has: it was restored from an older backup, or has bound to a larger retained
+ * volume. A request between the capacity and the host's request is different: it recovers from a failed expansion.
+ */
+function isShrinking(claim: KubeObject, host: KubeObject): boolean {
+  const requested = bytesOf(claim['spec'].resources?.requests?.storage)
+  if (requested >= bytesOf(host['spec'].resources?.requests?.storage)) return false
+  // A claim that has just moved between namespaces has a volume and no capacity yet.
+  const capacity = host['status']?.capacity?.storage as string | undefined
+  return capacity === undefined || requested <= bytesOf(capacity)
+}
+
+const LOST =
+  'the volume of this claim is not on the host any more, and its data is lost: delete the claim and make it again'
+
+/** Why the host makes no volume for a claim. */
+function unoffered(claim: KubeObject, className: string | undefined, view: TenantView): string | undefined {
+  const { volumeName, dataSource, dataSourceRef, volumeAttributesClassName: attributes } = claim['spec']
+  if (volumeName !== undefined)
+    return `spec.volumeName ${NAMES}: name a storage class, or a retained volume of this virtual cluster`
+  for (const [kind, field, name] of [
+    ['StorageClass', 'storageClassName', className],
+    ['VolumeAttributesClass', 'volumeAttributesClassName', attributes],
+  ] as const) {
+    if (kind !== 'StorageClass' && name === undefined) continue
+    if (name !== undefined && view.classOf(kind, name) === 'host') continue
+    return notOffered(view, kind, field, name)
+  }
+  const source = (dataSourceRef ?? dataSource) as Source | undefined
+  return source === undefined ? undefined : sourceRefusal(source, claim.metadata.namespace!, view)
+}
+
+function statusOf(claim: KubeObject, host: KubeObject, { tenant }: TenantView): KubeObject['status'] {
+  const { conditions, ...status } = (host['status'] ?? {}) as KubeObject['status']
+  // Quotas charge the larger of the request and the allocated size.
+  if (isShrinking(claim, host))
+    status.allocatedResources = { ...status.allocatedResources, storage: host['spec'].resources.requests.storage }
+  if (conditions === undefined) return status
+  const text = (message: string): string => tenantText(message, host, claim, tenant)
+  return {
+    ...status,
+    conditions: conditions.map((one: KubeObject) =>
+      one['message'] === undefined ? one : { ...one, message: text(one['message']) },
+    ),
+  }
+}

@@ -1,0 +1,42 @@
+/** Resolves references to claims and snapshots. Their usual host name may belong to retained data (host-storage.ts). */
+import type { KubeObject } from '../../../machinery/object.ts'
+import type { TenantView } from '../../types.ts'
+import type { StorageKind } from './host-storage.ts'
+
+/** Returns the host name of a claim or snapshot, or undefined if a reference has to wait for it. */
+export function resolveHostName(
+  view: TenantView,
+  kind: StorageKind,
+  namespace: string,
+  name: string,
+): string | undefined {
+  const object = kind === 'VolumeSnapshot' ? view.snapshot(namespace, name) : view.claim(namespace, name)
+  return view.storage.resolveName(kind, namespace, name, object?.metadata.uid)
+}
+
+/**
+ * Keeps an unscheduled pod off the host while it would mount other data than its claims have. The volumes of a pod are
+ * immutable, so a host pod that refers to an outdated name is removed and created again.
+ *
+ * @param spec with the tenant's claim names
+ */
+export function findAwaitedClaim(
+  spec: KubeObject['spec'],
+  namespace: string,
+  view: TenantView,
+  host: KubeObject | undefined,
+): { readonly absent: string | undefined } | undefined {
+  if (host?.['spec'].nodeName !== undefined) return undefined
+  for (const volume of spec.volumes ?? []) {
+    const claimName = volume.persistentVolumeClaim?.claimName as string | undefined
+    if (claimName === undefined) continue
+    const hostName = resolveHostName(view, 'PersistentVolumeClaim', namespace, claimName)
+    if (hostName === undefined) {
+      const exists = view.claim(namespace, claimName) !== undefined
+      return { absent: exists ? undefined : `spec.volumes: persistentvolumeclaim "${claimName}" not found: create the claim` } // prettier-ignore
+    }
+    const mounted = (host?.['spec'].volumes as KubeObject[] | undefined)?.find((one) => one['name'] === volume.name)
+    if ((mounted?.['persistentVolumeClaim']?.claimName ?? hostName) !== hostName) return { absent: undefined }
+  }
+  return undefined
+}

@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { tenantView } from '../../fixture.ts'
+import { snapshots } from './snapshot.ts'
+
+test('without a class the claim tells which it is, if it is there', () => {
+  const snapshot = {
+    kind: 'VolumeSnapshot',
+    metadata: { name: 'monday', namespace: 'shop', uid: 's' },
+    spec: { source: { persistentVolumeClaimName: 'data' } },
+  }
+  const view = tenantView({ classes: { daily: 'host' } })
+  assert.deepEqual(snapshots.toHost(snapshot, view), {
+    absent: 'spec.source.persistentVolumeClaimName is "data", which is not there',
+  })
+  const claim = { kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec: {} }
+  assert.deepEqual(snapshots.toHost(snapshot, { ...view, claim: () => claim }), {
+    absent: 'spec.volumeSnapshotClassName is not set, and no class is the default; offered: daily',
+  })
+})

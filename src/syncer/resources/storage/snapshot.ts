@@ -1,0 +1,122 @@
+/**
+ * Snapshots of volumes: what is asked for down, how far it is up. A snapshot of the host is never named by tenants.
+ *
+ * The VolumeSnapshotContent that a tenant sees is made here, as its volumes are (`syncer/storage`). One whose snapshot has gone
+ * from the host is not made again: it would hold what the volume has today.
+ */
+import { equalJson } from '../../../machinery/equality.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import type { Descriptor, TenantView, Translation, Upward } from '../../types.ts'
+import { notOffered } from '../../from-host/classes.ts'
+import { getVolumeName } from './host-storage.ts'
+import { isBinding, matchRetained } from './matching.ts'
+import { resolveHostName } from './references.ts'
+import { volumeSnapshots } from './snapshot-api.ts'
+import { contentView, differs } from './mirrored-volume.ts'
+import { tenantText } from '../event.ts'
+
+interface Spec {
+  readonly source: { readonly persistentVolumeClaimName?: string; readonly volumeSnapshotContentName?: string }
+  readonly volumeSnapshotClassName?: string
+}
+
+const LOST = 'this snapshot is not on the host any more: delete it and make another one'
+const DEFAULT = 'snapshot.storage.kubernetes.io/is-default-class'
+
+const specOf = (snapshot: KubeObject): Spec => snapshot['spec'] as Spec
+const isBound = (snapshot: KubeObject): boolean => snapshot['status']?.boundVolumeSnapshotContentName !== undefined
+
+export const snapshots: Descriptor = {
+  kind: 'VolumeSnapshot',
+  resource: volumeSnapshots,
+
+  toHost(snapshot, view, host): Translation {
+    const { placement } = view.tenant
+    const namespace = snapshot.metadata.namespace!
+    const { source, volumeSnapshotClassName } = specOf(snapshot)
+    const { persistentVolumeClaimName: claim } = source
+    let className = host === undefined ? volumeSnapshotClassName : specOf(host).volumeSnapshotClassName
+    const hostClaim = claim && resolveHostName(view, 'PersistentVolumeClaim', namespace, claim)
+    if (host === undefined) {
+      const match = matchRetained('VolumeSnapshot', snapshot, view)
+      // The snapshot takes over the host snapshot of a retained content.
+      if (isBinding(match)) return { absent: undefined }
+      if (className !== undefined && view.classOf('VolumeSnapshotClass', className) === 'own')
+        return { absent: undefined }
+      if (isBound(snapshot)) return { absent: LOST }
+      if (claim === undefined)
+        return {
+          absent:
+            match?.blocked ??
+            'spec.source.volumeSnapshotContentName would name a snapshot of the host: name a claim, or a retained content of this virtual cluster',
+        }
+      className ??= defaultClass(view, namespace, claim)
+      if (hostClaim === undefined || (className === undefined && view.claim(namespace, claim) === undefined))
+        return { absent: `spec.source.persistentVolumeClaimName is ${JSON.stringify(claim)}, which is not there` }
+      if (className === undefined || view.classOf('VolumeSnapshotClass', className) !== 'host')
+        return { absent: notOffered(view, 'VolumeSnapshotClass', 'volumeSnapshotClassName', className) }
+    }
+    return {
+      object: {
+        kind: 'VolumeSnapshot',
+        metadata: {
+          name: placement.sealed(namespace, snapshot.metadata.name!),
+          namespace: placement.namespace(namespace),
+        },
+        spec: {
+          ...(className !== undefined && { volumeSnapshotClassName: className }),
+          source: host === undefined ? { persistentVolumeClaimName: hostClaim } : specOf(host).source,
+        },
+      },
+    }
+  },
+
+  // What it was taken of, and how, is past.
+  change: () => undefined,
+
+  toTenant(snapshot, host, view): Upward {
+    const out: { status?: object; patch?: object; volume?: KubeObject } = {}
+    const className = specOf(host).volumeSnapshotClassName
+    if (specOf(snapshot).volumeSnapshotClassName === undefined && className !== undefined)
+      out.patch = { spec: { volumeSnapshotClassName: className } }
+    if (host['status'] === undefined) return out
+    const { readyToUse, restoreSize, creationTime, error } = host['status'] as KubeObject
+    const contentName = specOf(snapshot).source.volumeSnapshotContentName ?? getVolumeName('VolumeSnapshot', host)
+    const status = {
+      ...(readyToUse !== undefined && { readyToUse }),
+      ...(restoreSize !== undefined && { restoreSize }),
+      ...(creationTime !== undefined && { creationTime }),
+      ...(error !== undefined && {
+        error: { ...error, message: tenantText(error.message ?? '', host, snapshot, view.tenant) },
+      }),
+      ...(isBound(host) && { boundVolumeSnapshotContentName: contentName }),
+    }
+    if (!equalJson(status, snapshot['status'] ?? {})) out.status = status
+    if (isBound(host)) {
+      const of = view.claim(snapshot.metadata.namespace!, specOf(snapshot).source.persistentVolumeClaimName ?? '')
+      const content = contentView(snapshot, host, view.class('VolumeSnapshotClass', className ?? ''), of)
+      // A content that the tenant created with this handle has the policy that the tenant wants.
+      content['spec'].deletionPolicy =
+        view.volume(contentName)?.['spec'].deletionPolicy ?? content['spec'].deletionPolicy
+      if (differs(view.volume(content.metadata.name!), content)) out.volume = content
+    }
+    return out
+  },
+
+  lost: (snapshot, view) =>
+    isBound(snapshot) &&
+    !isBinding(matchRetained('VolumeSnapshot', snapshot, view)) &&
+    snapshot['status'].error?.message !== LOST
+      ? { ...snapshot['status'], readyToUse: false, error: { message: LOST } }
+      : undefined,
+}
+
+/** Each driver has a default of its own: that of the claim's counts. */
+function defaultClass(view: TenantView, namespace: string, claimName: string): string | undefined {
+  const storageClass = view.claim(namespace, claimName)?.['spec'].storageClassName ?? view.defaultClass('StorageClass')
+  const driver = view.class('StorageClass', storageClass ?? '')?.['provisioner']
+  return view.offered('VolumeSnapshotClass').find((name) => {
+    const known = view.class('VolumeSnapshotClass', name)
+    return known?.['driver'] === driver && known?.metadata.annotations?.[DEFAULT] === 'true'
+  })
+}

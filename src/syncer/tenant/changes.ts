@@ -1,0 +1,59 @@
+/** What of a change in a tenant concerns the host. */
+import { equalJson } from '../../machinery/equality.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import type { SyncedKind } from '../resources/registry.ts'
+import { isInForce } from '../resources/disruption-budget.ts'
+import { isBoundHere, isOwnScheduler } from '../resources/pod/binding.ts'
+
+/** Whether two states of an object differ in metadata and status only. */
+export function sameBody(old: KubeObject, now: KubeObject): boolean {
+  return Object.keys({ ...old, ...now }).every(
+    (part) => part === 'metadata' || part === 'status' || equalJson(old[part], now[part]),
+  )
+}
+
+/** Whether a change concerns the host: status, managed fields and revisions alone do not. */
+export function specChanged(kind: SyncedKind, old: KubeObject, now: KubeObject): boolean {
+  if (old.metadata.uid !== now.metadata.uid || old.metadata.deletionTimestamp !== now.metadata.deletionTimestamp)
+    return true
+  if (old.metadata.deletionGracePeriodSeconds !== now.metadata.deletionGracePeriodSeconds) return true
+  if (
+    !equalJson(old.metadata.labels, now.metadata.labels) ||
+    !equalJson(old.metadata.annotations, now.metadata.annotations)
+  )
+    return true
+  if (kind === 'Pod' && decidesStatus(old, now)) return true
+  // Claims of templates are made when the pod is there.
+  if (kind === 'Pod' && !equalJson(old['status']?.resourceClaimStatuses, now['status']?.resourceClaimStatuses))
+    return true
+  if (kind === 'PodDisruptionBudget')
+    return (
+      isInForce(old) !== isInForce(now) ||
+      old['status']?.desiredHealthy !== now['status']?.desiredHealthy ||
+      !equalJson(old['spec'], now['spec'])
+    )
+  if (kind === 'Pod' || kind === 'Service')
+    return old['spec'] !== now['spec'] && !equalJson(old['spec'], bound(old, now))
+  return !sameBody(old, now)
+}
+
+/** Whether a pod needs what it needed before: at most the host's scheduler has given it a node. */
+export function isOnlyBound(old: KubeObject, now: KubeObject): boolean {
+  const [before, after] = [old['spec'], now['spec']]
+  if (before === after) return true
+  if (isBoundHere(old) || isBoundHere(now)) return false
+  // What a binding does not change it leaves as it is, the same values.
+  return Object.keys({ ...before, ...after }).every((field) => field === 'nodeName' || before[field] === after[field])
+}
+
+/** The new spec without the node that the way up has just written. */
+function bound(old: KubeObject, now: KubeObject): unknown {
+  if (old['spec'].nodeName !== undefined || now['spec'].nodeName === undefined || isOwnScheduler(now['spec']))
+    return now['spec']
+  return { ...now['spec'], nodeName: undefined }
+}
+
+/** Whether conditions changed of which readiness gates make the tenant the owner. */
+function decidesStatus(old: KubeObject, now: KubeObject): boolean {
+  return now['spec'].readinessGates !== undefined && !equalJson(old['status']?.conditions, now['status']?.conditions)
+}

@@ -1,0 +1,293 @@
+/** One tenant inside the syncer: what its changes enqueue. */
+import type { Informer, InformerEvent } from '../../client/contract.ts'
+import { isTerminal } from '../../controllers/pods.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import { equalJson } from '../../machinery/equality.ts'
+import { Bundles } from '../resources/projected/bundle-watch.ts'
+import type { Tenant } from '../types.ts'
+import { CLASS_KINDS, isView, type ClassKind } from '../from-host/classes.ts'
+import { LED_KINDS, type SyncedKind } from '../resources/registry.ts'
+import { isShown } from '../identity.ts'
+import { WALL_POLICIES } from '../resources/network-policy.ts'
+import { isBoundHere, wasOnHost } from '../resources/pod/binding.ts'
+import { withheld } from '../resources/pod/validation.ts'
+import { NODE_LINGER } from '../from-host/nodes/tenant-nodes.ts'
+import { referencesOf } from '../resources/pod/references.ts'
+import { givesDefinitions } from '../policy/host-rules.ts'
+import { CertificateRequests } from '../resources/projected/certificate-requests.ts'
+import {
+  certificateKey,
+  certificateUses,
+  parseCertificateKey,
+  type CertificateUse,
+} from '../resources/projected/certificate-use.ts'
+import { ownVolumeOf } from '../resources/storage/own-volumes.ts'
+import { contentName, viewName } from '../resources/storage/mirrored-volume.ts'
+import { parseTokenKey, tokenKey, tokenUses, type TokenUse } from '../resources/projected/token-use.ts'
+import { parseTrustKey, trustKey, trustUses, type TrustUse } from '../resources/projected/trust-use.ts'
+import { OutdatedPods } from '../resources/pod/outdated.ts'
+import { isOnlyBound, specChanged } from './changes.ts'
+import { CLASSED, NOWHERE, View, type HostSide } from './view.ts'
+
+/** Where a session's changes go. */
+export interface SessionEvents {
+  down(kind: SyncedKind, namespace: string, name: string): void
+  up(kind: SyncedKind, namespace: string, name: string): void
+  token(use: TokenUse): void
+  trust(use: TrustUse): void
+  certificate(use: CertificateUse): void
+  node(name: string, delay: number): void
+  /** All nodes of the host. */
+  nodes(delay: number): void
+  namespace(name: string): void
+  /** The tenant has made a volume itself. */
+  ownVolume(volume: KubeObject): void
+  /** A view of a volume may not be needed any more. */
+  volume(name: string): void
+  /** Classes in the tenant are not as they were. */
+  classes(): void
+}
+
+export class Session extends View {
+  readonly outdatedPods = new OutdatedPods()
+  readonly bundles: Bundles
+  readonly certificates: CertificateRequests
+  /** Whether all that was there at its start has been looked at. */
+  reviewed = false
+  /** Pieces of its work that have begun and not ended. */
+  underWay = 0
+  readonly #stops: (() => void)[] = []
+  #stopped = false
+  /** Whether what comes is news. */
+  #started = false
+  /** Once the caches are filled. */
+  #events: SessionEvents | undefined
+
+  constructor(tenant: Tenant, host: HostSide) {
+    super(tenant, host)
+    this.bundles = new Bundles(tenant.client, (use) => this.#events?.trust(use))
+    this.certificates = new CertificateRequests(tenant.client, (use) => this.#events?.certificate(use))
+  }
+
+  /** After `stop`: what is still under way must write nothing more. */
+  get stopped(): boolean {
+    return this.#stopped
+  }
+
+  /** Resolves when the caches are filled. */
+  async ready(): Promise<void> {
+    const { caches, nodes, namespaces, volumes } = this
+    await Promise.all([caches, ...nodes.informers, namespaces, volumes].map((cache) => cache.ready()))
+  }
+
+  /** Reports everything there is and every change. The caches must be filled. */
+  start(events: SessionEvents): void {
+    this.#events = events
+    this.#watchPods(events)
+    this.#watchVolumes(events)
+    for (const kind of this.kinds.all) {
+      if (kind === 'Pod') continue
+      this.#on(this.informers[kind], (object, old) => {
+        if (old !== undefined && old !== object && !specChanged(kind, old, object)) return
+        if (isShown(object) || (old !== undefined && isShown(old))) events.classes()
+        this.#use(kind, object, old === object, events)
+        if (!this.wanted(kind, object) && (old === undefined || !this.wanted(kind, old))) return
+        events.down(kind, object.metadata.namespace ?? '', object.metadata.name!)
+        if (kind === 'NetworkPolicy' && this.walls.networkPolicy !== undefined && this.#started)
+          for (const { metadata } of this.informers.Pod.list(object.metadata.namespace!))
+            events.down('Pod', metadata.namespace!, metadata.name!)
+        if (kind === 'ReferenceGrant') this.reclassify()
+        if (kind === 'Gateway' || kind === 'Service')
+          this.caches.dependents(kind, object.metadata.namespace!, object.metadata.name!, (one, { metadata }) =>
+            events.down(one, metadata.namespace!, metadata.name!),
+          )
+      })
+    }
+    const { classes } = this.caches
+    const shown = (kind: ClassKind): boolean => this.offered(kind).length + classes[kind].list().length > 0
+    if (givesDefinitions(this.rules) || CLASS_KINDS.some(shown)) events.classes()
+    for (const kind of CLASS_KINDS) {
+      this.#stops.push(
+        classes[kind].onEvent(({ type }) => {
+          if (type === 'add' && !this.#started) return
+          events.classes()
+          this.reclassify()
+        }),
+      )
+    }
+    this.#started = true
+    this.#stops.push(
+      this.namespaces.onEvent((event) => {
+        if (event.type === 'delete') {
+          this.#wall(events, event.object.metadata.name!)
+          events.namespace(event.object.metadata.name!)
+        }
+        if (event.type === 'add' && this.#started && this.rules.fromHost.length > 0) events.classes()
+        if (event.type === 'update' && equalJson(event.old.metadata.labels, event.object.metadata.labels)) return
+        this.caches.choosing((kind, { metadata }) => events.down(kind, metadata.namespace!, metadata.name!))
+      }),
+      this.nodes.watch({
+        node: (name, delay) => {
+          events.node(name, delay)
+          // Requests for certificates name it.
+          if (!this.certificates.any) return
+          for (const pod of this.informers.Pod.byIndex('node', name)) certificateUses(pod).forEach(events.certificate)
+        },
+        all: events.nodes,
+        // What waits for the host's scheduler may have other nodes now.
+        choice: () => {
+          for (const { metadata } of this.informers.Pod.byIndex('node', NOWHERE))
+            events.down('Pod', metadata.namespace!, metadata.name!)
+        },
+      }),
+    )
+  }
+
+  /** Looks at the wall around the network of a namespace. */
+  #wall(events: SessionEvents, namespace: string): void {
+    if (this.walls.networkPolicy === undefined) return
+    for (const name of Object.keys(WALL_POLICIES)) events.down('NetworkPolicy', namespace, name)
+  }
+
+  /** Looks at the walls around the network of all namespaces that have pods, and at the policies within. */
+  rewall(): void {
+    if (this.walls.networkPolicy === undefined || this.#events === undefined) return
+    const namespaces = new Set(this.informers.Pod.list().map(({ metadata }) => metadata.namespace!))
+    for (const namespace of namespaces) this.#wall(this.#events, namespace)
+    for (const { metadata } of this.informers.NetworkPolicy.list())
+      this.#events.down('NetworkPolicy', metadata.namespace!, metadata.name!)
+  }
+
+  /** Pods wait for claims that get volumes of the tenant's own. */
+  #lookAtUsers({ metadata: { namespace, name } }: KubeObject, events: SessionEvents): void {
+    for (const { metadata, spec } of this.informers.Pod.list(namespace!))
+      if ((spec.volumes ?? []).some((volume: KubeObject) => volume['persistentVolumeClaim']?.claimName === name))
+        events.down('Pod', namespace!, metadata.name!)
+  }
+
+  /** Views of volumes come and go with their claims. */
+  #watchVolumes(events: SessionEvents): void {
+    const { PersistentVolumeClaim: claims, VolumeSnapshot: snapshots } = this.informers
+    const changed = ({ type, object }: InformerEvent): void => {
+      if (type === 'add' && !isView(object)) events.ownVolume(object)
+      events.volume(object.metadata.name!)
+    }
+    this.#stops.push(
+      claims.onEvent((event) => {
+        const { type, object } = event
+        const { volumeName } = object['spec']
+        if (type === 'delete' || (type === 'update' && event.old['spec'].volumeName !== volumeName))
+          events.volume(volumeName ?? viewName(object))
+        if (type === 'update' && ownVolumeOf(event.old, this) === undefined && ownVolumeOf(object, this) !== undefined)
+          this.#lookAtUsers(object, events)
+      }),
+      snapshots.onEvent(({ type, object }) => {
+        if (type === 'delete') events.volume(object['status']?.boundVolumeSnapshotContentName ?? contentName(object))
+      }),
+      this.volumes.onEvent(changed),
+      this.caches.contents.onEvent(changed),
+    )
+  }
+
+  #watchPods(events: SessionEvents): void {
+    this.#stops.push(
+      this.informers.Pod.onEvent((event) => {
+        const pod = event.object
+        const namespace = pod.metadata.namespace!
+        const name = pod.metadata.name!
+        const gone = event.type === 'delete'
+        if (gone) this.outdatedPods.forget(pod)
+        if (event.type !== 'update' || !isOnlyBound(event.old, pod)) this.#count(namespace, pod, gone, events)
+        const over =
+          this.walls.quota !== undefined && event.type === 'update' && !isTerminal(event.old) && isTerminal(pod)
+        if (over || event.type !== 'update' || specChanged('Pod', event.old, pod)) events.down('Pod', namespace, name)
+        const node = pod['spec'].nodeName as string | undefined
+        // Tokens and certificates of its own say where it runs.
+        if (event.type === 'update' && node !== event.old['spec'].nodeName) {
+          for (const use of tokenUses(pod)) if (use.pod !== undefined) events.token(use)
+          certificateUses(pod).forEach(events.certificate)
+        }
+        if (node !== undefined && gone) events.node(node, NODE_LINGER)
+        else if (node !== undefined && this.nodes.get(node) === undefined) events.node(node, 0)
+      }),
+    )
+  }
+
+  /** Keeps the reference graph; what became needed or unneeded is looked at again. */
+  #count(namespace: string, pod: KubeObject, gone: boolean, events: SessionEvents): void {
+    const things = new Set<string>()
+    const homeless = isBoundHere(pod) && this.hostNode(pod['spec'].nodeName as string) === undefined
+    // What is there keeps what it was made with.
+    const stays = homeless || (!wasOnHost(pod) && withheld(pod, this) !== undefined)
+    if (!gone && !stays) {
+      const references = referencesOf(pod)
+      for (const name of references.configMaps) things.add(`ConfigMap/${namespace}/${name}`)
+      for (const name of references.secrets) things.add(`Secret/${namespace}/${name}`)
+      for (const use of trustUses(pod)) things.add(`Trust/${namespace}/${trustKey(use)}`)
+      for (const use of tokenUses(pod)) things.add(`Token/${namespace}/${tokenKey(use)}`)
+      for (const use of certificateUses(pod)) things.add(`Certificate/${namespace}/${certificateKey(use)}`)
+    }
+    for (const thing of this.usage.set(`${namespace}/${pod.metadata.name!}`, things)) {
+      const slash = thing.indexOf('/', thing.indexOf('/') + 1)
+      const rest = thing.slice(slash + 1)
+      if (thing.startsWith('Token/')) events.token(parseTokenKey(namespace, rest))
+      else if (thing.startsWith('Certificate/')) {
+        const use = parseCertificateKey(namespace, rest)
+        this.certificates.want(use, this.usage.has(thing))
+        events.certificate(use)
+      } else if (thing.startsWith('Trust/')) {
+        const use = parseTrustKey(rest)
+        this.bundles.want(use, this.usage.has(thing))
+        events.trust(use)
+      } else events.down(thing.startsWith('ConfigMap/') ? 'ConfigMap' : 'Secret', namespace, rest)
+    }
+  }
+
+  /** The same for an object of another kind. */
+  #use(kind: SyncedKind, object: KubeObject, gone: boolean, events: SessionEvents): void {
+    const { uses } = this.kinds.of(kind)
+    if (uses === undefined) return
+    const things = new Set(gone ? [] : uses(object, this))
+    const user = `${kind}/${object.metadata.namespace ?? ''}/${object.metadata.name!}`
+    for (const thing of this.usage.set(user, things)) {
+      const [used, namespace, name] = thing.split('/') as ['ConfigMap' | 'Secret', string, string]
+      events.down(used, namespace, name)
+    }
+  }
+
+  /** Classes are others: what names one may go to the host, or has to leave it. */
+  reclassify(): void {
+    const events = this.#events
+    if (events === undefined) return
+    for (const kind of LED_KINDS)
+      for (const object of this.informers[kind].list()) {
+        this.#use(kind, object, false, events)
+        events.down(kind, object.metadata.namespace!, object.metadata.name!)
+      }
+    for (const pod of this.informers.Pod.byIndex(CLASSED, 'yes')) {
+      this.#count(pod.metadata.namespace!, pod, false, events)
+      events.down('Pod', pod.metadata.namespace!, pod.metadata.name!)
+    }
+    for (const { metadata, ...claim } of this.informers.PersistentVolumeClaim.list())
+      if (claim['spec'].volumeName === undefined)
+        events.down('PersistentVolumeClaim', metadata.namespace!, metadata.name!)
+    for (const { metadata, status } of this.informers.VolumeSnapshot.list())
+      if (status?.boundVolumeSnapshotContentName === undefined)
+        events.down('VolumeSnapshot', metadata.namespace!, metadata.name!)
+  }
+
+  #on(informer: Informer, handler: (object: KubeObject, old: KubeObject | undefined) => void): void {
+    this.#stops.push(
+      informer.onEvent((event) =>
+        handler(event.object, event.type === 'add' ? undefined : event.type === 'update' ? event.old : event.object),
+      ),
+    )
+  }
+
+  stop(): void {
+    this.#stopped = true
+    this.bundles.stop()
+    this.certificates.stop()
+    for (const stop of this.#stops.splice(0)) stop()
+  }
+}

@@ -1,0 +1,135 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Limiter } from './concurrency-limiter.ts'
+
+const settled = () => new Promise((resolve) => setImmediate(resolve))
+
+function limiter(options: { initial?: number; min?: number; max?: number } = {}) {
+  const clock = { now: 0 }
+  return { clock, limiter: new Limiter({ steady: () => clock.now, ...options }) }
+}
+
+/**
+ * A host that always has more to do, for so many answers. `takes`: milliseconds of a write that begins beside so many
+ * others. Gives the limit after each answer.
+ */
+async function load(l: Limiter, clock: { now: number }, answers: number, takes: (beside: number) => number) {
+  const running: { readonly ends: number; readonly took: number }[] = []
+  const limits: number[] = []
+  let asked = 0
+  const ask = () => {
+    asked++
+    void l.acquire().then(() => {
+      asked--
+      const took = takes(l.inFlight)
+      running.push({ ends: clock.now + took, took })
+    })
+  }
+  while (limits.length < answers) {
+    while (asked < 4) ask()
+    await settled()
+    if (l.inFlight < l.limit) continue
+    running.sort((a, b) => a.ends - b.ends)
+    const { ends, took } = running.shift()!
+    clock.now = Math.max(clock.now, ends)
+    l.release(took, false, 'create pods')
+    limits.push(l.limit)
+  }
+  for (const { took } of running) l.release(took, false, 'create pods')
+  return limits
+}
+
+test('no more than the limit at once, in the order of asking', async () => {
+  const { limiter: l } = limiter({ initial: 2 })
+  const order: number[] = []
+  for (let i = 0; i < 5; i++) void l.acquire().then(() => order.push(i))
+  await settled()
+  assert.deepEqual(order, [0, 1])
+  assert.equal(l.inFlight, 2)
+  l.release(1, true, 'x')
+  // Nobody slips in before the one who waits.
+  void l.acquire().then(() => order.push(9))
+  await settled()
+  assert.ok(l.inFlight <= 2)
+  for (let i = 0; i < 6; i++) {
+    if (l.inFlight > 0) l.release(1, false, 'x')
+    await settled()
+  }
+  assert.deepEqual(order, [0, 1, 2, 3, 4, 9])
+})
+
+test('trouble halves once for a round trip, and never below the least', () => {
+  const { clock, limiter: l } = limiter({ initial: 32, min: 2 })
+  for (let i = 0; i < 10; i++) l.release(5, true, 'x')
+  assert.equal(l.limit, 16)
+  for (let i = 0; i < 10; i++) {
+    clock.now += 1000
+    l.release(5, true, 'x')
+  }
+  assert.equal(l.limit, 2)
+})
+
+test('webhooks of the host that take their time are no reason for fewer writes', async () => {
+  const { clock, limiter: l } = limiter()
+  assert.ok((await load(l, clock, 500, () => 5)).every((limit) => limit >= 32))
+  const before = l.limit
+  const limits = await load(l, clock, 1000, () => 600)
+  // Looked at once, with half as many.
+  const least = Math.min(...limits)
+  assert.equal(least, Math.floor(before / 2))
+  assert.ok(limits.indexOf(least) < before + 10)
+  assert.ok(limits.lastIndexOf(least) < 3 * before, String(limits.lastIndexOf(least)))
+  assert.ok(l.limit > before)
+  // From the first write on they are the usual.
+  const other = limiter()
+  assert.ok((await load(other.limiter, other.clock, 500, () => 600)).every((limit) => limit >= 32))
+})
+
+test('answers that take longer the more there are mean fewer writes', async () => {
+  const { clock, limiter: l } = limiter()
+  await load(l, clock, 200, () => 5)
+  // 40 a second, whatever is asked.
+  const limits = (await load(l, clock, 5000, (beside) => beside * 25)).slice(500)
+  assert.ok(Math.max(...limits) < 60, String(Math.max(...limits)))
+  assert.ok(Math.min(...limits) >= 8, String(Math.min(...limits)))
+})
+
+test('one slow answer, or slow answers of another kind, change nothing', () => {
+  const { clock, limiter: l } = limiter({ initial: 32 })
+  for (let i = 0; i < 100; i++) {
+    clock.now += 100
+    l.release(5, false, 'create configmaps')
+    l.release(i % 5 === 0 ? 5000 : 5, false, 'patch pods')
+    l.release(900, false, 'create pods')
+    assert.ok(l.limit >= 32)
+  }
+})
+
+test('good answers raise the limit, one for a round of them, and wake more', async () => {
+  const { limiter: l } = limiter({ initial: 2, max: 3 })
+  let running = 0
+  for (let i = 0; i < 20; i++) void l.acquire().then(() => running++)
+  await settled()
+  for (let i = 0; i < 10; i++) {
+    l.release(1, false, 'x')
+    await settled()
+  }
+  assert.equal(l.limit, 3)
+  assert.equal(l.inFlight, 3)
+  assert.equal(running, 13)
+})
+
+test('workers beyond the limit rest until it grows, and go at the end', async () => {
+  const { limiter: l } = limiter({ initial: 2, max: 64 })
+  const seated: number[] = []
+  for (let i = 0; i < 40; i++) void l.seat(i).then(() => seated.push(i))
+  await settled()
+  const first = seated.length
+  assert.ok(first > 2 && first < 40, String(first))
+  for (let i = 0; i < 2; i++) l.release(1, false, 'x')
+  await settled()
+  assert.equal(seated.length, first + 1)
+  l.close()
+  await settled()
+  assert.equal(seated.length, 40)
+})

@@ -1,0 +1,23 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { dropped } from './dropped-fields.ts'
+
+test('what a host leaves out is found, and nothing else', () => {
+  const asked = {
+    hostUsers: false,
+    resources: { limits: { cpu: '1' } },
+    nodeSelector: {},
+    tolerations: [{ key: 'a', value: 'x' }],
+    containers: [{ name: 'main', image: 'i', lifecycle: { stopSignal: 'SIGUSR1' }, env: [] }],
+  }
+  const got = {
+    tolerations: [{ key: 'of-the-host' }, { key: 'a', value: 'x' }],
+    containers: [{ name: 'sidecar' }, { name: 'main', image: 'mirror/i', lifecycle: {} }],
+  }
+  assert.deepEqual(dropped(asked, got, 'spec'), [
+    'spec.hostUsers',
+    'spec.resources',
+    'spec.containers[main].lifecycle.stopSignal',
+  ])
+  assert.deepEqual(dropped(asked, structuredClone(asked), 'spec'), [])
+})

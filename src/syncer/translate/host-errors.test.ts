@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import type { KubeObject } from '../../machinery/object.ts'
+import { invalid } from '../../machinery/field.ts'
+import { errors } from '../../machinery/status.ts'
+import { tenantView } from '../fixture.ts'
+import { hostRefusal } from './host-errors.ts'
+
+const { tenant } = tenantView({ mode: 'single' })
+const named = (name: string, namespace: string): KubeObject => ({ kind: 'Service', metadata: { name, namespace } })
+const service = named('web', 'shop')
+const desired = named('web-x-shop-x-acme', 'team')
+const told = (error: unknown, host = desired) => hostRefusal(error, host, service, tenant)
+
+test('a refusal names what the tenant knows', () => {
+  const why = invalid(
+    'spec.clusterIPs',
+    ['10.0.0.1'],
+    'failed to allocate IP 10.0.0.1: provided IP is already allocated',
+  )
+  const error = told(errors.invalid({ group: '', kind: 'Service' }, 'web-x-shop-x-acme', [why]))
+  assert.deepEqual(error.status, errors.invalid({ group: '', kind: 'Service' }, 'web', [why]).status)
+  const quota = errors.forbidden({ group: '', resource: 'services' }, 'web-x-shop-x-acme', 'exceeded quota: few')
+  assert.equal(told(quota).message, 'services "web" is forbidden: exceeded quota: few')
+  const generated = errors.forbidden({ group: '', resource: 'services' }, 'dry-run-x2k4f', 'exceeded quota: few')
+  assert.equal(told(generated, { kind: 'Service', metadata: { namespace: 'team' } }).message, told(quota).message)
+})
+
+test('who the manager is on the host is none of the tenant’s', () => {
+  const { message } = errors.forbidden(
+    { group: '', resource: 'services' },
+    '',
+    'User "boss" cannot create resource "services"',
+  )
+  for (const error of [
+    errors.unauthorized(),
+    errors.forbidden({ group: '', resource: 'services' }, '', message.slice(23)),
+  ])
+    assert.equal(
+      told(error).message,
+      'Internal error occurred: the host cluster does not let its manager write a Service',
+    )
+  assert.deepEqual(
+    [told(new Error('https://10.0.0.1 does not answer')).code, told(errors.serviceUnavailable('x')).code],
+    [503, 429],
+  )
+})

@@ -1,0 +1,169 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import fc from 'fast-check'
+import { applyMergePatch } from '../../machinery/patch/merge.ts'
+import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import { isApplied, metadataChange, stamp, touchedSince } from './last-applied.ts'
+import { tenantPod, tenantView } from '../fixture.ts'
+import { annotations, identityOf, labels, MANAGER } from '../identity.ts'
+
+const view = tenantView()
+const { tenant } = view
+
+interface Own {
+  readonly labels?: StringMap
+  readonly annotations?: StringMap
+  readonly image?: string
+}
+
+/** The host object for a tenant pod with these labels and annotations. */
+function hostOf(own: Own, host?: KubeObject): KubeObject {
+  const source = tenantPod()
+  source.metadata = { ...source.metadata, ...own }
+  const desired = { metadata: { name: 'web', namespace: 'h' }, spec: { image: own.image ?? 'a' } }
+  const parts = (object: KubeObject) => object['spec'] as Record<string, unknown>
+  return stamp({ kind: 'Pod', parts }, desired, source, view, {}, host).object
+}
+
+const patched = (host: KubeObject, change: object | undefined) =>
+  applyMergePatch(host, JSON.parse(JSON.stringify({ metadata: change ?? {} })) as object) as KubeObject
+
+const hostile = fc.constantFrom(
+  'app',
+  'example.com/x',
+  'tenantry.dev/managed-by',
+  'tenantry.dev/cluster-uid',
+  'tenantry.dev/uid',
+  'tenantry.dev/name',
+  'tenantry.dev/applied',
+  'tenantry.dev/parts',
+  'tenantry.dev/form',
+  'a.tenantry.dev/uid',
+  'vcluster.loft.sh/managed-by',
+  '__proto__',
+  'constructor',
+)
+const map = fc
+  .array(fc.tuple(hostile, fc.constantFrom('', 'v', 'w,x')), { maxLength: 6 })
+  .map((pairs) => JSON.parse(`{${pairs.map(([k, v]) => `${JSON.stringify(k)}:${JSON.stringify(v)}`).join(',')}}`) as StringMap) // prettier-ignore
+
+test('no choice of labels and annotations changes whose an object is', () => {
+  fc.assert(
+    fc.property(map, map, (l, a) => {
+      const host = hostOf({ labels: l, annotations: a })
+      assert.deepEqual(identityOf(host), { tenant: tenant.uid, namespace: 'shop', name: 'web', uid: 'u-web' })
+      assert.equal(host.metadata.labels![labels.managedBy], MANAGER)
+      assert.equal(host.metadata.annotations![annotations.cluster], 'team/acme')
+      assert.equal(host.metadata.annotations![annotations.form], '2')
+      assert.equal(Object.getPrototypeOf(host.metadata.labels), Object.prototype)
+      for (const key of Object.keys(l))
+        if (key === 'app' || key === '__proto__')
+          assert.equal(Object.getOwnPropertyDescriptor(host.metadata.labels!, key)?.value, l[key])
+    }),
+  )
+})
+
+const sorted = (of: StringMap) => Object.entries(of).sort(([a], [b]) => (a < b ? -1 : 1))
+
+test('a patch brings the host to what is desired, keeps what others added, and then there is nothing to do', () => {
+  fc.assert(
+    fc.property(map, map, map, map, (l1, a1, l2, a2) => {
+      const host = hostOf({ labels: l1, annotations: a1 })
+      host.metadata.labels!['webhook.example/added'] = 'yes'
+      host.metadata.annotations!['webhook.example/added'] = 'yes'
+      const desired = hostOf({ labels: l2, annotations: a2 })
+      const now = patched(host, metadataChange(desired, host))
+      const others = { 'webhook.example/added': 'yes' }
+      assert.deepEqual(sorted(now.metadata.labels!), sorted({ ...desired.metadata.labels, ...others }))
+      assert.deepEqual(sorted(now.metadata.annotations!), sorted({ ...desired.metadata.annotations, ...others }))
+      assert.equal(metadataChange(desired, now), undefined)
+    }),
+  )
+})
+
+test('what the host has changed or taken away stays so until the tenant changes it', () => {
+  const first = { labels: { app: 'a', tier: 'x', old: '1' } }
+  const host = hostOf(first)
+  host.metadata.labels = { ...host.metadata.labels, app: 'host', old: 'host' }
+  delete host.metadata.labels['tier']
+  assert.equal(metadataChange(hostOf(first), host), undefined)
+  const change = metadataChange(hostOf({ labels: { app: 'b', tier: 'x' } }), host)
+  assert.deepEqual(
+    { ...(change!['labels'] as object) },
+    { app: 'b' },
+    'a label that the host took over is not taken away',
+  )
+})
+
+test('marks of identity are put right, whoever changed them', () => {
+  const host = hostOf({})
+  host.metadata.annotations![annotations.namespace] = 'other'
+  assert.deepEqual(
+    { ...(metadataChange(hostOf({}), host)!['annotations'] as object) },
+    { [annotations.namespace]: 'shop' },
+  )
+})
+
+test('parts of the spec count as touched when the tenant changed them since', () => {
+  const host = hostOf({ image: 'a' })
+  assert.equal(touchedSince(hostOf({ image: 'a' }), host)('image'), false)
+  assert.equal(touchedSince(hostOf({ image: 'b' }), host)('image'), true)
+  assert.equal(isApplied(hostOf({ image: 'a' }), host), true)
+  assert.equal(isApplied(hostOf({ image: 'b' }), host), false)
+  host.metadata.annotations![annotations.parts] = 'not JSON'
+  assert.equal(touchedSince(hostOf({ image: 'a' }), host)('image'), undefined)
+})
+
+/** As release 0.1.0 made it. */
+const former = (l: StringMap, a: StringMap): KubeObject => ({
+  metadata: {
+    name: 'web',
+    namespace: 'h',
+    labels: { ...l, [labels.managedBy]: MANAGER, [labels.cluster]: tenant.uid },
+    annotations: {
+      ...a,
+      [annotations.cluster]: 'team/acme',
+      [annotations.namespace]: 'shop',
+      [annotations.name]: 'web',
+      [annotations.uid]: 'u-web',
+      [annotations.applied]: 'old',
+      [annotations.managedLabels]: Object.keys(l).join(','),
+      [annotations.managedAnnotations]: Object.keys(a).join(','),
+    },
+  },
+  spec: { image: 'a' },
+})
+
+test('an object of release 0.1.0 is left as it is, and keeps the keys that it has', () => {
+  const own = { labels: { app: 'web', 'istio.io/rev': 'a' }, annotations: { 'linkerd.io/inject': 'enabled' } }
+  const host = former({ app: 'web' }, own.annotations)
+  assert.equal(metadataChange(hostOf({ ...own, labels: { app: 'web' } }, host), host), undefined)
+  const desired = hostOf({ labels: { ...own.labels, app: 'b' } }, host)
+  const now = patched(host, metadataChange(desired, host))
+  assert.equal(now.metadata.labels!['app'], 'b')
+  assert.equal(now.metadata.labels!['istio.io/rev'], undefined, 'a new key goes the new way')
+  assert.equal(now.metadata.annotations!['linkerd.io/inject'], undefined, 'the tenant has taken it away')
+  assert.equal(now.metadata.annotations![annotations.form], undefined)
+  assert.equal(metadataChange(hostOf({ labels: { ...own.labels, app: 'b' } }, now), now), undefined)
+})
+
+test('an object without every mark is nobody’s', () => {
+  const host = hostOf({})
+  for (const key of [labels.managedBy, labels.cluster]) {
+    const less = structuredClone(host)
+    delete less.metadata.labels![key]
+    assert.equal(identityOf(less), undefined)
+  }
+  for (const key of [annotations.name, annotations.uid]) {
+    const less = structuredClone(host)
+    delete less.metadata.annotations![key]
+    assert.equal(identityOf(less), undefined)
+  }
+  assert.equal(identityOf({ metadata: { name: 'x' } }), undefined)
+})
+
+test('maps of many keys', () => {
+  const many = Object.fromEntries(Array.from({ length: 20_000 }, (_, i) => [`example.com/k${i}`, 'v']))
+  const change = metadataChange(hostOf({}), hostOf({ labels: many })) as { labels: Record<string, null> }
+  assert.equal(Object.keys(change.labels).length, 20_000)
+})

@@ -1,0 +1,226 @@
+/**
+ * What the syncer last wrote into a host object. The host may change all of it: rewritten images, labels that its
+ * controllers keep. Only what the tenant has changed since is written again.
+ *
+ * A comparison has three sides: what is desired, what the host has, and hashes of what was applied last, which the host
+ * object carries. Objects of the first form (release 0.1.0) have no such hashes: there a difference is written once.
+ */
+import { hash } from 'node:crypto'
+import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import type { Descriptor, TenantView, Touched } from '../types.ts'
+import { annotations, DOMAIN, marks } from '../identity.ts'
+import { carriedAnnotations, carriedLabels } from './metadata.ts'
+import { isOwnershipKey } from '../policy/host-keys.ts'
+import { matches } from '../policy/host-rules.ts'
+import { parseJson } from '../../machinery/codec/json.ts'
+
+const FORM = '2'
+
+/** A fingerprint of the body that was written last: see merge/host-additions.ts. */
+export const FIELDS_ANNOTATION = `${DOMAIN}/fields`
+
+/** Whether a host object was made by release 0.1.0, and is kept as it is. */
+export function isFormer(host: KubeObject): boolean {
+  return host.metadata.annotations?.[annotations.form] === undefined
+}
+
+/** Hashes by part: `labels/app`, `annotations/note`, `spec/image/web`. */
+type Parts = Readonly<Record<string, string>>
+
+function partsOf(host: KubeObject): Parts | undefined {
+  const text = host.metadata.annotations?.[annotations.parts]
+  // Somebody on the host may have written into it.
+  try {
+    const parts = text === undefined ? undefined : (parseJson(text) as unknown)
+    return typeof parts === 'object' && parts !== null ? (parts as Parts) : undefined
+  } catch {
+    return undefined
+  }
+}
+
+const digest = (value: unknown, length: number): string =>
+  hash('sha256', JSON.stringify(value) ?? '', 'base64url').slice(0, length)
+
+/** What a host object has to be beside its body, and what of the tenant's stays behind. */
+export interface Stamped {
+  readonly object: KubeObject
+  /** Annotations and labels to which somebody on the host would have listened. */
+  readonly missed: readonly string[]
+  /** Labels and annotations that the host added first, with another value than the tenant's. */
+  readonly overruled: readonly string[]
+}
+
+/**
+ * Gives a translated object its metadata.
+ *
+ * @param source the tenant's object
+ * @param extra annotations of the syncer's own
+ * @param host what the host has now
+ */
+export function stamp(
+  descriptor: Pick<Descriptor, 'kind' | 'parts'>,
+  desired: KubeObject,
+  source: KubeObject,
+  view: TenantView,
+  extra: StringMap = {},
+  host?: KubeObject,
+): Stamped {
+  const { tenant } = view
+  const own = marks(source, tenant)
+  const carried = carriedAnnotations(view, source)
+  const former = host !== undefined && isFormer(host)
+  const labels: StringMap = {
+    ...carriedLabels(view, descriptor.kind, source, host),
+    ...(former && keptKeys(source.metadata.labels, host, annotations.managedLabels)),
+  }
+  for (const key of Object.keys(desired.metadata.labels ?? {})) delete labels[key]
+  const notes: StringMap = {
+    ...carried.annotations,
+    ...(former && keptKeys(source.metadata.annotations, host, annotations.managedAnnotations)),
+    ...extra,
+  }
+  const parts: Record<string, string> = {}
+  const last = host && partsOf(host)
+  const overruled: string[] = []
+  for (const section of ['labels', 'annotations'] as const) {
+    const [wanted, actual] = [section === 'labels' ? labels : notes, host?.metadata[section] ?? {}]
+    for (const key of Object.keys(wanted)) {
+      const part = `${section}/${key}`
+      // A key that the host added stays the host's: the tenant can neither replace it nor adopt and then remove it.
+      if (last === undefined || last[part] !== undefined || !Object.hasOwn(actual, key))
+        parts[part] = digest(wanted[key], 8)
+      else if (wanted[key] !== actual[key]) {
+        if (section === 'labels' || !Object.hasOwn(extra, key)) overruled.push(key)
+        wanted[key] = actual[key]!
+      }
+    }
+  }
+  const body = descriptor.parts?.(desired, source)
+  for (const key of Object.keys(body ?? {})) parts[`spec/${key}`] = digest(body![key], 8)
+  const { metadata: _, ...whole } = desired
+  const applied = digest([labels, notes, own, body ?? whole], 22)
+  const object: KubeObject = {
+    ...desired,
+    metadata: {
+      name: desired.metadata.name!,
+      ...(desired.metadata.namespace !== undefined && { namespace: desired.metadata.namespace }),
+      labels: {
+        ...labels,
+        ...desired.metadata.labels,
+        ...tenant.placement.labels(source.metadata.namespace ?? ''),
+        ...own.labels,
+      },
+      annotations: {
+        ...notes,
+        ...own.annotations,
+        ...(!former && { [annotations.form]: FORM }),
+        [annotations.applied]: applied,
+        [annotations.parts]: JSON.stringify(parts),
+      },
+    },
+  }
+  const unheard = Object.keys(source.metadata.labels ?? {}).filter((key) => matches(view.rules.reservedLabels, key))
+  return { object, missed: former ? [] : [...carried.missed, ...unheard], overruled }
+}
+
+/** The tenant's keys that an object of the first form has as they are: somebody may count on them. */
+function keptKeys(own: StringMap | undefined, host: KubeObject, list: string): StringMap {
+  const out = Object.create(null) as StringMap
+  for (const key of host.metadata.annotations?.[list]?.split(',') ?? [])
+    if (own !== undefined && Object.hasOwn(own, key) && (host.kind === 'Pod' || !isOwnershipKey(key)))
+      out[key] = own[key]!
+  return out
+}
+
+/** Tells which parts of the spec the tenant has changed since they were last written. */
+export function touchedSince(desired: KubeObject, host: KubeObject): Touched {
+  const [now, last] = [partsOf(desired)!, partsOf(host) ?? {}]
+  return (part) => {
+    const before = last[`spec/${part}`]
+    return before === undefined ? undefined : before !== now[`spec/${part}`]
+  }
+}
+
+/** Whether the tenant's object is as it was when the host object was last written. */
+export function isApplied(desired: KubeObject, host: KubeObject): boolean {
+  return desired.metadata.annotations![annotations.applied] === host.metadata.annotations?.[annotations.applied]
+}
+
+/**
+ * The metadata part of a merge patch: what the tenant changed, and marks that are not as they should be. `undefined`:
+ * nothing to write.
+ *
+ * @param written whether other parts are written anyway
+ */
+export function metadataChange(
+  desired: KubeObject,
+  host: KubeObject,
+  written = false,
+): Record<string, unknown> | undefined {
+  const last = partsOf(host)
+  const change = {
+    labels: keysChange('labels', desired, host, last),
+    annotations: keysChange('annotations', desired, host, last),
+  }
+  const notes = desired.metadata.annotations!
+  const differs = (key: string): boolean => notes[key] !== undefined && host.metadata.annotations?.[key] !== notes[key]
+  const other = Object.keys(change.labels).length + Object.keys(change.annotations).length > 0
+  // What was made by an earlier release is not written for the sake of the notes alone.
+  if (!other && !written && (last === undefined || !(differs(annotations.parts) || differs(FIELDS_ANNOTATION))))
+    return undefined
+  for (const key of NOTES) if (differs(key)) change.annotations[key] = notes[key]!
+  return change
+}
+
+/** Annotations that say what was written. */
+const NOTES: readonly string[] = [annotations.applied, annotations.parts, FIELDS_ANNOTATION]
+
+/** Returns the same change for a write that leaves the spec behind: only labels and annotations are recorded as written. */
+export function withoutNotes(
+  change: Record<string, unknown> | undefined,
+  desired: KubeObject,
+  host: KubeObject,
+): Record<string, unknown> | undefined {
+  if (change === undefined) return undefined
+  const { labels, annotations: all } = change as { labels: object; annotations: Record<string, unknown> }
+  const rest = Object.fromEntries(Object.entries(all).filter(([key]) => !NOTES.includes(key)))
+  if (Object.keys(labels).length + Object.keys(rest).length === 0) return undefined
+  const last = partsOf(host)
+  if (last !== undefined) {
+    const metadata = Object.entries(partsOf(desired)!).filter(([part]) => !part.startsWith('spec/'))
+    const spec = Object.entries(last).filter(([part]) => part.startsWith('spec/'))
+    rest[annotations.parts] = JSON.stringify(Object.fromEntries([...metadata, ...spec]))
+  }
+  return { labels, annotations: rest }
+}
+
+function keysChange(
+  section: 'labels' | 'annotations',
+  desired: KubeObject,
+  host: KubeObject,
+  last: Parts | undefined,
+): Record<string, string | null> {
+  const want = desired.metadata[section]!
+  const have = host.metadata[section] ?? {}
+  const now = partsOf(desired)!
+  const out = Object.create(null) as Record<string, string | null>
+  for (const key of Object.keys(want)) {
+    if (NOTES.includes(key) || (Object.hasOwn(have, key) && have[key] === want[key])) continue
+    const part = `${section}/${key}`
+    // The tenant's, unchanged since it was written: the host has decided otherwise.
+    if (now[part] !== undefined && last?.[part] === now[part]) continue
+    out[key] = want[key]!
+  }
+  const gone = (key: string): boolean => Object.hasOwn(have, key) && !Object.hasOwn(want, key)
+  if (last !== undefined) {
+    for (const part of Object.keys(last)) {
+      const key = part.startsWith(`${section}/`) ? part.slice(section.length + 1) : undefined
+      if (key !== undefined && gone(key) && digest(have[key], 8) === last[part]) out[key] = null
+    }
+  } else {
+    const list = section === 'labels' ? annotations.managedLabels : annotations.managedAnnotations
+    for (const key of host.metadata.annotations?.[list]?.split(',') ?? []) if (gone(key)) out[key] = null
+  }
+  if (section === 'annotations' && gone(annotations.owner)) out[annotations.owner] = null
+  return out
+}
