@@ -43,6 +43,7 @@ import {
   type VirtualCluster,
   type VirtualClusterSpec,
 } from './api/virtual-cluster.ts'
+import { getUid, toStateId, type ObjectUid, type StateId } from './api/ids.ts'
 
 /** Milliseconds between looks at what is left of virtual clusters. */
 const DAY = 86_400_000
@@ -152,8 +153,8 @@ export class Manager {
         options.onRemove?.(tenant)
       },
       onOverheads: () => {
-        for (const { metadata, status } of this.#informer?.list() ?? [])
-          if (status?.isolation?.quota !== undefined) this.#again(metadata.uid!)
+        for (const object of this.#informer?.list() ?? [])
+          if (object.status?.isolation?.quota !== undefined) this.#again(getUid(object))
       },
     })
     this.#references = new References(this.#host, (uid) => this.#again(uid))
@@ -173,8 +174,8 @@ export class Manager {
       log: options.log,
       engines: options.engines,
       budget: options.budget,
-      plane: (id) => this.#reconciler?.running.get(id)?.plane,
-      again: (object) => this.#again(object.metadata.uid!),
+      plane: (id) => this.#reconciler?.tracker.running.get(id)?.plane,
+      again: (object) => this.#again(getUid(object)),
     })
     this.#provider = new Provider({
       client: this.#host,
@@ -205,7 +206,7 @@ export class Manager {
     const onHost = this.syncer.clustersOnHost()
     const states = await States.open({
       store,
-      engines,
+      listStoredIds: (engine) => engines[engine].kept(),
       virtualClusters: informer,
       onHost,
       arrived: (id) => this.#transfers.incoming(id) !== undefined,
@@ -224,9 +225,9 @@ export class Manager {
     const look = ({ namespace, name }: Item) => this.#queue.add(`${namespace}/${name}`, 'virtualcluster', { namespace, name }) // prettier-ignore
     const changes = informer.onEvent((event) => {
       notes.heard(event.object)
-      const { namespace, name, uid } = event.object.metadata
+      const { namespace, name } = event.object.metadata
       const own = {
-        [STATE]: reconciler.stateOf(uid!),
+        [STATE]: reconciler.tracker.getStateId(getUid(event.object)),
         [MANAGER]: this.#tenure.namespace,
         [LOST_STATE]: undefined,
         [TRANSFER]: undefined,
@@ -241,7 +242,7 @@ export class Manager {
       }),
       followKubeconfigs(this.#host, (owner, text) => {
         const object = informer.get(owner.namespace, owner.name)
-        if (object !== undefined && !reconciler.isKubeconfig(object, text)) look(owner)
+        if (object !== undefined && !reconciler.isKubeconfigCurrent(object, text)) look(owner)
       }),
     )
     this.#unsubscribe.push(every(this.#options.clock, DAY, () => void this.#forgetLogs(informer)))
@@ -272,9 +273,10 @@ export class Manager {
 
   /** Most are not, and to look at their objects would keep these decoded. */
   *#inUse(informer: Informer<VirtualCluster>, reconciler: Reconciler): Generator<InUse> {
-    for (const { uid: id, namespace, name, client } of this.syncer.known()) {
+    for (const { uid, namespace, name, client } of this.syncer.known()) {
+      const id = toStateId(uid)
       const object = informer.get(namespace, name)
-      if (object !== undefined && reconciler.stateOf(object.metadata.uid!) === id) yield { id, object, client }
+      if (object !== undefined && reconciler.tracker.getStateId(getUid(object)) === id) yield { id, object, client }
     }
   }
 
@@ -298,15 +300,15 @@ export class Manager {
     return new Reconciler({
       clock,
       reach: this.#options.reach,
-      fronts: this.#fronts,
+      services: this.#fronts,
       ...(this.#options.isolation !== undefined && { isolation: this.#options.isolation }),
-      names: this.#names,
+      dns: this.#names,
       references: this.#references,
       host,
       engines,
       states,
-      claims,
-      notes,
+      ownership: claims,
+      statusWriter: notes,
       transfers: this.#transfers,
       volatile,
       syncer: this.syncer,
@@ -347,7 +349,7 @@ export class Manager {
     for (const { metadata } of items) {
       const manager = metadata.annotations?.[MANAGER]
       if (manager !== undefined && manager !== this.#tenure.namespace)
-        await this.#reconciler.release(metadata.namespace!, metadata.name!)
+        await this.#reconciler.tracker.release(metadata.namespace!, metadata.name!)
     }
   }
 
@@ -358,13 +360,13 @@ export class Manager {
 
   /** The running control plane of a virtual cluster, by the uid of its object. */
   controlPlane(uid: string): ControlPlane | undefined {
-    return this.#reconciler?.controlPlane(uid)
+    return this.#reconciler?.getControlPlane(uid as ObjectUid)
   }
 
   /** Looks at a virtual cluster again whose certificates were renewed: its kubeconfig is another one. */
   renewed(state: string): void {
-    const object = this.#ofState(state)
-    if (object !== undefined) this.#again(object.metadata.uid!)
+    const object = this.#ofState(toStateId(state))
+    if (object !== undefined) this.#again(getUid(object))
   }
 
   /** Reconciles a virtual cluster again. */
@@ -372,15 +374,15 @@ export class Manager {
     this.#queue.add(`${namespace}/${name}`, 'virtualcluster', { namespace, name })
   }
 
-  #ofState(state: string): VirtualCluster | undefined {
-    return this.#informer?.list().find((vc) => this.#reconciler?.stateOf(vc.metadata.uid!) === state)
+  #ofState(state: StateId): VirtualCluster | undefined {
+    return this.#informer?.list().find((vc) => this.#reconciler?.tracker.getStateId(getUid(vc)) === state)
   }
 
   /** Looks at a virtual cluster again whose control plane ended by itself. */
   revisit(state: string): void {
-    const object = this.#ofState(state)
+    const object = this.#ofState(toStateId(state))
     if (object === undefined) return
-    this.#reconciler!.lost(state)
+    this.#reconciler!.tracker.detach(toStateId(state))
     const { namespace, name } = object.metadata
     this.#queue.addAfter(
       `${namespace!}/${name!}`,
@@ -391,7 +393,7 @@ export class Manager {
   }
 
   /** Looks at a virtual cluster again whose configuration has changed. */
-  #again(uid: string): void {
+  #again(uid: ObjectUid): void {
     const object = this.#informer?.list().find((vc) => vc.metadata.uid === uid)
     if (object === undefined) return
     const { namespace, name } = object.metadata
@@ -413,7 +415,7 @@ export class Manager {
       log.info(`what virtual cluster ${of} left is being removed`, { id })
       const [namespace, name] = of.split('/') as [string, string]
       const bury = async () => {
-        await reconciler.bury(tombstone)
+        await reconciler.finishDeletion(tombstone)
         // Another one under the name goes on with them.
         if (informer.get(namespace, name) === undefined) await this.#fronts.remove({ namespace, name })
       }
@@ -461,13 +463,14 @@ export class Manager {
     const { flow, key, item } = taken
     try {
       if (object === undefined) {
-        const gone = await reconciler.release(item.namespace, item.name)
+        const gone = await reconciler.tracker.release(item.namespace, item.name)
         if (gone !== undefined)
           this.#options.log.warn(
             `virtual cluster ${item.namespace}/${item.name} is gone without having been deleted: its state and what it has on the host stay; create it again to go on with them, and delete it to be rid of them`,
             { id: gone },
           )
-      } else if (!(await reconciler.reconcile(object))) this.#queue.addAfter(flow, key, item, this.#tenure.milliseconds)
+      } else if ((await reconciler.reconcile(object)) === 'requeue-after-lease')
+        this.#queue.addAfter(flow, key, item, this.#tenure.milliseconds)
       this.#queue.forget(flow, key)
     } catch (error) {
       if (this.#ending.signal.aborted) return

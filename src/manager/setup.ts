@@ -22,8 +22,9 @@ import { hostLogs } from './pod-proxy/logs.ts'
 import { Manager, type ManagerOptions } from './manager.ts'
 import { createBudget } from './memory/setup.ts'
 import { hostServices } from './pod-proxy/service-resolver.ts'
-import { syncerMetrics } from './metrics.ts'
+import { budgetMetrics, syncerMetrics } from './metrics.ts'
 import { HostUsage } from './pod-proxy/resource-metrics.ts'
+import { toStateId, type StateId } from './api/ids.ts'
 
 export interface LocalHostOptions extends StoreChoice, Pick<ManagerSetup, 'storeLimitBytes' | 'memoryLimitBytes'> {
   readonly log: Log
@@ -128,15 +129,16 @@ export function createManager({
   const metrics = syncerMetrics(runtime.registry)
   const streams = new Streams(connection, runtime.clock)
   embedded?.onRenewal(() => streams.use(parseKubeconfig(embedded.kubeconfig)))
-  const sources = (uid: string) => hostLogs({ streams, syncer: () => manager.syncer, now: runtime.now }, uid)
-  const services = (uid: string) =>
+  const sources = (uid: StateId) => hostLogs({ streams, syncer: () => manager.syncer, now: runtime.now }, uid)
+  const services = (uid: StateId) =>
     hostServices({ host, syncer: () => manager.syncer, by, vacant, random: runtime.random }, uid)
   const serviceRange = () => manager.syncer.serviceRange
-  const serviceHost = (uid: string) => manager.syncer.services(uid)
+  const serviceHost = (uid: StateId) => manager.syncer.services(uid)
   const usage = new HostUsage({ host, syncer: () => manager.syncer, now: runtime.now })
-  const connections = (uid: string) =>
+  const connections = (uid: StateId) =>
     hostConnections({ streams, syncer: () => manager.syncer }, uid, services(uid), usage.of(uid))
   const budget = createBudget(runtime, { storeLimitBytes, memoryLimitBytes }, (cluster) => manager.enqueue(cluster))
+  budgetMetrics(runtime.registry, () => budget)
   const manager: Manager = new Manager({
     budget,
     host,
@@ -196,7 +198,7 @@ export function createManager({
     newQueue: () => createFairQueue({ flowConcurrency: 32, clock: runtime.clock }),
     clock: runtime.clock,
     log,
-    turn: ({ uid }, underWay) => runtime.fairShare.follow(packedId(uid), underWay),
+    turn: ({ uid }, underWay) => runtime.fairShare.follow(packedId(toStateId(uid)), underWay),
     onWait: (direction, tenant, milliseconds) => metrics.waited(direction, tenant, milliseconds),
     onRemove: (tenant) => metrics.forget(tenant),
   })

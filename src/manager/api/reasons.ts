@@ -43,6 +43,11 @@ export const REASONS = {
 
 export type Reason<T extends Condition['type']> = keyof (typeof REASONS)[T]
 
+/** A condition to set on a VirtualCluster. */
+export type Finding = {
+  [T in Condition['type']]: readonly [type: T, status: Condition['status'], reason: Reason<T>, message: string]
+}[Condition['type']]
+
 /** The reasons of events on a VirtualCluster. */
 export const EVENT_REASONS = {
   Running: 'the API server has started',

@@ -4,6 +4,7 @@ import { open, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { randomBytes } from 'node:crypto'
 import type { Incoming } from '../../cluster/backup/restore.ts'
+import { toStateId, type StateId } from '../api/ids.ts'
 
 /** An id as Kubernetes makes them: nothing else becomes a path. */
 const ID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
@@ -19,20 +20,19 @@ export type Arrival = Omit<Incoming, 'running'>
 
 export class Arrivals {
   readonly #dir: string
-  /** By the ids of states. */
-  readonly #files = new Map<string, Arrival>()
+  readonly #files = new Map<StateId, Arrival>()
 
   constructor(dir: string) {
     this.#dir = dir
     for (const name of names(dir)) {
       const [id = '', kind = ''] = name.split('.')
-      if (ID.test(id) && Object.hasOwn(KINDS, kind)) this.#note(id, kind as ArrivalKind)
+      if (ID.test(id) && Object.hasOwn(KINDS, kind)) this.#note(toStateId(id), kind as ArrivalKind)
       else rmSync(join(dir, name), { force: true })
     }
   }
 
   /** What the state of this id is to be made of. */
-  of(id: string): Arrival | undefined {
+  of(id: StateId): Arrival | undefined {
     return this.#files.get(id)
   }
 
@@ -43,7 +43,7 @@ export class Arrivals {
   }
 
   /** A file is there and whole: from now on the state is what it says. */
-  async take(id: string, kind: ArrivalKind, file: string): Promise<void> {
+  async take(id: StateId, kind: ArrivalKind, file: string): Promise<void> {
     if (!ID.test(id)) throw new Error(`"${id}" is no id of a state`)
     {
       await using written = await open(file, 'r+')
@@ -54,13 +54,13 @@ export class Arrivals {
     this.#note(id, kind)
   }
 
-  async remove(id: string): Promise<void> {
+  async remove(id: StateId): Promise<void> {
     const there = this.#files.get(id)
     this.#files.delete(id)
     if (there !== undefined) await rm(there.file, { force: true })
   }
 
-  #note(id: string, kind: ArrivalKind): void {
+  #note(id: StateId, kind: ArrivalKind): void {
     this.#files.set(id, { file: join(this.#dir, `${id}.${kind}`), ...KINDS[kind], done: () => this.remove(id) })
   }
 }

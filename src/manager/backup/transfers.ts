@@ -19,6 +19,7 @@ import { keyOf } from '../state/registry.ts'
 import { DOOR, KUBECONFIG_KEY, kubeconfigSecretName, TRANSFER, type VirtualCluster } from '../api/virtual-cluster.ts'
 import { Arrivals, type Arrival } from './pending-restores.ts'
 import { Door, hashOf, Refused, type DoorOptions, type Guest } from './server.ts'
+import type { StateId } from '../api/ids.ts'
 
 export interface TransfersOptions extends DoorOptions {
   readonly host: Client
@@ -28,7 +29,7 @@ export interface TransfersOptions extends DoorOptions {
   now(): number
   readonly engines: Readonly<Record<VirtualCluster['spec']['engine'], Engine>>
   /** The running control plane of a state. */
-  plane(id: string): ControlPlane | undefined
+  plane(id: StateId): ControlPlane | undefined
   /** A virtual cluster has something to do. */
   again(object: VirtualCluster): void
 }
@@ -51,7 +52,7 @@ export class Transfers {
   }
 
   /** What a state is to be made of before it is used again. */
-  incoming(id: string): Arrival | undefined {
+  incoming(id: StateId): Arrival | undefined {
     return this.#arrivals.of(id)
   }
 
@@ -60,7 +61,7 @@ export class Transfers {
     return asked(object)?.verb === 'restore'
   }
 
-  forget(id: string): Promise<void> {
+  forget(id: StateId): Promise<void> {
     return this.#arrivals.remove(id)
   }
 

@@ -5,23 +5,11 @@
  * carry, which `clusterctl move` takes along, as it takes no uid and no status. So whoever was moved finds its virtual
  * cluster again, and never makes or deletes another one for it.
  */
-import type { Resource } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import { CLUSTER_API } from '../api/cluster-api-kinds.ts'
 
-export const CLUSTER_API = { group: 'cluster.x-k8s.io', version: 'v1beta2' } as const
-
-function tenantry(resource: string, kind: string): Resource {
-  return { group: 'tenantry.dev', version: 'v1alpha1', resource, kind, namespaced: true }
-}
-
-export const kinds = {
-  clusters: { ...CLUSTER_API, resource: 'clusters', kind: 'Cluster', namespaced: true },
-  controlPlanes: tenantry('tenantrycontrolplanes', 'TenantryControlPlane'),
-  controlPlaneTemplates: tenantry('tenantrycontrolplanetemplates', 'TenantryControlPlaneTemplate'),
-  infrastructures: tenantry('tenantryclusters', 'TenantryCluster'),
-  infrastructureTemplates: tenantry('tenantryclustertemplates', 'TenantryClusterTemplate'),
-} as const satisfies Record<string, Resource>
+export { CLUSTER_API, kinds } from '../api/cluster-api-kinds.ts'
 
 export interface Cluster extends KubeObject {
   readonly spec?: { readonly paused?: boolean }

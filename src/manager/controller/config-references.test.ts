@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { eventually } from '../../../test/support/eventually.ts'
 import { createCluster, resources } from '../../index.ts'
 import { References } from './config-references.ts'
+import type { ObjectUid } from '../api/ids.ts'
 
 const NAMESPACE = { namespace: 'default' }
 const object = (kind: string, name: string, data: Record<string, string>) => ({
@@ -12,6 +13,7 @@ const object = (kind: string, name: string, data: Record<string, string>) => ({
   data,
 })
 /** What is told too much is told soon. */
+const U = 'u' as ObjectUid
 const settle = () => new Promise((resolve) => setTimeout(resolve, 50))
 
 test('a text is read, and its changes are told to those who name it', async () => {
@@ -24,17 +26,17 @@ test('a text is read, and its changes are told to those who name it', async () =
     assert.deepEqual(told.splice(0), [uid])
   }
   const map = { configMapKeyRef: { name: 'auth', key: 'a' } }
-  await assert.rejects(references.read('u', 'default', map), { message: 'ConfigMap "auth" not found' })
+  await assert.rejects(references.read(U, 'default', map), { message: 'ConfigMap "auth" not found' })
   await host.client.create(resources.configmaps, object('ConfigMap', 'auth', { b: 'x' }), NAMESPACE)
   await settle()
   // The key is still missing: nothing has changed.
   assert.deepEqual(told, [])
-  await assert.rejects(references.read('u', 'default', map), { message: 'ConfigMap "auth" has no key "a"' })
+  await assert.rejects(references.read(U, 'default', map), { message: 'ConfigMap "auth" has no key "a"' })
   const change = (data: object) =>
     host.client.patch(resources.configmaps, 'auth', { type: 'merge', body: { data } }, NAMESPACE)
   await change({ a: 'one' })
-  await isTold('u')
-  assert.equal(await references.read('u', 'default', map), 'one')
+  await isTold(U)
+  assert.equal(await references.read(U, 'default', map), 'one')
   await change({ b: 'y' })
   await settle()
   assert.deepEqual(told, [])
@@ -42,13 +44,13 @@ test('a text is read, and its changes are told to those who name it', async () =
   const secret = { secretKeyRef: { name: 'auth', key: 'a' } }
   const data = { a: Buffer.from('secret').toString('base64') }
   await host.client.create(resources.secrets, object('Secret', 'auth', data), NAMESPACE)
-  assert.equal(await references.read('u', 'default', secret), 'secret')
+  assert.equal(await references.read(U, 'default', secret), 'secret')
   await change({ a: 'two' })
   await settle()
   // What is no longer named is no longer followed.
   assert.deepEqual(told, [])
   await host.client.delete(resources.secrets, 'auth', NAMESPACE)
-  await isTold('u')
+  await isTold(U)
   references.close()
-  await assert.rejects(references.read('v', 'default', { ...map, ...secret }), /exactly one of/)
+  await assert.rejects(references.read('v' as ObjectUid, 'default', { ...map, ...secret }), /exactly one of/)
 })

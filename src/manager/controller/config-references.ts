@@ -3,6 +3,7 @@ import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { KeyReference, TextSource } from '../api/virtual-cluster.ts'
+import type { ObjectUid } from '../api/ids.ts'
 
 /** There is no such text. */
 export class ReferenceError extends Error {}
@@ -19,18 +20,17 @@ const UNREAD = Symbol('unread')
 
 export class References {
   readonly #host: Client
-  readonly #onChange: (uid: string) => void
-  /** By uid of the virtual cluster. */
-  readonly #followed = new Map<string, Followed>()
+  readonly #onChange: (uid: ObjectUid) => void
+  readonly #followed = new Map<ObjectUid, Followed>()
 
   /** `onChange` is called with the uid of a virtual cluster whose text is another one now, or is there or gone. */
-  constructor(host: Client, onChange: (uid: string) => void) {
+  constructor(host: Client, onChange: (uid: ObjectUid) => void) {
     this.#host = host
     this.#onChange = onChange
   }
 
   /** Follows what a virtual cluster names now, and nothing that it named before. @throws ReferenceError */
-  async read(uid: string, namespace: string, source: TextSource): Promise<string> {
+  async read(uid: ObjectUid, namespace: string, source: TextSource): Promise<string> {
     const [kind, { name, key }] = whichOf(source)
     const id = JSON.stringify([kind, namespace, name, key])
     let followed = this.#followed.get(uid)
@@ -50,7 +50,7 @@ export class References {
   }
 
   /** With a watch of its own, which ends when nobody names the object any more. */
-  #follow(uid: string, id: string, namespace: string, { kind, name, key }: Named): Followed {
+  #follow(uid: ObjectUid, id: string, namespace: string, { kind, name, key }: Named): Followed {
     const over = new AbortController()
     const resource = kind === 'Secret' ? resources.secrets : resources.configmaps
     const selection = { namespace, fieldSelector: `metadata.name=${name}`, signal: over.signal }
@@ -67,7 +67,7 @@ export class References {
     return followed
   }
 
-  forget(uid: string): void {
+  forget(uid: ObjectUid): void {
     this.#followed.get(uid)?.stop()
     this.#followed.delete(uid)
   }

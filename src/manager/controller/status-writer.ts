@@ -9,7 +9,7 @@ import { mergeDiff } from '../../syncer/translate/merge-patch.ts'
 import { revisionOf } from '../../syncer/host/pairs.ts'
 import type { Claims } from '../leader-election/ownership.ts'
 import { withConditions } from '../api/conditions.ts'
-import type { Reason } from '../api/reasons.ts'
+import type { Finding } from '../api/reasons.ts'
 import {
   FINALIZER,
   MANAGER,
@@ -19,11 +19,7 @@ import {
   type VirtualCluster,
   type VirtualClusterStatus,
 } from '../api/virtual-cluster.ts'
-
-/** A condition as it was found. */
-export type Finding = {
-  [T in Condition['type']]: readonly [type: T, status: Condition['status'], reason: Reason<T>, message: string]
-}[Condition['type']]
+import { getUid, type ObjectUid, type StateId } from '../api/ids.ts'
 
 /** It was taken from a manager that has come back. */
 export class Overtaken extends Error {}
@@ -42,14 +38,14 @@ export interface NotesOptions {
 export class Notes {
   readonly #options: NotesOptions
   /** By uid, with the status that the host has taken and not told of yet: the next patch goes on from there. */
-  readonly #written = new Map<string, VirtualCluster>()
+  readonly #written = new Map<ObjectUid, VirtualCluster>()
 
   constructor(options: NotesOptions) {
     this.#options = options
   }
 
   /** Puts our finalizer on it, the id of its state, and whose it is if it is to be ours. @throws Error when somebody else was faster */
-  async mark(object: VirtualCluster, id: string, take: boolean): Promise<VirtualCluster> {
+  async mark(object: VirtualCluster, id: StateId, take: boolean): Promise<VirtualCluster> {
     const { claims } = this.#options
     const { finalizers = [], annotations, resourceVersion, deletionTimestamp } = object.metadata
     const before = annotations?.[MANAGER]
@@ -129,8 +125,8 @@ export class Notes {
 
   /** The host tells of one, or of its end. */
   heard(object: VirtualCluster): void {
-    const written = this.#written.get(object.metadata.uid!)
-    if (written !== undefined && revisionOf(object) >= revisionOf(written)) this.#written.delete(object.metadata.uid!)
+    const written = this.#written.get(getUid(object))
+    if (written !== undefined && revisionOf(object) >= revisionOf(written)) this.#written.delete(getUid(object))
   }
 
   /** The newest that is known of it: of two steps, the second may have begun before the host told of the first. */
@@ -138,7 +134,7 @@ export class Notes {
     const { name, namespace, uid } = object.metadata
     const told = this.#options.virtualClusters.get(namespace!, name!)
     const newest = told?.metadata.uid === uid && revisionOf(told!) > revisionOf(object) ? told! : object
-    const written = this.#written.get(uid!)
+    const written = this.#written.get(getUid(object))
     return written !== undefined && revisionOf(written) > revisionOf(newest) ? written : newest
   }
 
@@ -149,7 +145,7 @@ export class Notes {
     const body = { metadata: { uid }, status: change }
     const where = { namespace: namespace!, subresource: 'status' }
     const written = await this.#options.host.patch<VirtualCluster>(resources.virtualclusters, name!, { type: 'merge', body }, where) // prettier-ignore
-    if (this.latest(written) === written) this.#written.set(uid!, written)
+    if (this.latest(written) === written) this.#written.set(getUid(object), written)
   }
 
   #patch(object: VirtualCluster, metadata: object): Promise<VirtualCluster> {

@@ -8,22 +8,22 @@ import { QUOTA } from '../../apiserver/allowance/contract.ts'
 import { workloads } from '../../controllers/resources.ts'
 import type { Notes, Standing } from './status-writer.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
+import type { StateId } from '../api/ids.ts'
 
 export interface StandingOptions {
   readonly notes: Notes
   /** Those that are used here: nobody is woken for this. */
   inUse(): Iterable<InUse>
   /** See {@link VirtualClusterStatus.outdatedPods}. */
-  outdatedPods(id: string): number
+  outdatedPods(id: StateId): number
   /** See {@link VirtualClusterStatus.waitMilliseconds}; `told` is what stands there. */
-  wait(id: string, told: number | undefined): number | undefined
+  wait(id: StateId, told: number | undefined): number | undefined
   /** All that was known of it is told. */
-  onTold(id: string): void
+  onTold(id: StateId): void
 }
 
 export interface InUse {
-  /** Of its state. */
-  readonly id: string
+  readonly id: StateId
   readonly object: VirtualCluster
   readonly client: Client
 }

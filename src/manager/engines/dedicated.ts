@@ -31,6 +31,7 @@ import { measureWithBackup } from '../memory/restore.ts'
 import { openGate, type Gate, type GateOptions } from '../pod-proxy/server.ts'
 import { Processes, startProcess } from './processes.ts'
 import { RunningPlanes } from './running.ts'
+import { toStateId, type StateId } from '../api/ids.ts'
 
 export interface DedicatedOptions {
   readonly budget: MemoryBudget
@@ -45,11 +46,11 @@ export interface DedicatedOptions {
   /** 'memory' forgets with the process. @default 'sqlite' */
   readonly store?: 'sqlite' | 'memory'
   /** Logs of a tenant's pods, by the id of the virtual cluster's state. */
-  logs(uid: string): LogSource
+  logs(uid: StateId): LogSource
   /** Connections into a tenant's pods, and where its Services answer, by the id of the virtual cluster's state. */
-  connections(uid: string): Elsewhere
+  connections(uid: StateId): Elsewhere
   /** What gives a tenant's Services their addresses, by the virtual cluster's uid. */
-  serviceHost(uid: string): ServiceHost
+  serviceHost(uid: StateId): ServiceHost
   /** The host's ranges of cluster IPs. @default see ClusterOptions */
   serviceRange(): string | undefined
   readonly clock: Clock
@@ -58,9 +59,9 @@ export interface DedicatedOptions {
   /** See PackedOptions. */
   readonly vacant?: (address: string) => boolean | Promise<boolean>
   /** Called when a child ends that should not. */
-  readonly onExit?: (uid: string, reason: string) => void
+  readonly onExit?: (uid: StateId, reason: string) => void
   /** See PackedOptions. */
-  onRenewal(uid: string): void
+  onRenewal(uid: StateId): void
 }
 
 interface Running {
@@ -118,17 +119,19 @@ export class DedicatedEngine implements Engine {
     return false
   }
 
-  async kept(): Promise<readonly string[]> {
+  async kept(): Promise<readonly StateId[]> {
     const names = await readdir(this.#options.dataDir).catch(() => [])
-    return names.filter((name) => UID.test(name) && existsSync(join(this.#options.dataDir, name, 'tenantry.db')))
+    return names
+      .filter((name) => UID.test(name) && existsSync(join(this.#options.dataDir, name, 'tenantry.db')))
+      .map(toStateId)
   }
 
-  async stop(uid: string): Promise<void> {
+  async stop(uid: StateId): Promise<void> {
     await this.#planes.stop(uid)
     this.#options.budget.release(uid)
   }
 
-  async remove(uid: string): Promise<void> {
+  async remove(uid: StateId): Promise<void> {
     await this.stop(uid)
     rmSync(this.#dir(uid), { recursive: true, force: true })
   }
@@ -139,7 +142,7 @@ export class DedicatedEngine implements Engine {
     return this.#planes.stopAll()
   }
 
-  async backup(uid: string, about: About): Promise<AsyncIterable<Uint8Array>> {
+  async backup(uid: StateId, about: About): Promise<AsyncIterable<Uint8Array>> {
     const { store = 'sqlite', serviceRange, budget } = this.#options
     // The data is loaded into the manager, under an account that a start of the cluster does not share.
     const account = `${uid}/backup`
@@ -155,7 +158,7 @@ export class DedicatedEngine implements Engine {
   }
 
   /** Returns the size of a state whose process does not run. */
-  async #measure(uid: string): Promise<Usage> {
+  async #measure(uid: StateId): Promise<Usage> {
     const dataDir = this.#dir(uid)
     const sizeOf = (name: string): number => statSync(join(dataDir, name), { throwIfNoEntry: false })?.size ?? 0
     if (sizeOf('tenantry.db') + sizeOf('tenantry.db-wal') < MEASURE_FROM_BYTES) return NO_USAGE
@@ -167,7 +170,7 @@ export class DedicatedEngine implements Engine {
     }
   }
 
-  #dir(uid: string): string {
+  #dir(uid: StateId): string {
     if (!UID.test(uid)) throw new Error(`"${uid}" is not a uid`)
     return join(this.#options.dataDir, uid)
   }

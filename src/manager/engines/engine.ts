@@ -12,11 +12,13 @@ import type { Incoming } from '../../cluster/backup/restore.ts'
 import type { About } from '../../cluster/backup/create.ts'
 import type { Seen } from '../../cluster/storage/revision-check.ts'
 import type { StoreStatus } from '../memory/status.ts'
+import type { StateId } from '../api/ids.ts'
+import type { ApiServerAddress } from '../networking/address.ts'
 
 /** What an engine has to know to run a control plane. */
 export interface ControlPlaneSpec {
   /** The id of its state, which stays when the VirtualCluster is made again: see identify.ts. */
-  readonly uid: string
+  readonly uid: StateId
   readonly namespace: string
   readonly name: string
   /** Who is let in beside the tenant's own certificates and tokens. @default nobody */
@@ -34,7 +36,7 @@ export interface ControlPlaneSpec {
    * part in it.
    * @default they are pods of the host
    */
-  readonly ownNodes?: { readonly host: string; readonly port: number } | 'here'
+  readonly ownNodes?: ApiServerAddress
   /** With `ownNodes`: whether only pods that stay at home are there, and the others on the host. @default false */
   readonly mixed?: boolean
   /** `spec.storeLimit`. @default the manager's */
@@ -82,9 +84,9 @@ export interface ControlPlane {
  */
 export interface Engine {
   /** Ids of the states that it keeps. */
-  kept(): Promise<readonly string[]>
+  kept(): Promise<readonly StateId[]>
   /** A new one on the host is about to be asked for: what needs no more than its id may begin. @default nothing does */
-  expect?(uid: string): void
+  expect?(uid: StateId): void
   /** @throws OutdatedError; Undecided if its data does not fit into memory */
   ensure(spec: ControlPlaneSpec): Promise<ControlPlane>
   /**
@@ -93,10 +95,10 @@ export interface Engine {
    */
   configure(spec: ControlPlaneSpec): Promise<boolean>
   /** The state of one that does not run, as a file. */
-  backup(uid: string, about: About): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>>
+  backup(uid: StateId, about: About): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>>
   /** Ends one control plane; its state stays. */
-  stop(uid: string): Promise<void>
-  remove(uid: string): Promise<void>
+  stop(uid: StateId): Promise<void>
+  remove(uid: StateId): Promise<void>
   /** Ends all control planes; their state stays. */
   close(): Promise<void>
 }

@@ -21,6 +21,7 @@ import type { MemoryBudget } from '../memory/budget.ts'
 import { measureWithBackup } from '../memory/restore.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import { RunningPlanes } from './running.ts'
+import { toStateId, type StateId } from '../api/ids.ts'
 
 export interface PackedOptions {
   readonly runtime: Runtime
@@ -32,15 +33,15 @@ export interface PackedOptions {
   /** Where pods reach them. @default `address` */
   readonly advertiseAddress?: string
   /** Logs of a tenant's pods, by the id of the virtual cluster's state. */
-  logs(uid: string): LogSource
+  logs(uid: StateId): LogSource
   /** Where Services of a tenant's webhooks and aggregated servers answer, by the id of the virtual cluster's state. */
-  services(uid: string): ServiceResolver
+  services(uid: StateId): ServiceResolver
   /** What gives a tenant's Services their addresses, by the id of the virtual cluster's state. */
-  serviceHost(uid: string): ServiceHost
+  serviceHost(uid: StateId): ServiceHost
   /** The host's ranges of cluster IPs. @default see ClusterOptions */
   serviceRange(): string | undefined
   /** Connections into a tenant's pods, by the id of the virtual cluster's state. */
-  connections(uid: string): Elsewhere
+  connections(uid: StateId): Elsewhere
   /**
    * Addresses that tenants' API servers may call: see {@link SENSITIVE} for what is denied else.
    * @default neither this process's own machine nor metadata services
@@ -49,7 +50,7 @@ export interface PackedOptions {
   /** Whether nobody is at an address of the host's network. @default everybody may be there */
   readonly vacant?: (address: string) => boolean | Promise<boolean>
   /** Called when the kubeconfig of a control plane is another one. */
-  onRenewal(uid: string): void
+  onRenewal(uid: StateId): void
 }
 
 /** Ranges of virtual clusters, beside that of an embedded host. */
@@ -59,7 +60,7 @@ const PREFIX = 'virtual/'
 const RESIDENT_BYTES = 4 << 20
 
 /** What the cluster of a state is called in its process. */
-export const packedId = (uid: string): string => PREFIX + uid
+export const packedId = (uid: StateId): string => PREFIX + uid
 
 interface Running {
   readonly cluster: Cluster
@@ -73,7 +74,7 @@ interface Running {
 export class PackedEngine implements Engine {
   readonly #options: PackedOptions
   readonly #planes: RunningPlanes<Running>
-  readonly #logs = new Map<string, AuditLog>()
+  readonly #logs = new Map<StateId, AuditLog>()
   /** Has begun before its first user has come. */
   #ahead: Cluster | undefined
 
@@ -83,7 +84,7 @@ export class PackedEngine implements Engine {
   }
 
   /** Its range is one commit, which need not wait for those of the host. */
-  expect(uid: string): void {
+  expect(uid: StateId): void {
     // `ensure` hears of a failure, too.
     openRange(this.#options.runtime.store, packedId(uid), this.#options.serviceRange()).catch(() => undefined)
   }
@@ -119,12 +120,12 @@ export class PackedEngine implements Engine {
     return log
   }
 
-  async kept(): Promise<readonly string[]> {
+  async kept(): Promise<readonly StateId[]> {
     const ids = await this.#options.runtime.store.ids()
-    return ids.filter((id) => id.startsWith(PREFIX)).map((id) => id.slice(PREFIX.length))
+    return ids.filter((id) => id.startsWith(PREFIX)).map((id) => toStateId(id.slice(PREFIX.length)))
   }
 
-  async backup(uid: string, about: About): Promise<AsyncIterable<Uint8Array>> {
+  async backup(uid: StateId, about: About): Promise<AsyncIterable<Uint8Array>> {
     // With nodes of its own it has Services of its own.
     const { nodes, storeLimit } = about.virtualCluster.spec as VirtualClusterSpec
     const range = nodes === 'own' ? undefined : this.#options.serviceRange()
@@ -136,7 +137,7 @@ export class PackedEngine implements Engine {
   }
 
   /** Frees the memory of a cluster that does not run. */
-  async #unload(uid: string): Promise<void> {
+  async #unload(uid: StateId): Promise<void> {
     const { runtime, budget } = this.#options
     if (this.#planes.has(uid)) return
     const costBytes = budget.accounts.get(uid)?.costBytes
@@ -145,14 +146,14 @@ export class PackedEngine implements Engine {
     if (released && !this.#planes.has(uid)) budget.release(uid)
   }
 
-  async stop(uid: string): Promise<void> {
+  async stop(uid: StateId): Promise<void> {
     await this.#planes.stop(uid)
     await this.#logs.get(uid)?.close()
     this.#logs.delete(uid)
     await this.#unload(uid)
   }
 
-  async remove(uid: string): Promise<void> {
+  async remove(uid: StateId): Promise<void> {
     await this.stop(uid)
     await this.#options.runtime.store.drop(packedId(uid))
     this.#options.budget.release(uid)

@@ -1,10 +1,11 @@
 /** The control planes that an engine has running: each is started once, however many ask, and stopped once. */
 import type { ControlPlane, ControlPlaneSpec } from './engine.ts'
+import type { StateId } from '../api/ids.ts'
 
 export class RunningPlanes<R extends { readonly plane: ControlPlane }> {
   readonly #start: (spec: ControlPlaneSpec) => Promise<R>
   readonly #stop: (running: R) => Promise<void>
-  readonly #running = new Map<string, Promise<R>>()
+  readonly #running = new Map<StateId, Promise<R>>()
 
   constructor(start: (spec: ControlPlaneSpec) => Promise<R>, stop: (running: R) => Promise<void>) {
     this.#start = start
@@ -23,21 +24,21 @@ export class RunningPlanes<R extends { readonly plane: ControlPlane }> {
   }
 
   /** One that runs; undefined: it does not. */
-  async find(uid: string): Promise<R | undefined> {
+  async find(uid: StateId): Promise<R | undefined> {
     return this.#running.get(uid)
   }
 
   /** Whether one runs or is starting. */
-  has(uid: string): boolean {
+  has(uid: StateId): boolean {
     return this.#running.has(uid)
   }
 
   /** Takes one out that ended by itself. Answers whether it was here. */
-  forget(uid: string): boolean {
+  forget(uid: StateId): boolean {
     return this.#running.delete(uid)
   }
 
-  async stop(uid: string): Promise<void> {
+  async stop(uid: StateId): Promise<void> {
     const running = this.#running.get(uid)
     this.#running.delete(uid)
     if (running !== undefined) await this.#stop(await running)

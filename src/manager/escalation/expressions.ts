@@ -5,7 +5,7 @@
  * Every expression must compile on Kubernetes 1.30, fit on one line, and contain neither `{{` (Helm) nor `${` or a
  * backslash (clusterctl).
  */
-import { kinds } from '../cluster-api/contract.ts'
+import { kinds } from '../api/cluster-api-kinds.ts'
 
 export interface NamedExpression {
   readonly name: string

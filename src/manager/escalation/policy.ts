@@ -6,7 +6,7 @@
  * administrators too, and users who may edit ConfigMaps could change it.
  */
 import { resources } from '../../client/resources.ts'
-import { CLUSTER_API, kinds } from '../cluster-api/contract.ts'
+import { CLUSTER_API, kinds } from '../api/cluster-api-kinds.ts'
 import { MATCH_CONDITIONS, VALIDATIONS, VARIABLES } from './expressions.ts'
 
 /** The name of the policy and of its binding. */

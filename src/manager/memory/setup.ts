@@ -1,8 +1,7 @@
-/** Creates the memory budget of a manager and connects it to the process: its limit, its monitor and its metrics. */
+/** Creates the memory budget of a manager and connects it to the process: its limit and its monitor. */
 import { totalmem } from 'node:os'
 import type { Runtime } from '../../cluster/runtime/runtime.ts'
 import { memoryPressure } from '../../store/pressure.ts'
-import { budgetMetrics } from '../metrics.ts'
 import { MemoryBudget, type BudgetOptions } from './budget.ts'
 import { DEFAULT_STORE_LIMIT, parseBytes } from '../api/store-limit.ts'
 
@@ -20,6 +19,5 @@ export function createBudget(
     onChange,
   })
   runtime.monitorMemory(() => budget.thresholdBytes)
-  budgetMetrics(runtime.registry, () => budget)
   return budget
 }

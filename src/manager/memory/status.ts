@@ -1,6 +1,6 @@
 /** What the status of a VirtualCluster says about its stored data. */
 import { formatBytes } from '../../apiserver/registry/store-limit.ts'
-import type { Finding } from '../controller/status-writer.ts'
+import type { Finding } from '../api/reasons.ts'
 import type { VirtualClusterStatus } from '../api/virtual-cluster.ts'
 
 export interface StoreStatus {

@@ -1,6 +1,8 @@
 /** Where the nodes of a virtual cluster with `nodes: own` or `mixed` reach its API server. */
-import type { ControlPlaneSpec } from '../engines/engine.ts'
 import { hostOf } from '../../client/url-host.ts'
+
+/** `here` is the address that the control plane advertises by itself. */
+export type ApiServerAddress = { readonly host: string; readonly port: number } | 'here'
 
 /**
  * A control plane that is given a DNS name leaves the endpoints of the Service `kubernetes` to endpoint-publisher.ts, so it
@@ -8,7 +10,7 @@ import { hostOf } from '../../client/url-host.ts'
  *
  * @param endpoint `status.endpoint`, or undefined if the cluster is not exposed
  */
-export function addressOf(endpoint: string | undefined): NonNullable<ControlPlaneSpec['ownNodes']> {
+export function addressOf(endpoint: string | undefined): ApiServerAddress {
   return endpoint === undefined ? 'here' : partsOf(endpoint)
 }
 

@@ -15,6 +15,7 @@ import { DEFAULT_DNS_PORT_RANGE, DnsPorts, type PortRange } from './dns-ports.ts
 import type { Fronts } from './host-services.ts'
 import { publishKubeDns } from './kube-dns.ts'
 import { readHostDomains, type HostDomains } from './resolv-conf.ts'
+import type { StateId } from '../api/ids.ts'
 
 export interface NamesOptions {
   readonly fronts: Fronts
@@ -28,7 +29,7 @@ export interface NamesOptions {
 
 /** A virtual cluster whose names are served. */
 export interface Named extends Owner {
-  readonly uid: string
+  readonly uid: StateId
   readonly placement: Placement
   /** Whether the cluster also has nodes of its own. Their DNS add-on owns the Service `kube-dns`. */
   readonly mixed: boolean
@@ -46,7 +47,7 @@ interface Open {
 
 export class Names {
   readonly #options: NamesOptions
-  readonly #open = new Map<string, Open>()
+  readonly #open = new Map<StateId, Open>()
   readonly #ports: DnsPorts
   #hostDomains: HostDomains | undefined
   /** Created with the first server, because it reads the machine's configuration. */
@@ -117,7 +118,7 @@ export class Names {
   }
 
   /** Stops the cluster's DNS server. Its host Service stays and reserves the port. */
-  async close(uid: string): Promise<void> {
+  async close(uid: StateId): Promise<void> {
     const open = this.#open.get(uid)
     this.#open.delete(uid)
     const listening = await open?.listening.catch(() => undefined)

@@ -3,9 +3,10 @@ import { isIP } from 'node:net'
 import { createLookup, type Lookup } from '../../apiserver/dial/lookup.ts'
 import { reach, type ReachOptions } from '../../apiserver/dial/reach.ts'
 import type { Clock } from '../../client/clock.ts'
+import type { Client } from '../../client/contract.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
-import type { ControlPlane } from '../engines/engine.ts'
-import type { Finding } from '../controller/status-writer.ts'
+import type { StateId } from '../api/ids.ts'
+import type { Finding } from '../api/reasons.ts'
 import type { VirtualCluster, VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import { partsOf } from './address.ts'
 import { EndpointProbe, type ProbeFailure } from './endpoint-probe.ts'
@@ -24,7 +25,11 @@ export interface ExposureMonitorOptions {
   event(object: VirtualCluster, type: 'Warning', reason: string, message: string): void
 }
 
-type Plane = Pick<ControlPlane, 'kubeconfig' | 'client'>
+/** The part of a control plane that the checks use. */
+interface Plane {
+  readonly kubeconfig: string
+  readonly client: Client
+}
 
 interface Checks {
   /** The endpoint and `spec.expose` that the checks were started for. */
@@ -35,8 +40,7 @@ interface Checks {
 
 export class ExposureMonitor {
   readonly #options: ExposureMonitorOptions
-  /** By the id of the virtual cluster's state. */
-  readonly #checks = new Map<string, Checks>()
+  readonly #checks = new Map<StateId, Checks>()
   #lookup: Lookup | undefined
 
   constructor(options: ExposureMonitorOptions) {
@@ -46,12 +50,12 @@ export class ExposureMonitor {
   }
 
   /** Returns the addresses that were published for a cluster's endpoint name, which its certificate must cover. */
-  listAddresses(id: string): readonly string[] {
+  listAddresses(id: StateId): readonly string[] {
     return this.#checks.get(id)?.publisher?.addresses ?? []
   }
 
   /** Starts or stops the checks of a running cluster. Returns its condition `Exposed`, if it has one. */
-  observe(id: string, object: VirtualCluster, exposure: Exposure | undefined, plane: Plane): readonly Finding[] {
+  observe(id: StateId, object: VirtualCluster, exposure: Exposure | undefined, plane: Plane): readonly Finding[] {
     if (exposure?.endpoint === undefined || this.#options.signal.aborted) {
       this.forget(id)
       return exposure === undefined ? [] : [['Exposed', 'False', exposure.reason, exposure.message]]
@@ -69,7 +73,7 @@ export class ExposureMonitor {
     return [['Exposed', status, reason, limitation === undefined ? message : `${message}; ${limitation}`]]
   }
 
-  forget(id: string): void {
+  forget(id: StateId): void {
     const checks = this.#checks.get(id)
     this.#checks.delete(id)
     checks?.probe?.stop()

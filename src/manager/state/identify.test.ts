@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { identify, type Evidence, type Identified } from './identify.ts'
+import { toStateId, type ObjectUid, type StateId } from '../api/ids.ts'
 
 interface Given {
   readonly named?: string
@@ -12,7 +13,12 @@ interface Given {
   readonly deleted?: readonly string[]
 }
 
-const CASES: readonly (readonly [string, Given, Identified])[] = [
+interface Expected extends Pick<Identified, 'state'> {
+  readonly id: string
+  readonly instead?: string
+}
+
+const CASES: readonly (readonly [string, Given, Expected])[] = [
   ['nothing was there', {}, { id: 'uid', state: 'new' }],
   ['a creation was cut short', { named: 'uid' }, { id: 'uid', state: 'new' }],
   ['it goes on', { named: 'uid', recorded: 'uid', kept: ['uid'], ran: true }, { id: 'uid', state: 'kept' }],
@@ -39,10 +45,10 @@ const CASES: readonly (readonly [string, Given, Identified])[] = [
 for (const [what, given, expected] of CASES) {
   test(what, () => {
     const evidence: Evidence = {
-      uid: 'uid',
-      named: given.named,
-      recorded: given.recorded,
-      onHost: given.onHost ?? [],
+      uid: 'uid' as ObjectUid,
+      named: given.named as StateId | undefined,
+      recorded: given.recorded as StateId | undefined,
+      onHost: (given.onHost ?? []).map(toStateId),
       ran: given.ran ?? false,
       kept: (id) => given.kept?.includes(id) === true,
       ownerOf: (id) => (given.others?.includes(id) === true ? 'other/one' : undefined),

@@ -8,7 +8,7 @@ import type { Informer } from '../../client/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { ownBytes } from '../../store/bytes.ts'
 import type { Range, Store } from '../../store/contract.ts'
-import type { Engine } from '../engines/engine.ts'
+import { getUid, toStateId, type StateId } from '../api/ids.ts'
 import { identify, type Identified } from './identify.ts'
 import { STATE, type VirtualCluster, type VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
@@ -17,13 +17,13 @@ type EngineName = VirtualClusterSpec['engine']
 
 /** What a virtual cluster is made of for good. */
 export interface StateRecord {
-  readonly id: string
+  readonly id: StateId
   readonly engine: EngineName
   readonly placement: VirtualClusterSpec['placement']
 }
 
 export interface Tombstone {
-  readonly id: string
+  readonly id: StateId
   readonly engine: EngineName
   /** `namespace/name` of the virtual cluster that it was. */
   readonly of: string
@@ -39,34 +39,34 @@ const MAX_DELETED = 1000
 
 export interface StatesOptions {
   readonly store: Store
-  readonly engines: Readonly<Record<EngineName, Engine>>
+  /** Returns the ids of the states that an engine stores. */
+  listStoredIds(engine: EngineName): Promise<readonly StateId[]>
   /** Those of the host, filled. */
   readonly virtualClusters: Informer<VirtualCluster>
   /** States that have objects on the host, and the virtual clusters that these say they are of. */
   readonly onHost: ReadonlyMap<string, ReadonlySet<string>>
   /** Whether a state is here as a backup that it will be made of. */
-  arrived(id: string): boolean
+  arrived(id: StateId): boolean
 }
 
 export class States {
   readonly #range: Range
   readonly #virtualClusters: Informer<VirtualCluster>
-  readonly #arrived: (id: string) => boolean
+  readonly #arrived: (id: StateId) => boolean
   /** Engines by the states that they keep. */
-  readonly #kept: Map<string, EngineName>
+  readonly #kept: Map<StateId, EngineName>
   /** By `namespace/name`: states of which the host had objects when this process started. */
-  readonly #onHost = new Map<string, string[]>()
+  readonly #onHost = new Map<string, StateId[]>()
   readonly #records = new Map<string, StateRecord>()
   /** By id; also those that are only about to be recorded. */
-  readonly #owners = new Map<string, string>()
-  /** By id. */
-  readonly #tombstones = new Map<string, Tombstone>()
+  readonly #owners = new Map<StateId, string>()
+  readonly #tombstones = new Map<StateId, Tombstone>()
   /** Oldest first. */
-  readonly #deleted: Set<string>
+  readonly #deleted: Set<StateId>
 
   private constructor(
     range: Range,
-    kept: Map<string, EngineName>,
+    kept: Map<StateId, EngineName>,
     { virtualClusters, onHost, arrived }: StatesOptions,
   ) {
     this.#range = range
@@ -84,8 +84,9 @@ export class States {
       this.#tombstones.set(tombstone.id, tombstone)
     }
     const deleted = [...range.list(DELETED).entries].sort((a, b) => a.revision - b.revision)
-    this.#deleted = new Set(deleted.map(({ key }) => key.slice(DELETED.length)))
-    for (const [id, owners] of onHost) {
+    this.#deleted = new Set(deleted.map(({ key }) => toStateId(key.slice(DELETED.length))))
+    for (const [label, owners] of onHost) {
+      const id = toStateId(label)
       // Of a deleted one there may be a namespace that the host cannot end yet.
       if (this.#tombstones.has(id) || this.#deleted.has(id)) continue
       for (const of of owners) this.#onHost.set(of, [...(this.#onHost.get(of) ?? []), id])
@@ -93,9 +94,9 @@ export class States {
   }
 
   static async open(options: StatesOptions): Promise<States> {
-    const kept = new Map<string, EngineName>()
+    const kept = new Map<StateId, EngineName>()
     for (const engine of ['packed', 'dedicated'] as const)
-      for (const id of await options.engines[engine].kept()) kept.set(id, engine)
+      for (const id of await options.listStoredIds(engine)) kept.set(id, engine)
     return new States(await options.store.open(STATES), kept, options)
   }
 
@@ -103,8 +104,8 @@ export class States {
   identify(object: VirtualCluster): Identified {
     const of = keyOf(object)
     const identified = identify({
-      uid: object.metadata.uid!,
-      named: object.metadata.annotations?.[STATE],
+      uid: getUid(object),
+      named: object.metadata.annotations?.[STATE] as StateId | undefined,
       recorded: this.#records.get(of)?.id,
       onHost: this.#onHost.get(of) ?? [],
       ran: object.status?.endpoint !== undefined || object.status?.state !== undefined,
@@ -120,7 +121,7 @@ export class States {
   }
 
   /** What must be as it was for a state to be of use; undefined where nothing says how it was. */
-  madeWith(object: VirtualCluster, id: string): Partial<StateRecord> {
+  madeWith(object: VirtualCluster, id: StateId): Partial<StateRecord> {
     const record = this.#records.get(keyOf(object))
     if (record?.id === id) return record
     const engine = this.#kept.get(id)
@@ -128,7 +129,7 @@ export class States {
   }
 
   /** A state that is being served now belongs to a virtual cluster for good. */
-  async record(object: VirtualCluster, id: string): Promise<void> {
+  async record(object: VirtualCluster, id: StateId): Promise<void> {
     const { engine, placement } = object.spec
     const record: StateRecord = { id, engine, placement }
     const of = keyOf(object)
@@ -157,7 +158,7 @@ export class States {
   }
 
   /** Nothing of a condemned state is left. */
-  async buried(id: string): Promise<void> {
+  async buried(id: StateId): Promise<void> {
     const tombstone = this.#tombstones.get(id)
     if (tombstone === undefined) return
     const forgotten = this.#deleted.size < MAX_DELETED ? undefined : this.#deleted.values().next().value

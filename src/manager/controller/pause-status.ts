@@ -7,7 +7,7 @@
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import { identityOf } from '../../syncer/identity.ts'
-import type { Finding } from './status-writer.ts'
+import type { Finding } from '../api/reasons.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 
 /** A pod that outlasts its grace period by this long is stuck, for example on a lost node, and needs no API server. */

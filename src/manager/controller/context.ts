@@ -1,0 +1,45 @@
+/** The inputs of the reconcile steps in steps/. */
+import type { Client } from '../../client/contract.ts'
+import type { Owner } from '../../syncer/host/control-plane-services.ts'
+import type { HostRules } from '../../syncer/policy/host-rules.ts'
+import type { VirtualCluster } from '../api/virtual-cluster.ts'
+import type { Transfers } from '../backup/transfers.ts'
+import type { IsolationDefaults } from '../isolation/profiles.ts'
+import type { Claims } from '../leader-election/ownership.ts'
+import type { Fronts } from '../networking/host-services.ts'
+import type { Identified } from '../state/identify.ts'
+import type { States } from '../state/registry.ts'
+import type { Notes } from './status-writer.ts'
+import type { ClusterTracker, ClusterTrackerOptions, RunningCluster } from './tracker.ts'
+
+/** The dependencies that all reconciliations share. */
+export interface ReconcileContext extends ClusterTrackerOptions {
+  readonly host: Client
+  readonly tracker: ClusterTracker
+  readonly services: Fronts
+  readonly states: States
+  readonly ownership: Claims
+  readonly statusWriter: Notes
+  readonly transfers: Transfers
+  readonly isolation?: IsolationDefaults
+  /** The host rules that differ from the defaults. */
+  readonly customRules: Partial<HostRules>
+  /** Whether states are kept only in memory and are lost when this process exits. */
+  readonly volatile: boolean
+  /** Aborted when the manager stops. */
+  readonly signal: AbortSignal
+  now(): number
+  /** Reconciles the VirtualCluster again after a delay. */
+  requeue(object: VirtualCluster, delayMs: number): void
+  /** Records an event on the VirtualCluster. */
+  event(object: VirtualCluster, type: 'Normal' | 'Warning', reason: string, message: string): void
+}
+
+/** One reconciliation of a virtual cluster that should run. */
+export interface Reconciliation {
+  readonly object: VirtualCluster
+  readonly owner: Owner
+  readonly state: Identified
+  /** The control plane that was running when the reconciliation began. A step that stops it clears this field. */
+  running: RunningCluster | undefined
+}

@@ -1,0 +1,102 @@
+/** Reconcile step: starts the control plane, or applies changed settings to the running one. */
+import type { Incoming } from '../../../cluster/backup/restore.ts'
+import { OutdatedError } from '../../../cluster/storage/revision-check.ts'
+import type { ControlPlane, ControlPlaneSpec } from '../../engines/engine.ts'
+import { addressOf } from '../../networking/address.ts'
+import { choices, decisionOf, Undecided } from '../../state/recovery.ts'
+import { accessOf } from '../authentication-audit.ts'
+import type { ReconcileContext, Reconciliation } from '../context.ts'
+import { getPauseStart } from '../pause-status.ts'
+import type { RunningCluster } from '../tracker.ts'
+import type { ApiAddresses } from './expose.ts'
+import type { ResolvedSettings } from './validate.ts'
+
+export type ConfiguredControlPlane = Pick<RunningCluster, 'plane' | 'controlPlaneFingerprint'>
+
+/** Lets the engine create the storage of a new cluster while the host Service is being created. */
+export function prewarmControlPlane({ engines }: ReconcileContext, { object, state, running }: Reconciliation): void {
+  if (running === undefined && state.state === 'new' && object.spec.nodes !== 'own')
+    engines[object.spec.engine].expect?.(state.id)
+}
+
+/** @throws Unacceptable, Undecided */
+export async function ensureControlPlane(
+  context: ReconcileContext,
+  current: Reconciliation,
+  settings: ResolvedSettings,
+  addresses: ApiAddresses,
+  backup: Incoming | undefined,
+): Promise<ConfiguredControlPlane> {
+  const { object, state, running } = current
+  const spec = buildSpec(context, current, settings, addresses)
+  const controlPlaneFingerprint = JSON.stringify([
+    object.spec.authentication,
+    settings.authenticationText,
+    object.spec.audit,
+    spec.names,
+    spec.pods,
+    spec.ownNodes,
+    spec.storeLimit,
+  ])
+  if (running !== undefined && running.controlPlaneFingerprint !== controlPlaneFingerprint) {
+    const isStillRunning = await context.engines[object.spec.engine].configure(spec)
+    if (isStillRunning) running.controlPlaneFingerprint = controlPlaneFingerprint
+    else {
+      context.tracker.detach(state.id)
+      current.running = undefined
+    }
+  }
+  const plane =
+    current.running?.plane ?? (await start(context, current, { ...spec, ...(backup && { incoming: backup }) }))
+  return { plane, controlPlaneFingerprint }
+}
+
+function buildSpec(
+  { services, exposures, syncer }: ReconcileContext,
+  { object, owner, state }: Reconciliation,
+  { authenticationText, isolation }: ResolvedSettings,
+  { service, exposure }: ApiAddresses,
+): ControlPlaneSpec {
+  const { nodes, storeLimit } = object.spec
+  const mixed = nodes === 'mixed'
+  return {
+    uid: state.id,
+    ...owner,
+    names: [
+      ...service.names,
+      ...service.addresses,
+      ...services.endpoints,
+      ...(exposure?.names ?? []),
+      ...exposures.listAddresses(state.id),
+    ],
+    serviceIp: service.addresses[0],
+    storeLimit,
+    ...((nodes === 'own' || mixed) && { ownNodes: addressOf(exposure?.endpoint), mixed }),
+    pods: {
+      walls: isolation,
+      rules: syncer.rules,
+      ...(isolation.quota !== undefined && { overheads: syncer.overheads }),
+    },
+    ...accessOf(object.spec, authenticationText),
+  }
+}
+
+/** Starts a control plane, unless its state is older than a revision that the status or the host objects record. */
+async function start(
+  { engines, syncer, statusWriter, volatile }: ReconcileContext,
+  { object, state: { id, state } }: Reconciliation,
+  spec: ControlPlaneSpec,
+): Promise<ControlPlane> {
+  const revision = Math.max(object.status?.state?.revision ?? 0, syncer.newestOnHost(id))
+  // An in-memory state starts empty in every process, which is not a data loss.
+  const mayBeOlder = spec.incoming !== undefined || volatile || state === 'lost' || decisionOf(object) !== undefined
+  const older = mayBeOlder ? 'accept' : 'refuse'
+  const pausedAt = object.spec.nodes === 'own' ? undefined : getPauseStart(statusWriter.latest(object))
+  try {
+    const seen = revision > 0 && { seen: { revision, older } as const }
+    return await engines[object.spec.engine].ensure({ ...spec, ...seen, ...(pausedAt !== undefined && { pausedAt }) })
+  } catch (error) {
+    if (!(error instanceof OutdatedError)) throw error
+    throw new Undecided('StateOutdated', `${error.message}. Nothing was changed on the host. ${choices}`)
+  }
+}

@@ -1,0 +1,75 @@
+/** Reconcile step: gives the API server its addresses on the host, and publishes them once it listens. */
+import { withServer } from '../../../cluster/pki/kubeconfig.ts'
+import { Unacceptable } from '../../api/errors.ts'
+import { getUid } from '../../api/ids.ts'
+import type { ControlPlane } from '../../engines/engine.ts'
+import { expose, ExposeError, type Exposure } from '../../networking/exposure.ts'
+import { FrontTaken, type Front } from '../../networking/host-services.ts'
+import type { ReconcileContext, Reconciliation } from '../context.ts'
+import { writeKubeconfig, type KubeconfigSecret } from '../kubeconfig-secret.ts'
+
+export interface ApiAddresses {
+  /** The API server's Service on the host. */
+  readonly service: Front
+  /** Undefined without `spec.expose`. */
+  readonly exposure: Exposure | undefined
+}
+
+export interface Publication {
+  /** The value for `status.endpoint`. */
+  readonly endpoint: string
+  /** Resolves when the kubeconfig Secret and the EndpointSlices are written and the state is durable. */
+  readonly written: Promise<KubeconfigSecret>
+}
+
+/** Ensures the host Service and applies `spec.expose`. A rejected exposure is reported, and the cluster still runs. */
+export async function exposeApiServer(context: ReconcileContext, current: Reconciliation): Promise<ApiAddresses> {
+  const { object, owner, state } = current
+  const service = await context.services.ensure(owner, 'api').catch((error: unknown) => {
+    throw error instanceof FrontTaken ? new Unacceptable(error.message) : error
+  })
+  // The control plane and the sync session read their addresses when they start.
+  if (reportAddressChanges(context, current) && current.running !== undefined) {
+    await context.tracker.stop(state.id, object.spec.engine)
+    current.running = undefined
+  }
+  try {
+    const exposure = await expose(context.host, { ...owner, uid: getUid(object) }, service, object.spec.expose)
+    return { service, exposure }
+  } catch (error) {
+    if (!(error instanceof ExposeError)) throw error
+    context.event(object, 'Warning', 'NotExposed', error.message)
+    return { service, exposure: { names: object.spec.expose?.names ?? [], message: error.message, reason: 'Refused' } }
+  }
+}
+
+/** Starts writing the kubeconfig Secret and the EndpointSlices concurrently, and returns without waiting for them. */
+export function publishEndpoint(
+  context: ReconcileContext,
+  { object, owner }: Reconciliation,
+  { service, exposure }: ApiAddresses,
+  plane: ControlPlane,
+): Publication {
+  const { host, services } = context
+  const internal = services.reachable
+    ? `https://${service.names[0]!}:443`
+    : `https://${plane.endpoint.host}:${plane.endpoint.port}`
+  const endpoint = exposure?.endpoint ?? internal
+  const ports = { https: plane.endpoint.port }
+  const written = Promise.all([
+    writeKubeconfig(host, object, withServer(plane.kubeconfig, endpoint), context.now()),
+    services.lead(owner, service, 'api', ports),
+    exposure?.service && services.lead(owner, { ...service, name: exposure.service }, 'api', ports),
+    plane.kept,
+  ]).then(([secret]) => secret)
+  // The caller awaits the promise only after the sync step, so an earlier failure must not count as unhandled.
+  written.catch(() => undefined)
+  return { endpoint, written }
+}
+
+/** Records an event for each host Service that was recreated at another address. Returns whether there was one. */
+export function reportAddressChanges(context: ReconcileContext, { object, owner }: Reconciliation): boolean {
+  const moves = context.services.takeMoves(owner)
+  for (const message of moves) context.event(object, 'Warning', 'AddressChanged', message)
+  return moves.length > 0
+}

@@ -1,0 +1,40 @@
+/** Reconcile step for a deleted VirtualCluster: removes its state and its host objects, then its finalizer. */
+import { getUid, toStateId } from '../../api/ids.ts'
+import { STATE, type VirtualCluster } from '../../api/virtual-cluster.ts'
+import { keyOf, type Tombstone } from '../../state/registry.ts'
+import type { ReconcileContext } from '../context.ts'
+import { deleteKubeconfig } from '../kubeconfig-secret.ts'
+
+export async function finalize(context: ReconcileContext, object: VirtualCluster): Promise<void> {
+  const { host, states, statusWriter, services, tracker } = context
+  const { namespace, name, annotations } = object.metadata
+  const { id } = states.identify(object)
+  await statusWriter.mark(object, toStateId(annotations?.[STATE] ?? id), true)
+  await statusWriter.status(object, 'Terminating', {}, [
+    ['Ready', 'False', 'Terminating', 'its objects are being removed from the host cluster'],
+  ])
+  const engine = states.madeWith(object, id).engine ?? object.spec.engine
+  tracker.forgetUid(getUid(object))
+  await deleteState(context, { id, engine, of: keyOf(object) })
+  await services.remove({ namespace: namespace!, name: name! })
+  await deleteKubeconfig(host, object)
+  await statusWriter.letGo(object)
+  tracker.forgetName(keyOf(object))
+}
+
+/** Deletes a state and its synced host objects. The tombstone lets a restarted manager finish an interrupted deletion. */
+export async function deleteState(context: ReconcileContext, tombstone: Tombstone): Promise<void> {
+  const { states, syncer, dns, exposures, engines, transfers, tracker, signal } = context
+  const { id, engine } = tombstone
+  await states.condemn(tombstone)
+  syncer.remove(id)
+  await syncer.purge(id, signal)
+  await dns.close(id)
+  exposures.forget(id)
+  await engines[engine].remove(id)
+  // A first request may have started the deferred sync in the meantime.
+  syncer.remove(id)
+  await transfers.forget(id)
+  tracker.running.delete(id)
+  await states.buried(id)
+}

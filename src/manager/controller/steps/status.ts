@@ -1,0 +1,105 @@
+/** Reconcile step: reports the outcome in the VirtualCluster's status and events. */
+import { KUBERNETES_VERSION } from '../../../cluster/version.ts'
+import { equalJson } from '../../../machinery/equality.ts'
+import { Unacceptable } from '../../api/errors.ts'
+import type { Finding } from '../../api/reasons.ts'
+import { DOOR, LOST_STATE, TRANSFER, type VirtualCluster } from '../../api/virtual-cluster.ts'
+import type { ControlPlane } from '../../engines/engine.ts'
+import { confinement } from '../../isolation/namespace-scope.ts'
+import type { Undecided } from '../../state/recovery.ts'
+import type { ReconcileContext, Reconciliation } from '../context.ts'
+import { reportExceededQuota } from '../quota-change.ts'
+import type { ApiAddresses, Publication } from './expose.ts'
+import type { ResolvedSettings } from './validate.ts'
+
+/** Waits until the endpoint is published and the state is durable, then sets the phase Running. */
+export async function reportRunning(
+  context: ReconcileContext,
+  current: Reconciliation,
+  { isolation }: ResolvedSettings,
+  { exposure }: ApiAddresses,
+  plane: ControlPlane,
+  { endpoint, written }: Publication,
+): Promise<void> {
+  const { statusWriter, customRules } = context
+  const { object, state } = current
+  const wasStarted = current.running === undefined
+  const secret = await written.catch((error: unknown) => {
+    // The retry must count as a start too, so that it records the state.
+    if (wasStarted) context.tracker.running.delete(state.id)
+    throw error
+  })
+
+  const { status } = statusWriter.latest(object)
+  const wasRunning = status?.phase === 'Running'
+  const hasOwnNodes = object.spec.nodes === 'own'
+  const { quota } = isolation
+  if (wasRunning && !hasOwnNodes && quota !== undefined && !equalJson(status.isolation?.quota, quota))
+    reportExceededQuota(plane.client, quota, context.now()).then(
+      (message) => message !== undefined && context.event(object, 'Warning', 'QuotaExceeded', message),
+      // The control plane has stopped in the meantime.
+      () => undefined,
+    )
+
+  const observed = { revision: await plane.revision(), ...(context.volatile && { volatile: true }) }
+  const previous = status?.state
+  const { store, findings: storeConditions } = plane.describeStore()
+  const fields = {
+    store,
+    ...(!hasOwnNodes && { isolation }),
+    ...(Object.keys(customRules).length > 0 && { rules: customRules }),
+    endpoint,
+    version: KUBERNETES_VERSION,
+    kubeconfigSecret: secret.name,
+    state: previous !== undefined && previous.volatile === observed.volatile ? previous : observed,
+  }
+  const scope = confinement(context.host)
+  const serving = `the API server answers at ${endpoint}`
+  // These writes may be concurrent, because an annotation of the VirtualCluster already names the state.
+  await Promise.all([
+    wasStarted ? recordState(context, current) : undefined,
+    statusWriter.status(object, 'Running', fields, [
+      ['Ready', 'True', 'Serving', serving],
+      hasOwnNodes
+        ? ['Synced', 'True', 'OwnNodes', 'its pods run on nodes of its own, which join with "tenantry node-token"']
+        : ['Synced', 'True', 'Syncing', 'pods are carried to the host cluster'],
+      ...storeConditions,
+      ...context.exposures.observe(state.id, statusWriter.latest(object), exposure, plane),
+      ...(secret.copiesEnd === undefined ? [] : [describeRenewal(secret.name, secret.copiesEnd)]),
+      ...(scope === undefined ? [] : [['Limited', 'True', 'NamedNamespaces', scope.means] as const]),
+    ]),
+  ])
+  if (!wasRunning) context.event(object, 'Normal', 'Running', serving)
+}
+
+/** Sets the phase Waiting. The event is recorded only when the message changes. */
+export function reportWaiting(
+  context: ReconcileContext,
+  object: VirtualCluster,
+  { reason, message }: Undecided,
+): Promise<void> {
+  if (object.status?.conditions?.find(({ type }) => type === 'Ready')?.message !== message)
+    context.event(object, 'Warning', reason, message)
+  return context.statusWriter.status(object, 'Waiting', {}, [['Ready', 'False', reason, message]])
+}
+
+export function reportFailure(context: ReconcileContext, object: VirtualCluster, error: unknown): Promise<void> {
+  const message = error instanceof Error ? error.message : String(error)
+  const reason = error instanceof Unacceptable ? 'Invalid' : 'Error'
+  context.event(object, 'Warning', 'Failed', message)
+  return context.statusWriter.status(object, 'Failed', {}, [['Ready', 'False', reason, message]])
+}
+
+/** Binds the state to the VirtualCluster, then removes the recovery and restore annotations that the start has fulfilled. */
+async function recordState(
+  { states, transfers, statusWriter }: ReconcileContext,
+  { object, state }: Reconciliation,
+): Promise<void> {
+  await states.record(object, state.id)
+  await statusWriter.settle(object, [LOST_STATE, ...(transfers.awaited(object) ? [TRANSFER, DOOR] : [])])
+}
+
+function describeRenewal(secret: string, end: string): Finding {
+  const message = `certificates were renewed: copies of the kubeconfig from before end at ${end}; take them from the Secret ${secret} again`
+  return ['Renewed', 'True', 'CopiesEnd', message]
+}

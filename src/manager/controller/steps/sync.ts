@@ -1,0 +1,64 @@
+/** Reconcile step: registers the cluster with the syncer and with DNS, and records it as running. */
+import type { Use } from '../../../cluster/contract.ts'
+import { placement } from '../../../syncer/translate/placement.ts'
+import type { ReconcileContext, Reconciliation } from '../context.ts'
+import type { RunningCluster } from '../tracker.ts'
+import type { ConfiguredControlPlane } from './control-plane.ts'
+import { reportAddressChanges, type ApiAddresses } from './expose.ts'
+import { fingerprintImmutableFields, type ResolvedSettings } from './validate.ts'
+
+export async function ensureSync(
+  context: ReconcileContext,
+  current: Reconciliation,
+  { isolation }: ResolvedSettings,
+  { service }: ApiAddresses,
+  { plane, controlPlaneFingerprint }: ConfiguredControlPlane,
+): Promise<void> {
+  const { syncer, dns, tracker } = context
+  const { object, owner, running } = current
+  const { id } = current.state
+  const { nodes, nodeView, weight } = object.spec
+  const tenant = {
+    uid: id,
+    ...owner,
+    placement: placement({ mode: object.spec.placement, uid: id, ...owner }),
+    mixed: nodes === 'mixed',
+  }
+  const dnsCluster = { ...tenant, newClient: plane.newClient }
+  // Running pods already have the DNS server's address, so the server cannot wait for the cluster's first use.
+  if (dns.has(dnsCluster)) await dns.ensure(dnsCluster)
+  const dnsMoved = reportAddressChanges(context, current)
+  // Only the API server enforces the quota's amounts. The syncer checks existing objects against the limits.
+  const syncFingerprint = JSON.stringify({ ...isolation, quota: isolation.quota !== undefined })
+
+  if (running?.syncFingerprint === syncFingerprint && !dnsMoved) {
+    if (running.weight !== weight) syncer.setWeight(id, weight)
+    running.weight = weight
+    return
+  }
+
+  const immutableFingerprint = fingerprintImmutableFields(object.spec)
+  const entry: RunningCluster = { plane, immutableFingerprint, controlPlaneFingerprint, syncFingerprint, weight }
+  const startSyncing = async (use: Use): Promise<void> => {
+    // A deferred start is obsolete once its entry has been replaced or removed.
+    if (use !== 'now' && tracker.running.get(id) !== entry) return
+    await syncer.add(
+      {
+        ...tenant,
+        client: plane.client,
+        nodeView,
+        weight: entry.weight,
+        api: { host: service.addresses[0], port: 443 },
+        walls: isolation,
+        names: () => dns.serve(dnsCluster),
+        searchDomains: dns.searchDomains,
+      },
+      use === 'first',
+    )
+    dns.publish(dnsCluster)
+    if (use === 'first') await syncer.shown(id)
+  }
+  // An unused cluster has nothing to sync, so a packed control plane defers the start until its first request.
+  if (nodes !== 'own') await (plane.beforeUse?.(startSyncing) ?? startSyncing('now'))
+  tracker.running.set(id, entry)
+}

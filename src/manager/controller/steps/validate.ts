@@ -1,0 +1,78 @@
+/** Reconcile step: rejects a spec that cannot run, and resolves the settings that it refers to. */
+import type { Walls } from '../../../syncer/policy/isolation.ts'
+import { Unacceptable } from '../../api/errors.ts'
+import { getUid } from '../../api/ids.ts'
+import { MAX_NAME, type VirtualCluster, type VirtualClusterSpec } from '../../api/virtual-cluster.ts'
+import { confinement } from '../../isolation/namespace-scope.ts'
+import { IsolationError, wallsOf } from '../../isolation/profiles.ts'
+import { ReferenceError } from '../config-references.ts'
+import type { ReconcileContext, Reconciliation } from '../context.ts'
+
+export interface ResolvedSettings {
+  /** The content that `spec.authenticationFrom` refers to, if the field is set. */
+  readonly authenticationText: string | undefined
+  readonly isolation: Walls
+}
+
+export function fingerprintImmutableFields(spec: VirtualClusterSpec): string {
+  const { engine, placement, nodeView, nodes = 'shared' } = spec
+  return JSON.stringify([engine, placement, nodeView, nodes])
+}
+
+/** @throws Unacceptable if the spec is invalid or an immutable field has changed */
+export function validateSpec({ host, states }: ReconcileContext, { object, state, running }: Reconciliation): void {
+  const { spec, metadata } = object
+  const name = metadata.name!
+  const scope = confinement(host)
+  if (name.length > MAX_NAME)
+    throw new Unacceptable(`the name has ${name.length} characters, at most ${MAX_NAME} are possible`)
+  if (scope !== undefined && spec.placement !== 'single')
+    throw new Unacceptable(
+      `placement ${spec.placement} makes namespaces on the host, and ${scope.where}; create the virtual cluster anew with placement single`,
+    )
+  if (spec.nodes === 'own' && spec.isolation !== undefined)
+    throw new Unacceptable(
+      'spec.isolation is about pods on the host, and this virtual cluster has nodes of its own: remove it',
+    )
+  if (running !== undefined && running.immutableFingerprint !== fingerprintImmutableFields(spec))
+    throw new Unacceptable(
+      'engine, placement, nodeView and nodes cannot be changed; put the old values back, or delete and create the virtual cluster',
+    )
+  const original = states.madeWith(object, state.id)
+  for (const field of ['engine', 'placement'] as const) {
+    if (original[field] !== undefined && original[field] !== spec[field])
+      throw new Unacceptable(`${field} was ${original[field]} and cannot be changed; put it back`)
+  }
+}
+
+/** @throws Unacceptable */
+export async function resolveSettings(
+  context: ReconcileContext,
+  { object, owner }: Reconciliation,
+): Promise<ResolvedSettings> {
+  const authenticationText = await readAuthenticationText(context, object)
+  try {
+    return { authenticationText, isolation: wallsOf(object.spec.isolation, owner, context.isolation) }
+  } catch (error) {
+    throw error instanceof IsolationError ? new Unacceptable(error.message) : error
+  }
+}
+
+async function readAuthenticationText(
+  { references }: ReconcileContext,
+  object: VirtualCluster,
+): Promise<string | undefined> {
+  const { spec, metadata } = object
+  if (spec.authenticationFrom === undefined) {
+    references.forget(getUid(object))
+    return undefined
+  }
+  if (spec.authentication !== undefined)
+    throw new Unacceptable('spec.authentication and spec.authenticationFrom exclude each other')
+  try {
+    return await references.read(getUid(object), metadata.namespace!, spec.authenticationFrom)
+  } catch (error) {
+    if (error instanceof ReferenceError) throw new Unacceptable(`spec.authenticationFrom: ${error.message}`)
+    throw error
+  }
+}

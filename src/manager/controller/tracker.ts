@@ -1,0 +1,95 @@
+/** The reconciler's in-memory record of which state each VirtualCluster has, and which control planes run here. */
+import type { Syncer } from '../../syncer/syncer.ts'
+import { getUid, type ObjectUid, type StateId } from '../api/ids.ts'
+import type { VirtualCluster, VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import type { ControlPlane, Engine } from '../engines/engine.ts'
+import type { Names } from '../networking/dns-servers.ts'
+import type { ExposureMonitor } from '../networking/exposure-monitor.ts'
+import { keyOf } from '../state/registry.ts'
+import type { References } from './config-references.ts'
+
+type EngineName = VirtualClusterSpec['engine']
+
+/** A running control plane. Each fingerprint is the JSON of settings that were applied, and detects a change to them. */
+export interface RunningCluster {
+  readonly plane: ControlPlane
+  /** Covers the immutable fields of the spec. A change is rejected. */
+  readonly immutableFingerprint: string
+  /** Covers the API server's settings. A change reconfigures or restarts the control plane. */
+  controlPlaneFingerprint: string
+  /** Covers the syncer's settings. A change, or undefined, adds the cluster to the syncer again. */
+  readonly syncFingerprint: string | undefined
+  weight: number
+}
+
+export interface ClusterTrackerOptions {
+  readonly engines: Readonly<Record<EngineName, Engine>>
+  readonly syncer: Syncer
+  readonly dns: Names
+  readonly references: References
+  readonly exposures: ExposureMonitor
+}
+
+export class ClusterTracker {
+  readonly running = new Map<StateId, RunningCluster>()
+  readonly #options: ClusterTrackerOptions
+  /** The VirtualCluster that was last seen under each `namespace/name`. */
+  readonly #byName = new Map<string, { readonly id: StateId; readonly uid: ObjectUid; readonly engine: EngineName }>()
+  readonly #stateIds = new Map<ObjectUid, StateId>()
+
+  constructor(options: ClusterTrackerOptions) {
+    this.#options = options
+  }
+
+  /** Records the state of a VirtualCluster. A recreated object replaces its predecessor of the same name. */
+  track(object: VirtualCluster, id: StateId): void {
+    const uid = getUid(object)
+    const previous = this.#byName.get(keyOf(object))
+    if (previous !== undefined && previous.uid !== uid) this.forgetUid(previous.uid)
+    this.#byName.set(keyOf(object), { id, uid, engine: object.spec.engine })
+    this.#stateIds.set(uid, id)
+  }
+
+  getStateId(uid: ObjectUid): StateId | undefined {
+    return this.#stateIds.get(uid)
+  }
+
+  forgetUid(uid: ObjectUid): void {
+    this.#options.references.forget(uid)
+    this.#stateIds.delete(uid)
+  }
+
+  /** @param key `namespace/name` */
+  forgetName(key: string): void {
+    this.#byName.delete(key)
+  }
+
+  /** Stops the syncing, DNS and endpoint checks of a control plane. The next reconciliation starts them again. */
+  detach(id: StateId): void {
+    const { syncer, dns, exposures } = this.#options
+    syncer.remove(id)
+    void dns.close(id)
+    exposures.forget(id)
+    this.running.delete(id)
+  }
+
+  /** Detaches and stops a control plane. Its state is kept. */
+  stop(id: StateId, engine: EngineName): Promise<void> {
+    this.detach(id)
+    return this.#options.engines[engine].stop(id)
+  }
+
+  /**
+   * Stops serving a virtual cluster and deletes nothing. Another manager owns it now, or its object disappeared despite the
+   * finalizer. Returns its state id if it was tracked.
+   */
+  async release(namespace: string, name: string): Promise<StateId | undefined> {
+    const key = `${namespace}/${name}`
+    const known = this.#byName.get(key)
+    if (known === undefined) return undefined
+    this.forgetName(key)
+    this.forgetUid(known.uid)
+    await this.stop(known.id, known.engine)
+    return known.id
+  }
+}
