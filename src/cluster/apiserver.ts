@@ -1,4 +1,4 @@
-/** What is between a cluster's socket and its range: API, who may do what, and the ways to others. */
+/** Assembles the API server of a cluster: authentication, authorization, admission, the registry and outgoing connections. */
 import { createApi, type Registry } from '../apiserver/registry/api.ts'
 import { createConnectors } from '../apiserver/connect/connectors.ts'
 import { UsageApi, withUsage } from '../apiserver/usage/usage.ts'
@@ -52,7 +52,7 @@ import type { Runtime } from './runtime/runtime.ts'
 import { versionInfo } from './version.ts'
 import { ISSUER, type ClusterOptions } from './contract.ts'
 
-/** Clients for what other servers serve, one for each user as long as there is something. */
+/** Clients for aggregated APIs, one per user. They are closed when the last aggregated API is removed. */
 class RemoteClients {
   readonly #aggregator: Aggregator
   readonly #make: (user: UserInfo) => Client
@@ -83,9 +83,9 @@ class RemoteClients {
   }
 }
 
-/** What is between the socket and the range. */
+/** An API server without its listener. */
 export interface Parts {
-  /** Resolves when aggregated servers can learn whom this one trusts. */
+  /** Resolves when the ConfigMap from which aggregated servers read the trusted CAs is stored. */
   readonly trusted: Promise<void>
   readonly handler: Handler
   readonly events: Registry['events']
@@ -96,17 +96,18 @@ export interface Parts {
   setAuthentication(authentication: CheckedAuthentication | undefined): void
   setPodGuard(guard: PodGuard | undefined): void
   setAudit(audit: ClusterOptions['audit']): void
-  /** Its certificates are others: keys are the same. */
+  /** Switches to renewed certificates. The private keys do not change. */
   renew(identity: ClusterIdentity): void
   close(): void
 }
 
-/** Whether all who can connect to an address are on this machine, where packing a list takes longer than sending it. */
+/** Whether only local clients can connect to the address. For those, compressing a list takes longer than sending it. */
 const isLocal = (address = '127.0.0.1'): boolean => /^(?:127\.|::1$|localhost$)/.test(address)
 
-/** Puts them together. */
+/** Metrics, authentication and the registry refer to each other, so the earlier ones reach the later ones through functions. */
 export function assemble(options: ClusterOptions, range: Range, identity: ClusterIdentity, serviceCidr: string): Parts {
   const { runtime, mixed = false } = options
+  const { log, now } = runtime
   const authorizer = withNodes(rbacAuthorizer(range, rbacObjects()), range, mixed)
   const keys = [keyOnDemand(() => serviceAccountKey(identity))] as const
   const tokens = new ServiceAccountTokens({
@@ -114,134 +115,42 @@ export function assemble(options: ClusterOptions, range: Range, identity: Cluste
     keys,
     objects: boundObjects(range),
     used: (what) => metrics.accounts.used(what),
-    now: runtime.now,
+    now,
   })
-  const nodes = () => range.list('core/nodes/').entries.map(objectOf)
-  const vacant = (address: string) => options.vacant?.(address, nodes) ?? false
-  const objects = rangeObjects(range)
-  // The host's nodes offer none to tenants.
-  const tunnels = options.elsewhere === undefined || mixed ? new NodeTunnels(objects) : undefined
-  const ownServices = () =>
-    endpointResolver(
-      objects,
-      runtime.random,
-      tunnels && ((namespace, endpoint) => tunnels.toEndpoint(namespace, endpoint)),
-    )
-  const dials = (cluster: string, allowed: ReachOptions | undefined): Dialler =>
-    runtime.dials.dialler({
-      cluster,
-      services: options.services ?? ownServices(),
-      vacant,
-      ...(allowed === undefined ? {} : { reach: reach(allowed) }),
-    })
-  const dialler = dials(options.id, options.reach)
-  // Issuers stand in the cluster's configuration: who writes that may name other machines.
-  const issuers = dials(`${options.id} issuers`, options.reach && { ...options.reach, outside: true })
-  let audit = options.audit === undefined ? undefined : auditor({ ...options.audit, now: fineClock(runtime.now) })
+  const egress = createEgress(options, range)
+  const { dialler, tunnels } = egress
+  let audit = createAuditor(options.audit, runtime)
   const metrics: ClusterMetrics = new ClusterMetrics(() => [
     ...stateMetrics({ range, catalog: api.catalog, audit, seats: runtime.fairShare.seats }),
     ...buildMetrics(versionInfo),
     ...(options.processMetrics === true ? runtime.registry.texts() : []),
   ])
-  const bearers = new BearerTokens({
+  const bearers = createBearerTokens(options, { range, tokens, egress, metrics }, () => api)
+  const podPolicy = new PodPolicy(options.podGuard, range, mixed)
+  const api: Registry = createRegistry(options, {
     range,
-    tokens,
-    dialler: issuers,
-    fixed: options.staticTokens,
-    authentication: options.authentication,
-    legacy: {
-      used: (what) => metrics.accounts.used(what),
-      touch: lastUses(() => api, runtime.log),
-      now: runtime.now,
-    },
-    clock: runtime.clock,
-  })
-  const guarded = (given: PodGuard | undefined) => (mixed && given !== undefined ? guardAway(given) : given)
-  let guard = guarded(options.podGuard)
-  const ledger = guard === undefined ? undefined : new Ledger(range, mixed)
-  ledger?.set(guard?.allowance)
-  const api: Registry = createApi({
-    range,
-    authorizer,
-    plugins: defaultPlugins({
-      rules: authorizer,
-      storageProtection: true,
-      mixed,
-      dialler,
-      ...(guard !== undefined && { podGuard: () => guard }),
-      ...(ledger !== undefined && { ledger }),
-    }),
-    reviewers: reviewers(authorizer, bearers, runtime),
-    issueToken: (call, account, request) =>
-      requestToken(request, {
-        namespace: account.metadata.namespace!,
-        name: account.metadata.name!,
-        tokens,
-        now: runtime.now(),
-        uuid: crypto.randomUUID(),
-        ...(call.audit !== undefined && { audit: call.audit }),
-        ...(call.warnings !== undefined && { warnings: call.warnings }),
-      }),
     serviceCidr,
-    ...(options.storeLimits !== undefined && { storeLimits: options.storeLimits }),
-    ...(options.serviceHost !== undefined && { serviceHost: options.serviceHost }),
-    metrics,
-    now: runtime.now,
-    random: runtime.random,
-  })
-  const crds = startCustomResources({
-    range,
-    catalog: api.catalog,
-    api,
-    log: runtime.log,
+    authorizer,
+    tokens,
+    bearers,
+    podPolicy,
     dialler,
     metrics,
-    now: runtime.now,
   })
-  const identities: Identities = new WeakMap()
-  const frontProxy = options.frontProxy ?? frontProxyDefaults
-  const authenticate = authenticator({
-    tokens: bearers,
-    frontProxy,
-    mayBeAnonymous: (path) => bearers.mayBeAnonymous(path),
-    onCertificate: (left) => metrics.access.certificate(left),
-    onRefused: (reason) => runtime.log.warn('a token was refused', { cluster: options.id, reason }),
-    clock: runtime.clock,
-  })
-  const engine = options.engineKey === undefined ? undefined : engineAuthenticator(options.engineKey)
-  const { log, now } = runtime
   const { catalog } = api
-  const own = ownCertificates(identity, runtime.now)
-  const client = own.frontProxy
-  const quotaView =
-    ledger &&
-    new QuotaView({
-      range,
-      ledger,
-      clock: runtime.clock,
-      uuid: () => crypto.randomUUID(),
-      onError: (error) => log.warn('what is used of the quota is not shown', { error: String(error) }),
-    })
-  const aggregator = new Aggregator({ range, catalog, api, dialler, client, log, now, uuid: () => crypto.randomUUID() })
+  const crds = startCustomResources({ range, catalog, api, log, dialler, metrics, now })
+  const identities: Identities = new WeakMap()
+  const authenticate = createAuthenticator(options, identities, bearers, metrics)
+  const own = ownCertificates(identity, now)
+  const quotaView = podPolicy.ledger && startQuotaView(runtime, range, podPolicy.ledger)
+  const aggregator = new Aggregator({ range, catalog, api, dialler, client: own.frontProxy, log, now, uuid })
   const trust = keepTrust({ range, api, ...trusted(identity, options), log })
-  const connectors = createConnectors({
-    objects,
-    dialler,
-    kubeletClient: own.kubelets,
-    logs: mixed
-      ? (pod, query, node, signal) =>
-          node === undefined || isView(node) ? options.logs(pod, query, node, signal) : undefined
-      : options.logs,
-    ...(tunnels !== undefined && { tunnels }),
-    ...(options.absent !== undefined && { absent: options.absent }),
-    ...(options.elsewhere !== undefined && { elsewhere: options.elsewhere, mixed }),
-    random: runtime.random,
-  })
+  const connectors = createPodConnectors(options, egress, own.kubelets)
   const flows = new FlowClassifier(range)
   const usage = options.elsewhere?.usage
   const handler = createHandler({
     api,
-    authenticate: (exchange, notes) => identities.get(exchange) ?? engine?.(exchange) ?? authenticate(exchange, notes),
+    authenticate,
     fairShare: { shares: runtime.fairShare, cluster: options.id },
     flows,
     discovery: aggregator.discovery(createDiscovery(usage === undefined ? catalog : withUsage(catalog))),
@@ -262,31 +171,21 @@ export function assemble(options: ClusterOptions, range: Range, identity: Cluste
         return keySet(keys)
       },
     },
-    log: runtime.log,
-    now: runtime.now,
+    log,
+    now,
     random: runtime.random,
   })
   const raw = rawHandler(() => handler, identities)
-  const remotes = new RemoteClients(aggregator, (user) => {
-    const onError = (error: unknown) => runtime.log.debug('an aggregated server', { error: String(error) })
-    return new HttpsClient(
-      handlerWire(() => handler, identities, user),
-      { reflector: { onError } },
-    )
-  })
+  const remotes = new RemoteClients(aggregator, (user) => createRemoteClient(runtime, handler, identities, user))
   return {
     handler,
     trusted: trust.ready,
     events: api.events,
-    vacant,
-    closeDials: () => Promise.all([dialler.close(), issuers.close()]),
+    vacant: egress.vacant,
+    closeDials: () => Promise.all([dialler.close(), egress.issuerDialler.close()]),
     setAuthentication: (authentication) => bearers.set(authentication),
-    setPodGuard(given) {
-      guard = guarded(given)
-      ledger?.set(given?.allowance)
-    },
-    setAudit: (given) =>
-      void (audit = given === undefined ? undefined : auditor({ ...given, now: fineClock(runtime.now) })),
+    setPodGuard: (guard) => podPolicy.setGuard(guard),
+    setAudit: (next) => void (audit = createAuditor(next, runtime)),
     aggregated: aggregator,
     renew(next) {
       own.renew()
@@ -297,7 +196,7 @@ export function assemble(options: ClusterOptions, range: Range, identity: Cluste
     close() {
       trust.stop()
       quotaView?.stop()
-      ledger?.close()
+      podPolicy.ledger?.close()
       remotes.close()
       aggregator.close()
       crds.close()
@@ -307,7 +206,195 @@ export function assemble(options: ClusterOptions, range: Range, identity: Cluste
   }
 }
 
-/** Pods that stay at home never get to those for whom it watches. */
+const uuid = (): string => crypto.randomUUID()
+
+/** The API server's outgoing connections. */
+interface Egress {
+  readonly objects: ReturnType<typeof rangeObjects>
+  readonly tunnels: NodeTunnels | undefined
+  /** Dials webhooks, aggregated servers and kubelets. */
+  readonly dialler: Dialler
+  /** Dials OIDC issuers. */
+  readonly issuerDialler: Dialler
+  readonly vacant: Parts['vacant']
+}
+
+function createEgress(options: ClusterOptions, range: Range): Egress {
+  const { runtime, mixed = false } = options
+  const nodes = () => range.list('core/nodes/').entries.map(objectOf)
+  const vacant = (address: string) => options.vacant?.(address, nodes) ?? false
+  const objects = rangeObjects(range)
+  // The host's nodes do not open tunnels to virtual clusters.
+  const tunnels = options.elsewhere === undefined || mixed ? new NodeTunnels(objects) : undefined
+  const ownServices = () =>
+    endpointResolver(
+      objects,
+      runtime.random,
+      tunnels && ((namespace, endpoint) => tunnels.toEndpoint(namespace, endpoint)),
+    )
+  const dials = (cluster: string, allowed: ReachOptions | undefined): Dialler =>
+    runtime.dials.dialler({
+      cluster,
+      services: options.services ?? ownServices(),
+      vacant,
+      ...(allowed === undefined ? {} : { reach: reach(allowed) }),
+    })
+  return {
+    objects,
+    tunnels,
+    dialler: dials(options.id, options.reach),
+    // Issuers come from the cluster's configuration, whose author is allowed to name external hosts.
+    issuerDialler: dials(`${options.id} issuers`, options.reach && { ...options.reach, outside: true }),
+    vacant,
+  }
+}
+
+function createAuditor(audit: ClusterOptions['audit'], runtime: Runtime): ReturnType<typeof auditor> | undefined {
+  return audit === undefined ? undefined : auditor({ ...audit, now: fineClock(runtime.now) })
+}
+
+function createBearerTokens(
+  options: ClusterOptions,
+  { range, tokens, egress, metrics }: Pick<RegistryParts, 'range' | 'tokens' | 'metrics'> & { readonly egress: Egress },
+  getRegistry: () => Registry,
+): BearerTokens {
+  const { runtime } = options
+  return new BearerTokens({
+    range,
+    tokens,
+    dialler: egress.issuerDialler,
+    fixed: options.staticTokens,
+    authentication: options.authentication,
+    legacy: {
+      used: (what) => metrics.accounts.used(what),
+      touch: lastUses(getRegistry, runtime.log),
+      now: runtime.now,
+    },
+    clock: runtime.clock,
+  })
+}
+
+/** Tries the user of an in-process request, then the engine key, then the credentials that Kubernetes accepts. */
+function createAuthenticator(
+  options: ClusterOptions,
+  identities: Identities,
+  bearers: BearerTokens,
+  metrics: ClusterMetrics,
+): Parameters<typeof createHandler>[0]['authenticate'] {
+  const { runtime } = options
+  const frontProxy = options.frontProxy ?? frontProxyDefaults
+  const authenticate = authenticator({
+    tokens: bearers,
+    frontProxy,
+    mayBeAnonymous: (path) => bearers.mayBeAnonymous(path),
+    onCertificate: (left) => metrics.access.certificate(left),
+    onRefused: (reason) => runtime.log.warn('a token was refused', { cluster: options.id, reason }),
+    clock: runtime.clock,
+  })
+  const engine = options.engineKey === undefined ? undefined : engineAuthenticator(options.engineKey)
+  return (exchange, notes) => identities.get(exchange) ?? engine?.(exchange) ?? authenticate(exchange, notes)
+}
+
+/** The pod guard and its quota ledger. A cluster that starts without a guard never enforces one. */
+class PodPolicy {
+  readonly ledger: Ledger | undefined
+  readonly #mixed: boolean
+  guard: PodGuard | undefined
+
+  constructor(guard: PodGuard | undefined, range: Range, mixed: boolean) {
+    this.#mixed = mixed
+    this.ledger = guard === undefined ? undefined : new Ledger(range, mixed)
+    this.setGuard(guard)
+  }
+
+  setGuard(guard: PodGuard | undefined): void {
+    this.guard = this.#mixed && guard !== undefined ? guardAway(guard) : guard
+    this.ledger?.set(guard?.allowance)
+  }
+}
+
+interface RegistryParts {
+  readonly range: Range
+  readonly serviceCidr: string
+  readonly authorizer: ReturnType<typeof withNodes>
+  readonly tokens: ServiceAccountTokens
+  readonly bearers: BearerTokens
+  readonly podPolicy: PodPolicy
+  readonly dialler: Dialler
+  readonly metrics: ClusterMetrics
+}
+
+/** Creates the resource registry with its admission plugins, review endpoints and token issuer. */
+function createRegistry(options: ClusterOptions, parts: RegistryParts): Registry {
+  const { runtime, mixed = false } = options
+  const { range, serviceCidr, authorizer, tokens, bearers, podPolicy, dialler, metrics } = parts
+  return createApi({
+    range,
+    authorizer,
+    plugins: defaultPlugins({
+      rules: authorizer,
+      storageProtection: true,
+      mixed,
+      dialler,
+      ...(podPolicy.ledger !== undefined && { podGuard: () => podPolicy.guard, ledger: podPolicy.ledger }),
+    }),
+    reviewers: reviewers(authorizer, bearers, runtime),
+    issueToken: (call, account, request) =>
+      requestToken(request, {
+        namespace: account.metadata.namespace!,
+        name: account.metadata.name!,
+        tokens,
+        now: runtime.now(),
+        uuid: crypto.randomUUID(),
+        ...(call.audit !== undefined && { audit: call.audit }),
+        ...(call.warnings !== undefined && { warnings: call.warnings }),
+      }),
+    serviceCidr,
+    ...(options.storeLimits !== undefined && { storeLimits: options.storeLimits }),
+    ...(options.serviceHost !== undefined && { serviceHost: options.serviceHost }),
+    metrics,
+    now: runtime.now,
+    random: runtime.random,
+  })
+}
+
+function startQuotaView({ clock, log }: Runtime, range: Range, ledger: Ledger): QuotaView {
+  const onError = (error: unknown) => log.warn('failed to publish quota usage', { error: String(error) })
+  return new QuotaView({ range, ledger, clock, uuid, onError })
+}
+
+/** Creates the handlers of `log`, `exec`, `attach`, `portforward` and `proxy`. */
+function createPodConnectors(
+  options: ClusterOptions,
+  { objects, dialler, tunnels }: Egress,
+  kubeletClient: ReturnType<typeof ownCertificates>['kubelets'],
+): ReturnType<typeof createConnectors> {
+  const { runtime, mixed = false } = options
+  return createConnectors({
+    objects,
+    dialler,
+    kubeletClient,
+    logs: mixed
+      ? (pod, query, node, signal) =>
+          node === undefined || isView(node) ? options.logs(pod, query, node, signal) : undefined
+      : options.logs,
+    ...(tunnels !== undefined && { tunnels }),
+    ...(options.absent !== undefined && { absent: options.absent }),
+    ...(options.elsewhere !== undefined && { elsewhere: options.elsewhere, mixed }),
+    random: runtime.random,
+  })
+}
+
+/** Creates an in-process client that reaches aggregated APIs through the HTTP handler. */
+function createRemoteClient({ log }: Runtime, handler: Handler, identities: Identities, user: UserInfo): Client {
+  const onError = (error: unknown) => log.debug('failed to watch an aggregated API', { error: String(error) })
+  return new HttpsClient(
+    handlerWire(() => handler, identities, user),
+    { reflector: { onError } },
+  )
+}
+
+/** Exempts pods on the tenant's own nodes: they never reach the host cluster, which the guard protects. */
 const guardAway = (guard: PodGuard): PodGuard => ({
   ...guard,
   refusal: (pod) => (staysHome(pod) ? undefined : guard.refusal(pod)),
@@ -337,7 +424,7 @@ function reviewers(
   )
 }
 
-/** Whom the server trusts. */
+/** Returns the CAs and front proxy settings that the API server trusts. */
 export function trusted(
   identity: ClusterIdentity,
   { frontProxy }: Pick<ClusterOptions, 'frontProxy'>,
@@ -349,7 +436,7 @@ export function trusted(
   }
 }
 
-/** Kubernetes' own front proxy has one authority with those of others. */
+/** Returns one PEM bundle with the CA of the built-in aggregation proxy and the CAs of configured front proxies. */
 export function proxyAuthorities(identity: ClusterIdentity, others: ClusterOptions['frontProxy']): string {
   const own = identity.frontProxy.ca.certificate
   return others === undefined ? own : `${own.trimEnd()}\n${others.ca}`

@@ -1,23 +1,25 @@
 /**
- * An embedded cluster: API server and controllers over one range of a store. Host and virtual clusters are the same
- * code.
+ * An embedded cluster: an API server and controllers on one keyspace of a store. Local host clusters and virtual clusters
+ * run the same code.
  *
- * A virtual cluster begins with its first use. Until somebody connects it is a listening port, an authority and its
- * admin's certificate: no API, no controllers, no syncer session (`beforeUse`). The first request waits until
- * everything is there that a new cluster has; `begin` does not wait for it. What was used by an earlier process begins in
- * its turn, or when somebody asks for it: no one waits for the others.
+ *     listening ──first use──> starting ──prepared──> running        stop() leads from every state to stopped
+ *
+ * With `lazyStart`, a new cluster stays in `listening` until its first use. A cluster that an earlier process has used
+ * leaves `listening` when the startup queue reaches it or when a request arrives, whichever comes first, so a request
+ * never waits for other clusters to start.
  */
+import type { Readable } from 'node:stream'
 import { trustData } from '../apiserver/aggregation/trust.ts'
 import { legacyToken } from '../apiserver/authn/legacy-token.ts'
 import { tokenKey } from '../apiserver/authn/jwt.ts'
 import { bootstrapEntries, DEFAULT_SERVICE_CIDR } from '../apiserver/bootstrap/entries.ts'
-import type { Handler } from '../apiserver/exchange.ts'
+import type { UserInfo } from '../apiserver/contract.ts'
 import { listen, type Credentials, type Listener, type ListenOptions } from '../apiserver/transport/listen.ts'
 import type { Client } from '../client/contract.ts'
 import type { Sleeper } from '../controllers/contract.ts'
 import { firstAddress } from '../machinery/ip.ts'
 import type { Range } from '../store/contract.ts'
-import { saved } from './backup/create.ts'
+import { saved, type About } from './backup/create.ts'
 import { builtinResources } from './builtin.ts'
 import {
   dueOf,
@@ -42,226 +44,392 @@ import type { Cluster, ClusterFacts, ClusterOptions, Preparation } from './contr
 import { assemble, proxyAuthorities, trusted, type Parts } from './apiserver.ts'
 import { Sleepers } from './startup/lazy-controllers.ts'
 
-/** @throws OutdatedError */
+/**
+ * - `listening`: the cluster has only a port, a CA and an admin certificate. It has no API server, controllers or syncer session.
+ * - `starting`: the API server and controllers exist. Requests wait for the initial objects and the `beforeUse` callback.
+ * - `running`: requests are served.
+ * - `stopped`: `stop` was called. The cluster cannot start again.
+ */
+type ClusterState = 'listening' | 'starting' | 'running' | 'stopped'
+
+/** The components that exist once a cluster has left `listening`. */
+interface Components {
+  identity: ClusterIdentity
+  readonly server: Parts
+  readonly client: Client
+  readonly controllers: { stop(): void }
+  readonly lazyControllers: Sleepers<ClusterFacts>
+  /** Resolves when the cluster leaves `starting`, and is undefined from then on. */
+  ready: Promise<void> | undefined
+}
+
+/**
+ * Opens the cluster's keyspace and listens on its port.
+ *
+ * @throws StaleStateError if the stored state is older than `options.seen` allows
+ */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
-  const { runtime, serviceCidr = DEFAULT_SERVICE_CIDR, names = [] } = options
-  const address = told(options.address ?? '127.0.0.1')
-  const range = await rangeOf(options, serviceCidr)
-  const serviceIp = options.serviceIp ?? firstAddress(serviceCidr)
-  const advanced = options.seen !== undefined && catchUp(range, options.seen)
+  const range = await rangeOf(options, options.serviceCidr ?? DEFAULT_SERVICE_CIDR)
+  const revisionAdvanced = options.seen !== undefined && catchUp(range, options.seen)
   if (options.pausedAt !== undefined)
-    await prepareResume(range, { since: options.pausedAt, until: runtime.now() }, options.mixed === true)
-  const naming = (more: readonly string[]) => ({
-    name: options.name,
-    addresses: [...new Set([address, options.advertiseAddress ?? address, serviceIp, ...more])],
-    now: runtime.now(),
-  })
-  let named = names
-  const changes: Partial<Pick<ClusterOptions, 'authentication' | 'podGuard' | 'audit'>> = {}
-  let prepare: Preparation | undefined
-  let port = 0
-  let used: Used | undefined
-  let stopping: Promise<void> | undefined
-  const onRenewal: (() => void)[] = []
-  // Whoever has used it has written into it.
-  const mayRest = options.rests === true && !advanced && options.incoming === undefined
-  const unused = mayRest ? readNewIdentity(range, naming(names)) : undefined
-  const found = unused ?? readIdentity(range, naming(names))
-  let known: NewIdentity = found.identity
-  const use = (): Used => (used ??= begin())
-  let visited = false
-  const visit = (): Used => {
-    visited = true
-    return use()
+    await prepareResume(range, { since: options.pausedAt, until: options.runtime.now() }, options.mixed === true)
+  return EmbeddedCluster.listen(options, range, revisionAdvanced)
+}
+
+class EmbeddedCluster implements Cluster {
+  readonly range: Range
+  // `listen` assigns these before it returns the cluster.
+  kept!: Promise<void>
+  client!: Client
+  #listener!: Listener
+
+  #state: ClusterState = 'listening'
+  #options: ClusterOptions
+  #components: Components | undefined
+  readonly #address: string
+  readonly #serviceIp: string
+  #port = 0
+  #extraNames: readonly string[]
+  #identity!: NewIdentity
+  /** Whether the keyspace holds nothing but an identity, so that the first use must write the initial objects. */
+  #isUnused = false
+  /** Whether this process created the cluster and no client has used it yet. */
+  #awaitsClient = false
+  #prepare: Preparation | undefined
+  readonly #renewalListeners: (() => void)[] = []
+  /** When the certificates must be renewed, in milliseconds since the epoch. Computed on demand. */
+  #renewalDue: number | undefined
+  /** Each function removes an entry from the startup queue or the maintenance scheduler. */
+  readonly #cancellations: (() => void)[] = []
+  #stopping: Promise<void> | undefined
+
+  private constructor(options: ClusterOptions, range: Range) {
+    this.#options = options
+    this.range = range
+    this.#address = toDialAddress(options.address ?? '127.0.0.1')
+    this.#serviceIp = options.serviceIp ?? firstAddress(options.serviceCidr ?? DEFAULT_SERVICE_CIDR)
+    this.#extraNames = options.names ?? []
   }
-  const begin = (): Used => {
-    if (stopping !== undefined) throw new Error('the cluster is stopped')
-    const { identity, changed } = readIdentity(range, naming(named))
-    known = identity
-    const parts = assemble({ ...options, ...changes }, range, identity, serviceCidr)
-    const client = parts.clientAs(undefined)
-    const endpoint = { host: options.advertiseAddress ?? address, port: options.advertisePort ?? port }
-    const facts: ClusterFacts = {
-      ca: {
-        get certificate() {
-          return known.ca.certificate
-        },
-        key: identity.ca.key,
-        onRenewal: (run) => void onRenewal.push(run),
+
+  static async listen(options: ClusterOptions, range: Range, revisionAdvanced: boolean): Promise<Cluster> {
+    const cluster = new EmbeddedCluster(options, range)
+    await cluster.#listen(revisionAdvanced)
+    return cluster
+  }
+
+  get endpoint(): Cluster['endpoint'] {
+    return { host: this.#address, port: this.#port }
+  }
+
+  get url(): string {
+    return `https://${this.#address.includes(':') ? `[${this.#address}]` : this.#address}:${this.#port}`
+  }
+
+  get kubeconfig(): string {
+    const { ca, admin } = this.#identity
+    return kubeconfig({ name: this.#options.name, server: this.url, ca: ca.certificate, ...admin })
+  }
+
+  get revision(): number {
+    return this.range.revision
+  }
+
+  get isAwaited(): boolean {
+    return this.#awaitsClient && this.#state !== 'stopped'
+  }
+
+  /** A bound function, because callers pass it on without the cluster. */
+  readonly backup = (about: About): Readable => saved(this.range, about)
+
+  onRenewal(listener: () => void): void {
+    this.#renewalListeners.push(listener)
+  }
+
+  vacant(address: string): boolean | Promise<boolean> {
+    return this.#ensureStarted().server.vacant(address)
+  }
+
+  clientAs(user: UserInfo): Client {
+    return this.#ensureStarted().server.clientAs(user)
+  }
+
+  setAuthentication(authentication: ClusterOptions['authentication']): void {
+    if (this.#components === undefined) this.#changeOptions({ authentication })
+    else this.#components.server.setAuthentication(authentication)
+  }
+
+  setPodGuard(podGuard: ClusterOptions['podGuard']): void {
+    if (this.#components === undefined) this.#changeOptions({ podGuard })
+    else this.#components.server.setPodGuard(podGuard)
+  }
+
+  setAudit(audit: ClusterOptions['audit']): void {
+    if (this.#components === undefined) this.#changeOptions({ audit })
+    else this.#components.server.setAudit(audit)
+  }
+
+  async setNames(names: readonly string[]): Promise<void> {
+    this.#extraNames = names
+    if (this.#components === undefined) return
+    const { identity } = this.#components
+    const next = withNames(identity, this.#buildNaming(names))
+    if (next !== identity) await this.#replaceIdentity(next)
+  }
+
+  async beforeUse(prepare: Preparation): Promise<void> {
+    if (this.#components === undefined) this.#prepare = prepare
+    else await prepare('now')
+  }
+
+  begin(): void {
+    try {
+      this.#ensureStarted()
+    } catch (error) {
+      this.#warn('failed to start a new cluster; its first request will retry', error)
+    }
+  }
+
+  stop(): Promise<void> {
+    return (this.#stopping ??= this.#stop())
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop()
+  }
+
+  /** Loads or creates the identity, opens the port, and starts the cluster now or schedules its start. */
+  async #listen(revisionAdvanced: boolean): Promise<void> {
+    const options = this.#options
+    // A cluster that was restored, or whose revision was advanced, has been used before.
+    const isLazy = options.rests === true && !revisionAdvanced && options.incoming === undefined
+    const unused = isLazy ? readNewIdentity(this.range, this.#buildNaming(this.#extraNames)) : undefined
+    const { identity, changed } = unused ?? readIdentity(this.range, this.#buildNaming(this.#extraNames))
+    this.#identity = identity
+    this.#isUnused = unused !== undefined
+    this.#awaitsClient = this.#isUnused && changed
+    this.#listener = await open(this.#buildCallbacks(), identity.port, options, options.address ?? this.#address)
+    const port = (this.#port = this.#listener.port)
+    const mustStore = changed || revisionAdvanced || identity.port !== port
+    this.kept = mustStore ? writeIdentity(this.range, { ...identity, port }) : Promise.resolve()
+    if (!this.#isUnused) await this.kept
+    if (isLazy && !this.#isUnused)
+      this.#cancellations.push(options.runtime.risers.add(() => void this.#ensureStarted()))
+    this.client = isLazy ? new PatientClient(() => this.#use()) : this.#ensureStarted().client
+    this.#scheduleMaintenance()
+  }
+
+  #buildCallbacks(): Pick<ListenOptions, 'credentials' | 'handler'> {
+    return {
+      credentials: () => credentialsOf(this.#use().identity, this.#options),
+      handler: (exchange) => {
+        this.#options.runtime.rest.touch()
+        const { ready, server } = this.#use()
+        return ready === undefined ? server.handler(exchange) : ready.then(() => server.handler(exchange))
       },
-      accountToken: (account) => legacyToken(tokenKey(serviceAccountKey(identity)), account),
-      endpoint,
-      serviceIp,
-      builtin: builtinResources(),
-      aggregated: parts.aggregated,
     }
-    const turn = (underWay = 1) => runtime.fairShare.follow(options.id, underWay)
-    // Controllers of a host work for all.
-    const paced = options.rests === true && { client: new PacedClient(client, turn), turn }
-    const running = runtime.engine.add({ id: options.id, client, ...paced }, [])
-    runtime.risers.begin(options.controllers?.(facts) ?? [], (factory) => running.start(factory, true))
-    const born =
-      unused === undefined
-        ? []
-        : furniture({
-            ca: identity.ca.certificate,
-            trust: trustData(trusted(identity, options)),
-            serviceIp,
-            endpoint,
-            now: runtime.now(),
-            uuid: () => crypto.randomUUID(),
-          })
-    const after = unused === undefined ? undefined : range.revision + 1 + born.length
-    let old = true
-    const wake = (sleeper: Sleeper<ClusterFacts>): void => {
-      const factory = sleeper.of(facts)
-      if (factory !== undefined) running.start(factory, old)
-    }
-    const sleepers = new Sleepers(range, options.sleepers ?? [], wake, after)
-    old = false
-    const begun: Used = { identity, parts, client, running, sleepers, ready: undefined }
-    const onError = (error: unknown) => runtime.log.warn('the first use', { cluster: options.id, error: String(error) })
-    if (unused === undefined) {
-      // Its names are others since it was started.
-      if (changed) void writeIdentity(range, { ...identity, port }).catch(onError)
-      // In a turn of its own, as below.
-      if (prepare !== undefined)
-        begun.ready = Promise.resolve('again' as const)
-          .then(prepare)
-          .catch(onError)
-          .then(() => void (begun.ready = undefined))
-      return begun
-    }
-    // What a cluster has from the start is there before the first answer.
-    const first = Promise.all([
-      writeIdentity(range, { ...identity, port }, born).catch((error: unknown) => {
-        // Then controllers must see to it.
-        sleepers.end()
+  }
+
+  /** Called for each connection, request and call of the in-process admin client. */
+  #use(): Components {
+    this.#awaitsClient = false
+    return this.#ensureStarted()
+  }
+
+  #ensureStarted(): Components {
+    return (this.#components ??= this.#start())
+  }
+
+  /** Leaves `listening`. If this method throws, the state is unchanged and the next use retries. */
+  #start(): Components {
+    if (this.#state === 'stopped') throw new Error('the cluster is stopped')
+    const { range } = this
+    const options = this.#options
+    const { identity, changed } = readIdentity(range, this.#buildNaming(this.#extraNames))
+    this.#identity = identity
+    const server = assemble(options, range, identity, options.serviceCidr ?? DEFAULT_SERVICE_CIDR)
+    const client = server.clientAs(undefined)
+    const facts = this.#buildFacts(identity, server)
+    const controllers = startControllers(options, client, facts)
+    const initial = this.#isUnused ? this.#buildInitialObjects(identity, facts) : undefined
+    // The identity takes one revision and each initial object another. None of them needs a controller.
+    const initialRevision = initial && range.revision + 1 + initial.length
+    const lazyControllers = startLazyControllers(options, range, facts, controllers, initialRevision)
+    const components: Components = { identity, server, client, controllers, lazyControllers, ready: undefined }
+    const prepared =
+      initial === undefined ? this.#prepareRestart(identity, changed) : this.#prepareFirstUse(components, initial)
+    this.#state = prepared === undefined ? 'running' : 'starting'
+    components.ready = prepared
+      ?.catch((error: unknown) => this.#warn(PREPARATION_FAILED, error))
+      .then(() => this.#finishStart(components))
+    return components
+  }
+
+  #finishStart(components: Components): void {
+    components.ready = undefined
+    if (this.#state === 'starting') this.#state = 'running'
+  }
+
+  /** The first response must already see everything that a new Kubernetes cluster has. */
+  #prepareFirstUse({ identity, server, lazyControllers }: Components, initial: InitialObjects): Promise<unknown> {
+    const { runtime, id } = this.#options
+    return Promise.all([
+      writeIdentity(this.range, { ...identity, port: this.#port }, initial).catch((error: unknown) => {
+        // The controllers create the initial objects instead.
+        lazyControllers.end()
         throw error
       }),
-      parts.trusted,
-      runtime.engine.settled(options.id),
-      // In a turn of its own: it asks for clients.
-      Promise.resolve().then(() => prepare?.('first')),
+      server.trusted,
+      runtime.engine.settled(id),
+      // Deferred until `#start` has returned, because the callback requests clients.
+      Promise.resolve().then(() => this.#prepare?.('first')),
     ])
-    begun.ready = first.catch(onError).then(() => void (begun.ready = undefined))
-    return begun
   }
-  const handler: Handler = (exchange) => {
-    runtime.rest.touch()
-    const { ready, parts } = visit()
-    return ready === undefined ? parts.handler(exchange) : ready.then(() => parts.handler(exchange))
+
+  /** Returns undefined if requests have nothing to wait for. */
+  #prepareRestart(identity: ClusterIdentity, namesChanged: boolean): Promise<unknown> | undefined {
+    if (namesChanged)
+      writeIdentity(this.range, { ...identity, port: this.#port }).catch((error: unknown) =>
+        this.#warn(PREPARATION_FAILED, error),
+      )
+    // Deferred until `#start` has returned, because the callback requests clients.
+    return this.#prepare && Promise.resolve('again' as const).then(this.#prepare)
   }
-  const credentials = () => credentialsOf(visit().identity, options)
-  const listener = await open({ credentials, handler }, found.identity.port, options, options.address ?? address)
-  port = listener.port
-  const endpoint = { host: address, port }
-  const isNews = found.changed || advanced || found.identity.port !== port
-  const kept = isNews ? writeIdentity(range, { ...found.identity, port }) : Promise.resolve()
-  if (unused === undefined) await kept
-  const rises = mayRest && unused === undefined
-  const stay = rises ? runtime.risers.add(() => void use()) : undefined
-  if (!mayRest) use()
-  /** For connections from now on; those that are open stay. */
-  const adopt = async (next: ClusterIdentity): Promise<void> => {
-    use().identity = next
-    known = next
-    listener.setCredentials(credentialsOf(next, options))
-    await writeIdentity(range, { ...next, port })
+
+  async #stop(): Promise<void> {
+    this.#state = 'stopped'
+    const components = this.#components
+    for (const cancel of this.#cancellations) cancel()
+    components?.lazyControllers.stop()
+    components?.controllers.stop()
+    await this.#listener.close()
+    if (components === undefined) return
+    await components.client.close()
+    await components.server.closeDials()
+    components.server.close()
+    this.#options.runtime.metrics.forget(this.#options.id)
   }
-  const setNames = async (more: readonly string[]): Promise<void> => {
-    named = more
-    if (used === undefined) return
-    const next = withNames(used.identity, naming(more))
-    if (next !== used.identity) await adopt(next)
-  }
-  let due: number | undefined
-  const chores = [
-    {
-      name: 'forget events',
-      cluster: options.name,
-      get due() {
-        return used?.parts.events.due ?? Infinity
+
+  #buildFacts(identity: ClusterIdentity, server: Parts): ClusterFacts {
+    const { advertiseAddress = this.#address, advertisePort = this.#port } = this.#options
+    const readCertificate = () => this.#identity.ca.certificate
+    return {
+      ca: {
+        get certificate() {
+          return readCertificate()
+        },
+        key: identity.ca.key,
+        onRenewal: (listener) => this.onRenewal(listener),
       },
-      run: async () => used?.parts.events.sweep(),
-    },
-    {
-      name: 'renew certificates',
-      cluster: options.name,
-      get due() {
-        return (due ??= dueOf(known))
-      },
-      async run() {
-        const { identity, parts } = use()
-        const next = renewed(identity, naming(identity.server.addresses))
-        await adopt(next)
-        due = undefined
-        parts.renew(next)
-        used?.sleepers.end()
-        for (const run of onRenewal) run()
-        runtime.log.info('certificates were renewed', { cluster: options.name })
-      },
-    },
-  ].map((chore) => runtime.upkeep.add(chore))
-  const url = `https://${address.includes(':') ? `[${address}]` : address}:${port}`
-  const stop = async () => {
-    stay?.()
-    for (const end of chores) end()
-    used?.sleepers.stop()
-    used?.running.stop()
-    await listener.close()
-    if (used === undefined) return
-    await used.client.close()
-    await used.parts.closeDials()
-    used.parts.close()
-    runtime.metrics.forget(options.id)
+      accountToken: (account) => legacyToken(tokenKey(serviceAccountKey(identity)), account),
+      endpoint: { host: advertiseAddress, port: advertisePort },
+      serviceIp: this.#serviceIp,
+      builtin: builtinResources(),
+      aggregated: server.aggregated,
+    }
   }
-  return {
-    endpoint,
-    url,
-    kept,
-    get kubeconfig() {
-      return kubeconfig({ name: options.name, server: url, ca: known.ca.certificate, ...known.admin })
-    },
-    onRenewal: (run) => void onRenewal.push(run),
-    get revision() {
-      return range.revision
-    },
-    range,
-    client: mayRest ? new PatientClient(visit) : use().client,
-    vacant: (where) => use().parts.vacant(where),
-    clientAs: (user) => use().parts.clientAs(user),
-    setAuthentication(authentication) {
-      if (used === undefined) Object.assign(changes, { authentication })
-      else used.parts.setAuthentication(authentication)
-    },
-    setPodGuard(podGuard) {
-      if (used === undefined) Object.assign(changes, { podGuard })
-      else used.parts.setPodGuard(podGuard)
-    },
-    setAudit(audit) {
-      if (used === undefined) Object.assign(changes, { audit })
-      else used.parts.setAudit(audit)
-    },
-    setNames,
-    backup: (about) => saved(range, about),
-    get isAwaited() {
-      return unused?.changed === true && !visited && stopping === undefined
-    },
-    begin() {
-      try {
-        use()
-      } catch (error) {
-        runtime.log.warn('a new cluster has not begun yet', { cluster: options.id, error: String(error) })
-      }
-    },
-    async beforeUse(what) {
-      if (used === undefined) prepare = what
-      else await what('now')
-    },
-    stop: () => (stopping ??= stop()),
-    [Symbol.asyncDispose]: () => (stopping ??= stop()),
+
+  #buildInitialObjects(identity: ClusterIdentity, { serviceIp, endpoint }: ClusterFacts): InitialObjects {
+    return furniture({
+      ca: identity.ca.certificate,
+      trust: trustData(trusted(identity, this.#options)),
+      serviceIp,
+      endpoint,
+      now: this.#options.runtime.now(),
+      uuid: () => crypto.randomUUID(),
+    })
   }
+
+  #buildNaming(extraNames: readonly string[]): Parameters<typeof readIdentity>[1] {
+    const { name, advertiseAddress = this.#address, runtime } = this.#options
+    const addresses = [...new Set([this.#address, advertiseAddress, this.#serviceIp, ...extraNames])]
+    return { name, addresses, now: runtime.now() }
+  }
+
+  #scheduleMaintenance(): void {
+    const { name, runtime } = this.#options
+    const schedule = (task: string, readDue: () => number, run: () => Promise<void>) =>
+      runtime.upkeep.add({
+        name: task,
+        cluster: name,
+        get due() {
+          return readDue()
+        },
+        run,
+      })
+    this.#cancellations.push(
+      schedule(
+        'delete expired events',
+        () => this.#components?.server.events.due ?? Infinity,
+        async () => void (await this.#components?.server.events.sweep()),
+      ),
+      schedule(
+        'renew certificates',
+        () => (this.#renewalDue ??= dueOf(this.#identity)),
+        () => this.#renewCertificates(),
+      ),
+    )
+  }
+
+  async #renewCertificates(): Promise<void> {
+    const { identity, server, lazyControllers } = this.#ensureStarted()
+    const next = renewed(identity, this.#buildNaming(identity.server.addresses))
+    await this.#replaceIdentity(next)
+    this.#renewalDue = undefined
+    server.renew(next)
+    lazyControllers.end()
+    for (const listener of this.#renewalListeners) listener()
+    this.#options.runtime.log.info('certificates were renewed', { cluster: this.#options.name })
+  }
+
+  /** New connections get the new certificates. Open connections are not interrupted. */
+  async #replaceIdentity(next: ClusterIdentity): Promise<void> {
+    this.#ensureStarted().identity = next
+    this.#identity = next
+    this.#listener.setCredentials(credentialsOf(next, this.#options))
+    await writeIdentity(this.range, { ...next, port: this.#port })
+  }
+
+  /** Keeps a setting for the API server, which does not exist yet. */
+  #changeOptions(change: { [K in 'authentication' | 'podGuard' | 'audit']?: ClusterOptions[K] | undefined }): void {
+    this.#options = Object.assign({ ...this.#options }, change)
+  }
+
+  #warn(message: string, error: unknown): void {
+    this.#options.runtime.log.warn(message, { cluster: this.#options.id, error: String(error) })
+  }
+}
+
+const PREPARATION_FAILED = 'failed to prepare a cluster for its first request'
+
+type InitialObjects = ReturnType<typeof furniture>
+type Controllers = ReturnType<ClusterOptions['runtime']['engine']['add']>
+
+function startControllers(options: ClusterOptions, client: Client, facts: ClusterFacts): Controllers {
+  const { runtime, id } = options
+  const turn = (inFlight = 1) => runtime.fairShare.follow(id, inFlight)
+  // Only tenants are throttled: the controllers of a host cluster work for all of them.
+  const throttled = options.rests === true && { client: new PacedClient(client, turn), turn }
+  const controllers = runtime.engine.add({ id, client, ...throttled }, [])
+  runtime.risers.begin(options.controllers?.(facts) ?? [], (factory) => controllers.start(factory, true))
+  return controllers
+}
+
+function startLazyControllers(
+  options: ClusterOptions,
+  range: Range,
+  facts: ClusterFacts,
+  controllers: Controllers,
+  initialRevision: number | undefined,
+): Sleepers<ClusterFacts> {
+  // A controller that the constructor starts works on objects from before this process.
+  let isBacklog = true
+  const start = (controller: Sleeper<ClusterFacts>): void => {
+    const factory = controller.of(facts)
+    if (factory !== undefined) controllers.start(factory, isBacklog)
+  }
+  const lazyControllers = new Sleepers(range, options.sleepers ?? [], start, initialRevision)
+  isBacklog = false
+  return lazyControllers
 }
 
 async function rangeOf(
@@ -280,19 +448,8 @@ async function rangeOf(
   return range
 }
 
-/** What a cluster has from its first use on. */
-interface Used {
-  identity: ClusterIdentity
-  readonly parts: Parts
-  readonly client: Client
-  readonly running: { stop(): void }
-  readonly sleepers: Sleepers
-  /** What is to be waited for before it answers; undefined: nothing any more. */
-  ready: Promise<void> | undefined
-}
-
-/** What a client on this machine dials. */
-function told(address: string): string {
+/** Maps a wildcard listen address to the loopback address that a local client dials. */
+function toDialAddress(address: string): string {
   return address === '0.0.0.0' ? '127.0.0.1' : address === '::' ? '::1' : address
 }
 
@@ -305,17 +462,17 @@ function credentialsOf(identity: ClusterIdentity, { frontProxy }: ClusterOptions
   }
 }
 
-/** Listens on the asked port, or on the one used before; if that one is taken meanwhile, on another one. */
+/** Listens on the configured port. Without one, prefers the previous port and falls back to a free one. */
 async function open(
-  door: Pick<ListenOptions, 'credentials' | 'handler'>,
-  before: number,
+  callbacks: Pick<ListenOptions, 'credentials' | 'handler'>,
+  previousPort: number,
   { runtime, port = 0 }: ClusterOptions,
   host: string,
 ): Promise<Listener> {
   const onError = (error: unknown) => runtime.log.error('a connection failed', { error: String(error) })
-  const at = (one: number): Promise<Listener> => listen({ ...door, host, port: one, onError })
+  const at = (one: number): Promise<Listener> => listen({ ...callbacks, host, port: one, onError })
   if (port !== 0) return at(port)
-  for (const one of portsFor(before, runtime.random)) {
+  for (const one of portsFor(previousPort, runtime.random)) {
     try {
       return await at(one)
     } catch (error) {
@@ -325,5 +482,5 @@ async function open(
   return at(0)
 }
 
-/** Windows keeps ranges for itself, and says so in the second way. */
+/** Windows reports a port of one of its reserved ranges as EACCES. */
 const TAKEN: ReadonlySet<string | undefined> = new Set(['EADDRINUSE', 'EACCES'])

@@ -5,18 +5,17 @@
 import type { Sleeper } from '../../controllers/contract.ts'
 import type { Entry, Range } from '../../store/contract.ts'
 import { bucketOf } from '../../store/key.ts'
-import type { ClusterFacts } from '../contract.ts'
 
-export class Sleepers {
-  readonly #wake: (sleeper: Sleeper<ClusterFacts>) => void
-  #asleep: readonly Sleeper<ClusterFacts>[]
+export class Sleepers<Facts> {
+  readonly #wake: (sleeper: Sleeper<Facts>) => void
+  #asleep: readonly Sleeper<Facts>[]
   #stop: (() => void) | undefined
 
   /** `after`: what was written up to this revision gives nobody work. Absent: what somebody has written may. */
   constructor(
     range: Range,
-    controllers: readonly Sleeper<ClusterFacts>[],
-    wake: (sleeper: Sleeper<ClusterFacts>) => void,
+    controllers: readonly Sleeper<Facts>[],
+    wake: (sleeper: Sleeper<Facts>) => void,
     after: number | undefined,
   ) {
     this.#wake = wake
@@ -41,12 +40,12 @@ export class Sleepers {
 
   #changed(type: 'put' | 'delete', entry: Entry): void {
     const kind = bucketOf(entry.key)!
-    const isDue = ({ kinds, words }: Sleeper<ClusterFacts>): boolean =>
+    const isDue = ({ kinds, words }: Sleeper<Facts>): boolean =>
       (kinds === undefined || kinds.has(kind)) && (words === undefined || (type === 'put' && says(entry, words)))
     if (this.#asleep.some(isDue)) this.#rouse(isDue)
   }
 
-  #rouse(isDue: (sleeper: Sleeper<ClusterFacts>) => boolean): void {
+  #rouse(isDue: (sleeper: Sleeper<Facts>) => boolean): void {
     const due = this.#asleep.filter(isDue)
     if (due.length === 0) return
     this.#asleep = this.#asleep.filter((one) => !due.includes(one))
@@ -56,7 +55,7 @@ export class Sleepers {
 }
 
 /** What every cluster has from the start gives none. */
-function hasWork(range: Range, { kinds, words }: Sleeper<ClusterFacts>): boolean {
+function hasWork<Facts>(range: Range, { kinds, words }: Sleeper<Facts>): boolean {
   for (const kind of kinds ?? ['']) {
     const { entries } = range.list(kind, { written: true, ...(words === undefined && { limit: 1 }) })
     if (words === undefined ? entries.length > 0 : entries.some((entry) => says(entry, words))) return true
