@@ -1,36 +1,39 @@
 /**
- * A client with rights in some namespaces only. What is asked of all namespaces is asked of each of them, and nothing that
- * belongs to no namespace is seen.
+ * A client that has permissions in some namespaces only. It sends an all-namespaces request to each of them, and returns
+ * empty lists and informers for cluster-scoped resources.
  */
 import type { KubeList, KubeObject } from '../../machinery/object.ts'
 import type {
   Client,
-  DeleteQuery,
   Informer,
   InformerEvent,
   InformerOptions,
   ListQuery,
-  Patch,
   Resource,
   WatchEvent,
   WatchQuery,
-  Where,
-  WriteQuery,
 } from '../contract.ts'
+import { ClientMiddleware } from './base.ts'
 
-export class ConfinedClient implements Client {
-  readonly #whole: Client
+export class ConfinedClient extends ClientMiddleware {
+  protected readonly inner: Client
   readonly namespaces: readonly [string, ...string[]]
 
   constructor(client: Client, namespaces: readonly [string, ...string[]]) {
-    this.#whole = client
+    super()
+    this.inner = client
     this.namespaces = namespaces
   }
 
-  async list<T extends KubeObject = KubeObject>(resource: Resource, query: ListQuery = {}): Promise<KubeList<T>> {
-    const places = this.#placesOf(resource, query.namespace)
-    if (places === undefined) return this.#whole.list<T>(resource, query)
-    const lists = await Promise.all(places.map((namespace) => this.#whole.list<T>(resource, { ...query, namespace })))
+  override async list<T extends KubeObject = KubeObject>(
+    resource: Resource,
+    query: ListQuery = {},
+  ): Promise<KubeList<T>> {
+    const namespaces = this.#findNamespaces(resource, query.namespace)
+    if (namespaces === undefined) return this.inner.list<T>(resource, query)
+    const lists = await Promise.all(
+      namespaces.map((namespace) => this.inner.list<T>(resource, { ...query, namespace })),
+    )
     const { group, version, kind } = resource
     return {
       kind: `${kind}List`,
@@ -40,69 +43,36 @@ export class ConfinedClient implements Client {
     }
   }
 
-  /** Changes of several namespaces have no order that a later watch could go on from. */
-  watch<T extends KubeObject = KubeObject>(resource: Resource, query: WatchQuery = {}): AsyncIterable<WatchEvent<T>> {
-    if (this.#placesOf(resource, query.namespace) !== undefined) throw new Error('a watch is of one namespace')
-    return this.#whole.watch<T>(resource, query)
+  /** Events of several namespaces have no common order, so a merged watch could not be resumed. */
+  override watch<T extends KubeObject = KubeObject>(
+    resource: Resource,
+    query: WatchQuery = {},
+  ): AsyncIterable<WatchEvent<T>> {
+    if (this.#findNamespaces(resource, query.namespace) !== undefined)
+      throw new Error('cannot watch across namespaces: this client is limited to a list of namespaces, so name one')
+    return this.inner.watch<T>(resource, query)
   }
 
-  informer<T extends KubeObject = KubeObject>(resource: Resource, options: InformerOptions = {}): Informer<T> {
-    const places = this.#placesOf(resource, options.namespace)
-    if (places === undefined) return this.#whole.informer<T>(resource, options)
+  override informer<T extends KubeObject = KubeObject>(resource: Resource, options: InformerOptions = {}): Informer<T> {
+    const namespaces = this.#findNamespaces(resource, options.namespace)
+    if (namespaces === undefined) return this.inner.informer<T>(resource, options)
     return new Union(
-      new Map(places.map((namespace) => [namespace, this.#whole.informer<T>(resource, { ...options, namespace })])),
+      new Map(namespaces.map((namespace) => [namespace, this.inner.informer<T>(resource, { ...options, namespace })])),
     )
   }
 
-  get<T extends KubeObject = KubeObject>(resource: Resource, name: string, where?: Where): Promise<T> {
-    return this.#whole.get<T>(resource, name, where)
+  override close(): Promise<void> {
+    return this.inner.close()
   }
 
-  create<T extends KubeObject = KubeObject>(
-    resource: Resource,
-    object: KubeObject,
-    query?: WriteQuery & { readonly name?: string },
-  ): Promise<T> {
-    return this.#whole.create<T>(resource, object, query)
-  }
-
-  update<T extends KubeObject = KubeObject>(resource: Resource, object: KubeObject, query?: WriteQuery): Promise<T> {
-    return this.#whole.update<T>(resource, object, query)
-  }
-
-  patch<T extends KubeObject = KubeObject>(
-    resource: Resource,
-    name: string,
-    patch: Patch,
-    query?: WriteQuery,
-  ): Promise<T> {
-    return this.#whole.patch<T>(resource, name, patch, query)
-  }
-
-  delete(resource: Resource, name: string, query?: DeleteQuery): Promise<KubeObject | undefined> {
-    return this.#whole.delete(resource, name, query)
-  }
-
-  deleteCollection(resource: Resource, query?: Parameters<Client['deleteCollection']>[1]): Promise<void> {
-    return this.#whole.deleteCollection(resource, query)
-  }
-
-  raw(...args: Parameters<Client['raw']>): Promise<string> {
-    return this.#whole.raw(...args)
-  }
-
-  close(): Promise<void> {
-    return this.#whole.close()
-  }
-
-  /** Where objects are looked for; undefined: where the question says. */
-  #placesOf(resource: Resource, namespace = ''): readonly string[] | undefined {
+  /** Returns the namespaces to query, or undefined if the request already names one. */
+  #findNamespaces(resource: Resource, namespace = ''): readonly string[] | undefined {
     if (!resource.namespaced) return []
     return namespace === '' ? this.namespaces : undefined
   }
 }
 
-/** Informers of several namespaces as one. */
+/** Combines the informers of several namespaces. */
 class Union<T extends KubeObject> implements Informer<T> {
   readonly #parts: ReadonlyMap<string, Informer<T>>
 

@@ -1,34 +1,53 @@
-/** A client for one look: its caches are filled once and followed by nobody, and it writes nothing. */
+/** A read-only client for a single inspection. Its informers are filled by one list request and never updated. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { Cache } from '../informer/cache.ts'
-import type { Client, Informer, InformerOptions, Resource } from '../contract.ts'
+import type { Client, Informer, InformerOptions, Resource, WriteQuery } from '../contract.ts'
+import { ClientMiddleware } from './base.ts'
 
 export function still(client: Client): Client {
-  const caches = new Map<string, Informer>()
-  const refuse = (): Promise<never> => Promise.reject(new Error('this client writes nothing'))
-  return {
-    ...(client.namespaces !== undefined && { namespaces: client.namespaces }),
-    get: (resource, name, where) => client.get(resource, name, where),
-    list: (resource, query) => client.list(resource, query),
-    watch: (resource, query) => client.watch(resource, query),
-    create: (resource, object, query) => (query?.dryRun === true ? client.create(resource, object, query) : refuse()),
-    update: refuse,
-    patch: refuse,
-    delete: refuse,
-    deleteCollection: refuse,
-    raw: (method, path, body, signal) => (method === 'GET' ? client.raw(method, path, body, signal) : refuse()),
-    informer<T extends KubeObject>(resource: Resource, selection: InformerOptions = {}): Informer<T> {
-      const { group, version, resource: plural } = resource
-      const key = JSON.stringify([group, version, plural, { ...selection, signal: undefined }])
-      let cache = caches.get(key)
-      if (cache === undefined) caches.set(key, (cache = listed(client, resource, selection)))
-      return cache as unknown as Informer<T>
-    },
-    close: () => client.close(),
+  return new SnapshotClient(client)
+}
+
+const rejectWrite = (): Promise<never> => Promise.reject(new Error('this client is read-only'))
+
+class SnapshotClient extends ClientMiddleware {
+  readonly namespaces?: readonly string[]
+  protected readonly inner: Client
+  readonly #informers = new Map<string, Informer>()
+
+  constructor(client: Client) {
+    super()
+    this.inner = client
+    if (client.namespaces !== undefined) this.namespaces = client.namespaces
+  }
+
+  override informer<T extends KubeObject>(resource: Resource, selection: InformerOptions = {}): Informer<T> {
+    const { group, version, resource: plural } = resource
+    const key = JSON.stringify([group, version, plural, { ...selection, signal: undefined }])
+    let informer = this.#informers.get(key)
+    if (informer === undefined) this.#informers.set(key, (informer = listed(this.inner, resource, selection)))
+    return informer as unknown as Informer<T>
+  }
+
+  /** A dry-run create is the only write that is allowed. */
+  override create<T extends KubeObject>(resource: Resource, object: KubeObject, query?: WriteQuery): Promise<T> {
+    return query?.dryRun === true ? this.inner.create<T>(resource, object, query) : rejectWrite()
+  }
+
+  override raw(...args: Parameters<Client['raw']>): Promise<string> {
+    return args[0] === 'GET' ? this.inner.raw(...args) : rejectWrite()
+  }
+
+  override close(): Promise<void> {
+    return this.inner.close()
+  }
+
+  protected override write(): Promise<never> {
+    return rejectWrite()
   }
 }
 
-/** What a list had. */
+/** Returns an informer that holds the result of one list request. */
 function listed(client: Client, resource: Resource, selection: InformerOptions): Informer {
   const cache = new Cache<KubeObject>((error) => {
     throw error
@@ -38,7 +57,7 @@ function listed(client: Client, resource: Resource, selection: InformerOptions):
     synced = true
     cache.replace(items)
   })
-  // Nobody may ask for it.
+  // Avoids an unhandled rejection if `ready` is never called.
   filled.catch(() => undefined)
   return {
     ready: () => filled,

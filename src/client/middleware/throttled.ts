@@ -1,31 +1,35 @@
 /**
- * The client of a tenant's controllers. One request can have them make thousands of pods: their calls ask for the event loop as the
- * tenant's own would.
+ * The client of a tenant's controllers. One tenant request can make them create thousands of pods, so their requests are
+ * scheduled under the same fair share as the tenant's own.
  */
 import type { Client } from '../contract.ts'
-import { PatientClient } from './lazy.ts'
+import { ClientMiddleware } from './base.ts'
 
-/** Undefined: it may go on at once. @param underWay calls that have begun and not ended, with this one */
-type Turn = (underWay: number) => Promise<void> | undefined
+/**
+ * Resolves when a request may proceed, or returns undefined if it may proceed at once.
+ *
+ * @param inFlight the number of unfinished requests, including this one
+ */
+type Throttle = (inFlight: number) => Promise<void> | undefined
 
-export class PacedClient extends PatientClient {
-  readonly #client: Client
-  readonly #turn: Turn
-  #underWay = 0
+export class PacedClient extends ClientMiddleware {
+  protected readonly inner: Client
+  readonly #throttle: Throttle
+  #inFlight = 0
 
-  constructor(client: Client, turn: Turn) {
-    super(() => ({ client, ready: undefined }))
-    this.#client = client
-    this.#turn = turn
+  constructor(client: Client, throttle: Throttle) {
+    super()
+    this.inner = client
+    this.#throttle = throttle
   }
 
-  protected override async call<T>(ask: (client: Client) => Promise<T>): Promise<T> {
+  protected override async call<T>(request: (client: Client) => Promise<T>): Promise<T> {
     try {
-      const turn = this.#turn(++this.#underWay)
-      if (turn !== undefined) await turn
-      return await ask(this.#client)
+      const delay = this.#throttle(++this.#inFlight)
+      if (delay !== undefined) await delay
+      return await request(this.inner)
     } finally {
-      this.#underWay--
+      this.#inFlight--
     }
   }
 }
