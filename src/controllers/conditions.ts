@@ -1,5 +1,6 @@
 /** Status conditions: lists with one entry per type. */
 import type { Condition } from './objects.ts'
+import { setCondition } from '../machinery/conditions.ts'
 
 export function findCondition(conditions: readonly Condition[] | undefined, type: string): Condition | undefined {
   return conditions?.find((condition) => condition.type === type)
@@ -21,9 +22,5 @@ export function withCondition(conditions: Condition[], condition: Condition): Co
   if (current !== undefined && current.status === condition.status && current.reason === condition.reason) {
     return conditions
   }
-  const kept =
-    current !== undefined && current.status === condition.status && current.lastTransitionTime !== undefined
-      ? { ...condition, lastTransitionTime: current.lastTransitionTime }
-      : condition
-  return [...conditions.filter(({ type }) => type !== condition.type), kept]
+  return setCondition(conditions, condition, { moveToEnd: true, keepNullTime: true })
 }

@@ -1,5 +1,6 @@
 /** What the status of a CustomResourceDefinition should say. */
 import { isBundle } from '../../machinery/kinds/crd/conversion.ts'
+import { setCondition } from '../../machinery/conditions.ts'
 import type { Condition, Definition, Names } from './definition.ts'
 import { FINALIZER, conditionOf, isTrue } from './definition.ts'
 
@@ -138,9 +139,9 @@ export function withCondition(
 ): Definition {
   const old = conditionOf(definition, type)
   if (old?.status === status && old.reason === reason && old.message === message) return definition
-  const next = condition(definition, type, status, reason, message, now)
-  const others = (definition.status?.conditions ?? []).filter((c) => c.type !== type)
-  return { ...definition, status: { ...definition.status, conditions: [...others, next] } }
+  const next = { type, status, lastTransitionTime: now, reason, message }
+  const conditions = setCondition<Condition>(definition.status?.conditions ?? [], next, { moveToEnd: true })
+  return { ...definition, status: { ...definition.status, conditions } }
 }
 
 /** Whether deleting the definition waits for its instances. */

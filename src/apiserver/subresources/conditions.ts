@@ -1,5 +1,6 @@
 /** Conditions in a status. */
 import type { KubeObject } from '../../machinery/object.ts'
+import { setCondition } from '../../machinery/conditions.ts'
 
 export interface Condition {
   type: string
@@ -13,13 +14,8 @@ export interface Condition {
 
 /** A status with a condition set; the time of transition moves only with the condition's status. */
 export function withCondition(status: KubeObject['status'], condition: Condition, now: string): object {
-  const list = ((status?.conditions ?? []) as Condition[]).slice()
-  const at = list.findIndex(({ type }) => type === condition.type)
-  const same = at >= 0 && list[at]!.status === condition.status
-  const next = { ...condition, lastTransitionTime: same ? (list[at]!.lastTransitionTime ?? now) : now }
-  if (at < 0) list.push(next)
-  else list[at] = next
-  return { ...status, conditions: list }
+  const conditions = (status?.conditions ?? []) as Condition[]
+  return { ...status, conditions: setCondition(conditions, { ...condition, lastTransitionTime: now }) }
 }
 
 /** Gives conditions without times the time of now; the time of transition is kept with the condition's status. */

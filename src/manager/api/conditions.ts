@@ -1,5 +1,6 @@
 /** Conditions of objects that a manager writes on. */
 import { timestamp } from '../../machinery/codec/times.ts'
+import { setCondition } from '../../machinery/conditions.ts'
 
 interface Condition {
   readonly type: string
@@ -16,11 +17,10 @@ export function withConditions<C extends Condition>(
   told: readonly (readonly [type: C['type'], status: C['status'], reason: string, message: string])[],
   { now, generation }: { readonly now: number; readonly generation: number },
 ): readonly C[] {
-  const all = new Map(before.map((one) => [one.type, one]))
+  const lastTransitionTime = timestamp(now)
+  let all = before
   for (const [type, status, reason, message] of told) {
-    const old = all.get(type)
-    const lastTransitionTime = old?.status === status ? old.lastTransitionTime : timestamp(now)
-    all.set(type, { type, status, reason, message, lastTransitionTime, observedGeneration: generation } as C)
+    all = setCondition(all, { type, status, reason, message, lastTransitionTime, observedGeneration: generation } as C)
   }
-  return [...all.values()]
+  return all
 }
