@@ -1,4 +1,5 @@
-/** Records Kubernetes events on objects: counted when they repeat, limited, and never in the way of the work. */
+/** Records Kubernetes Events. Repeats are counted in one Event, each object is rate-limited, and callers never wait. */
+import { timestamp } from '../machinery/codec/times.ts'
 import { randomSuffix } from '../machinery/names.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { isReason } from '../machinery/status.ts'
@@ -13,71 +14,101 @@ export interface EventText {
 }
 
 export interface EventRecorder {
-  /** Says something about an object. Returns at once, never throws. */
+  /** Queues an event about the object. Returns immediately and never throws. */
   record(object: KubeObject, event: EventText): void
   /** Resolves when everything recorded so far is written or dropped. */
   flush(): Promise<void>
 }
 
 export interface EventRecorderOptions {
-  /** Who speaks: `tenantry-manager`. */
+  /** The reporting component, such as `tenantry-manager`. */
   readonly component: string
-  /** Events that wait to be written, at most; more are dropped. @default 1000 */
+  /** The type of the involved objects, for objects from informers, which may lack it. @default the object's own */
+  readonly regarding?: { readonly apiVersion: string; readonly kind: string }
+  /** The maximum number of queued events. Further events are dropped. @default 1000 */
   readonly pending?: number
-  /** Milliseconds since 1970. @default Date.now */
+  /** The number of events that are written together, so that they share a commit on the server. @default 32 */
+  readonly batchSize?: number
+  /** The number of events and objects that are remembered for counting and rate limiting. @default 4096 */
+  readonly cacheSize?: number
+  /** A repeat within this time increments the existing Event's count. @default 10 minutes */
+  readonly repeatWindowMs?: number
+  /** Beyond this number of different messages for one object and reason, they share one Event. @default no limit */
+  readonly combineAfter?: number
+  /** Returns the name of a new Event. @default the object's name, the time and a random suffix */
+  readonly nameEvent?: (objectName: string, now: number) => string
+  /** Returns milliseconds since the epoch. @default Date.now */
   readonly now?: () => number
-  /** Numbers in [0, 1). @default Math.random */
+  /** The clock of the rate limit, in milliseconds. @default `now` */
+  readonly steady?: () => number
+  /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number
-  /** Hears of events that could not be written. @default nothing */
+  /** Called when an event could not be written. @default the error is ignored */
   readonly onError?: (error: unknown) => void
 }
 
-/** Seen again within this time, an event counts up; in milliseconds. */
-const MEMORY = 10 * 60 * 1000
-const MAX_REMEMBERED = 4096
-const MAX_MESSAGE = 1024
-/** Written at the same time, so that they share a commit of the server. */
-const TOGETHER = 32
-/** Each object may have so many different events at once, and one more each `REFILL` milliseconds. */
+const MAX_MESSAGE_LENGTH = 1024
+/** Each object has a token bucket of this size, which gains one token every `REFILL_INTERVAL_MS`. */
 const BURST = 25
-const REFILL = 5 * 60 * 1000
+const REFILL_INTERVAL_MS = 5 * 60_000
 
-interface Remembered {
+interface WrittenEvent {
   readonly namespace: string
   readonly name: string
   count: number
   last: number
 }
 
-interface Waiting {
+interface QueuedEvent {
   readonly object: KubeObject
-  readonly event: EventText
+  event: EventText
+  /** Whether the Event stands for several messages and shows the latest. */
+  readonly isCombined: boolean
   count: number
+}
+
+interface ObjectBudget {
+  tokens: number
+  refilledAt: number
+  /** The number of different messages per reason. */
+  readonly messages: Map<string, number>
 }
 
 class Recorder implements EventRecorder {
   readonly #client: Pick<Client, 'create' | 'patch'>
-  readonly #options: Required<EventRecorderOptions>
-  readonly #waiting = new Map<string, Waiting>()
-  readonly #written = new Map<string, Remembered>()
-  readonly #budgets = new Map<string, { left: number; at: number }>()
+  readonly #options: EventRecorderOptions
+  readonly #queue = new Map<string, QueuedEvent>()
+  readonly #written = new Map<string, WrittenEvent>()
+  readonly #budgets = new Map<string, ObjectBudget>()
   #work: Promise<void> | undefined
 
   constructor(client: Pick<Client, 'create' | 'patch'>, options: EventRecorderOptions) {
     this.#client = client
-    this.#options = { pending: 1000, now: Date.now, random: Math.random, onError: () => {}, ...options }
+    this.#options = options
   }
 
-  record(object: KubeObject, event: EventText): void {
+  record(object: KubeObject, text: EventText): void {
+    const { pending = 1000, combineAfter = Infinity } = this.#options
     const { uid = '', namespace = '', name = '' } = object.metadata
-    const key = JSON.stringify([uid, namespace, name, event.type, event.reason, event.message])
-    const same = this.#waiting.get(key)
-    if (same !== undefined) {
-      same.count++
+    const objectKey = `${uid}/${namespace}/${name}`
+    const reasonKey = `${objectKey}/${text.type}/${text.reason}`
+    const messageKey = `${reasonKey}/${text.message}`
+    const budget = this.#refill(objectKey)
+    const messages = budget.messages.get(text.reason) ?? 0
+    const isCombined = messages >= combineAfter && !this.#queue.has(messageKey) && !this.#written.has(messageKey)
+    const key = isCombined ? reasonKey : messageKey
+    const event = isCombined ? { ...text, message: `(combined from similar events): ${text.message}` } : text
+    const queued = this.#queue.get(key)
+    // A repeat of a queued event causes no request, so it needs no token.
+    if (queued !== undefined) {
+      queued.event = event
+      queued.count++
       return
     }
-    if (this.#waiting.size >= this.#options.pending || !this.#allowed(`${uid}/${namespace}/${name}`)) return
-    this.#waiting.set(key, { object, event, count: 1 })
+    if (this.#queue.size >= pending || budget.tokens < 1) return
+    budget.tokens--
+    if (!this.#written.has(key)) budget.messages.set(text.reason, messages + 1)
+    this.#queue.set(key, { object, event, isCombined, count: 1 })
     this.#work ??= this.#run()
   }
 
@@ -85,33 +116,53 @@ class Recorder implements EventRecorder {
     await this.#work
   }
 
-  /** A bucket of events for each object. */
-  #allowed(key: string): boolean {
-    const now = this.#options.now()
-    const { left, at } = this.#budgets.get(key) ?? { left: BURST, at: now }
-    const filled = Math.min(BURST, left + (now - at) / REFILL)
-    remember(this.#budgets, key, { left: Math.max(0, filled - 1), at: now })
-    return filled >= 1
+  #now(): number {
+    return this.#options.now?.() ?? Date.now()
+  }
+
+  #refill(objectKey: string): ObjectBudget {
+    const now = this.#options.steady?.() ?? this.#now()
+    const budget = this.#budgets.get(objectKey) ?? {
+      tokens: BURST,
+      refilledAt: now,
+      messages: new Map<string, number>(),
+    }
+    budget.tokens = Math.min(BURST, budget.tokens + (now - budget.refilledAt) / REFILL_INTERVAL_MS)
+    budget.refilledAt = now
+    this.#remember(this.#budgets, objectKey, budget)
+    return budget
+  }
+
+  /** Stores the entry as the newest, and evicts the oldest if the cache is full. */
+  #remember<V>(cache: Map<string, V>, key: string, value: V): void {
+    cache.delete(key)
+    cache.set(key, value)
+    if (cache.size > (this.#options.cacheSize ?? 4096)) cache.delete(cache.keys().next().value!)
   }
 
   async #run(): Promise<void> {
-    // Give what happens in the same moment the chance to be counted together.
+    const { batchSize = 32, onError = () => {} } = this.#options
+    // Events that are recorded in the same tick are counted together.
     await Promise.resolve()
-    while (this.#waiting.size > 0) {
-      const together = [...this.#waiting.entries().take(TOGETHER)]
-      for (const [key] of together) this.#waiting.delete(key)
-      await Promise.all(together.map(([key, one]) => this.#write(key, one).catch(this.#options.onError)))
+    while (this.#queue.size > 0) {
+      const batch = [...this.#queue.entries().take(batchSize)]
+      for (const [key] of batch) this.#queue.delete(key)
+      await Promise.all(batch.map(([key, queued]) => this.#write(key, queued).catch(onError)))
     }
     this.#work = undefined
   }
 
-  async #write(key: string, { object, event, count }: Waiting): Promise<void> {
-    const now = this.#options.now()
+  async #write(key: string, { object, event, isCombined, count }: QueuedEvent): Promise<void> {
+    const now = this.#now()
     const before = this.#written.get(key)
-    if (before !== undefined && now - before.last < MEMORY) {
+    if (before !== undefined && now - before.last < (this.#options.repeatWindowMs ?? 10 * 60_000)) {
       before.count += count
       before.last = now
-      const body = { count: before.count, lastTimestamp: stamp(now) }
+      const body = {
+        count: before.count,
+        ...(isCombined && { message: event.message.slice(0, MAX_MESSAGE_LENGTH) }),
+        lastTimestamp: timestamp(now),
+      }
       try {
         await this.#client.patch(
           resources.events,
@@ -121,35 +172,35 @@ class Recorder implements EventRecorder {
         )
         return
       } catch (error) {
-        // It expired: begin again.
+        // The Event has expired, so a new one is created.
         if (!isReason(error, 'NotFound')) throw error
       }
     }
-    const made = this.#eventOf(object, event, count, now)
-    const { name = '', namespace = '' } = made.metadata
-    remember(this.#written, key, { name, namespace, count, last: now })
+    const created = this.#buildEvent(object, event, count, now)
+    const { name = '', namespace = '' } = created.metadata
+    this.#remember(this.#written, key, { name, namespace, count, last: now })
     try {
-      await this.#client.create(resources.events, made, { namespace })
+      await this.#client.create(resources.events, created, { namespace })
     } catch (error) {
       this.#written.delete(key)
-      // The namespace is going away, and with it the object.
+      // The namespace is being deleted, and the object with it.
       if (!isReason(error, 'NotFound') && !isReason(error, 'Forbidden')) throw error
     }
   }
 
-  #eventOf(object: KubeObject, { type, reason, message }: EventText, count: number, now: number): KubeObject {
+  #buildEvent(object: KubeObject, { type, reason, message }: EventText, count: number, now: number): KubeObject {
     const { name = '', namespace = '', uid, resourceVersion } = object.metadata
-    const { component, random } = this.#options
+    const { component, regarding = object, nameEvent, random = Math.random } = this.#options
     // Events of cluster-scoped objects live in `default`.
-    const home = namespace === '' ? 'default' : namespace
-    const suffix = `${now.toString(16)}${randomSuffix(5, random)}`
+    const eventNamespace = namespace === '' ? 'default' : namespace
+    const eventName = nameEvent?.(name, now) ?? `${name.slice(0, 200)}.${now.toString(16)}${randomSuffix(5, random)}`
     return {
       apiVersion: 'v1',
       kind: 'Event',
-      metadata: { name: `${name.slice(0, 200)}.${suffix}`, namespace: home },
+      metadata: { name: eventName, namespace: eventNamespace },
       involvedObject: {
-        apiVersion: object.apiVersion,
-        kind: object.kind,
+        apiVersion: regarding.apiVersion,
+        kind: regarding.kind,
         name,
         ...(namespace === '' ? {} : { namespace }),
         ...(uid === undefined ? {} : { uid }),
@@ -157,24 +208,15 @@ class Recorder implements EventRecorder {
       },
       type,
       reason,
-      message: message.slice(0, MAX_MESSAGE),
+      message: message.slice(0, MAX_MESSAGE_LENGTH),
       source: { component },
       reportingComponent: component,
       reportingInstance: '',
-      firstTimestamp: stamp(now),
-      lastTimestamp: stamp(now),
+      firstTimestamp: timestamp(now),
+      lastTimestamp: timestamp(now),
       count,
     }
   }
-}
-
-const stamp = (milliseconds: number): string => new Date(milliseconds).toISOString().replace(/\.\d+Z$/, 'Z')
-
-/** Sets an entry as the newest, and forgets the oldest when there are too many. */
-function remember<V>(map: Map<string, V>, key: string, value: V): void {
-  map.delete(key)
-  map.set(key, value)
-  if (map.size > MAX_REMEMBERED) map.delete(map.keys().next().value!)
 }
 
 export function createEventRecorder(

@@ -1,4 +1,9 @@
-/** Writes the syncer's events into a virtual cluster. An event about a blocked object is also written on its top-level owner. */
+/**
+ * Writes the syncer's events into a virtual cluster. An event about a blocked object is also written on its top-level owner.
+ *
+ * Unlike client/events.ts, this recorder names an Event after its content and lets the API server detect repeats. It
+ * therefore keeps no cache of Events per tenant, and a restart creates no duplicates.
+ */
 import type { Clock } from '../../../client/clock.ts'
 import type { Client } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
