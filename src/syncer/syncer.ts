@@ -7,16 +7,14 @@ import { resources } from '../client/resources.ts'
 import { Stretches } from '../client/stretches.ts'
 import type { KubeObject, StringMap } from '../machinery/object.ts'
 import { isReason } from '../machinery/status.ts'
-import type { Complaint } from './engine/warning-events.ts'
+import type { Complain, Complaint } from './engine/warning-events.ts'
 import type { Tenant } from './types.ts'
-import { Down, type Complain } from './engine/to-host.ts'
+import { Down } from './engine/to-host.ts'
 import { HostWatch } from './engine/host-watch.ts'
 import { Host } from './host/host.ts'
 import { annotations, identityOf, labels } from './identity.ts'
-import { PodDepartures } from './resources/pod/departure.ts'
-import { checkScaleUp } from './resources/pod/affinity.ts'
 import { Limiter } from './throttle/concurrency-limiter.ts'
-import { Network } from './engine/host-context.ts'
+import { Network } from './lifecycle/host-context.ts'
 import { Namespaces } from './host/namespaces.ts'
 import { isSimulated } from '../controllers/simulation/annotations.ts'
 import { isSimulatedAt, mayBeSimulated } from '../controllers/simulation/network.ts'
@@ -41,6 +39,10 @@ import type { Projected } from './resources/projected/projected.ts'
 import { Tokens } from './resources/projected/tokens.ts'
 import { Trust } from './resources/projected/trust-bundles.ts'
 import { Up } from './engine/to-tenant.ts'
+import type { HookContext, HooksOf } from './lifecycle/hooks.ts'
+import { LegacyPods } from './lifecycle/pod/legacy-pods.ts'
+import { withdrawPods } from './lifecycle/pod/shutdown.ts'
+import { createHooks } from './lifecycle/registry.ts'
 
 export interface SyncerOptions {
   readonly host: Client
@@ -81,6 +83,7 @@ export class Syncer {
   readonly #host: Host
   readonly #network: Network
   readonly #namespaces: Namespaces
+  readonly #hooksOf: HooksOf
   readonly #down: Down
   readonly #up: Up
   readonly #retention: Retention
@@ -132,15 +135,40 @@ export class Syncer {
       certificates: new Certificates(host, this.#clock, complain),
     }
     const sessions = this.#sessions
-    const purges = new Purges(host)
-    const departures = new PodDepartures(now)
+    const namespaces = new Namespaces(host, steady)
+    const context: HookContext = {
+      host,
+      namespaces,
+      queues,
+      sessions,
+      now,
+      steady,
+      recordWarning: (...about) => this.#complain(...about),
+      sync: (...key) => this.#down.sync(...key),
+      getPending: ({ tenant }, kind, namespace, name) => this.#pending.get(tenant.uid, `${kind}/${namespace}/${name}`),
+    }
+    const legacyPods = new LegacyPods(context)
+    this.#nodes = new NodeWriter(host)
+    this.#retention = new Retention({ host, namespaces, queues, sessions, complain })
+    this.#ranges = new Ranges(options.host, () => {
+      for (const session of sessions.values()) queues.ranges(session)
+    })
+    const writer = new ServiceWriter(host, legacyPods, namespaces, steady)
+    this.#requests = new ServiceRequests({ writer, ranges: this.#ranges, queues, sessions, steady })
+    const hooksOf = createHooks(context, {
+      legacyPods,
+      nodes: this.#nodes,
+      requests: this.#requests,
+      retention: this.#retention,
+    })
+    const purges = new Purges(host, hooksOf)
     const onChange = (object: KubeObject, gone: boolean): void => {
       purges.changed(object)
       if (!gone) return
       this.#namespaces.gone(object)
       this.#down.gone(object)
     }
-    const watch = new HostWatch({ client: options.host, host, projected, queues, sessions, departures, onChange })
+    const watch = new HostWatch({ client: options.host, host, projected, queues, sessions, hooksOf, onChange })
     const onError = (error: unknown): void => options.onError?.('a scan ended early', { error: String(error) })
     this.#host = host
     this.#network = new Network({
@@ -154,35 +182,21 @@ export class Syncer {
       warn: (message) => options.onError?.(message, {}),
       steady,
     })
-    this.#namespaces = new Namespaces(host, steady)
+    this.#namespaces = namespaces
+    this.#hooksOf = hooksOf
     this.#queues = queues
     this.#projected = projected
     this.#purges = purges
     this.#watch = watch
-    this.#scan = new Scan({ host, network: this.#network, watch, projected, queues, sessions, onError })
-    this.#retention = new Retention({ host, namespaces: this.#namespaces, queues, sessions, complain })
+    this.#scan = new Scan({ host, hooksOf, network: this.#network, watch, projected, queues, sessions, onError })
     this.#down = new Down({
       host,
-      retention: this.#retention,
-      namespaces: this.#namespaces,
-      departures,
+      namespaces,
+      hooksOf,
       complain,
-      left: (session, key) => queues.left(session, key),
-      again: (session, kind, namespace, name, delay) => {
-        if (delay === undefined) queues.edited(session, kind, namespace, name)
-        else queues.later('down', { what: 'object', session, kind, namespace, name }, delay)
-      },
-      pending: ({ tenant }, kind, namespace, name) => this.#pending.get(tenant.uid, `${kind}/${namespace}/${name}`),
-      steady,
       look: ({ tenant }, addresses) => this.#network.find(tenant, addresses),
     })
-    this.#nodes = new NodeWriter(host)
-    this.#up = new Up(host, this.#nodes, departures, complain)
-    this.#ranges = new Ranges(options.host, () => {
-      for (const session of sessions.values()) queues.ranges(session)
-    })
-    const writer = new ServiceWriter(host, this.#down, this.#namespaces, steady)
-    this.#requests = new ServiceRequests({ writer, ranges: this.#ranges, queues, sessions, steady })
+    this.#up = new Up(host, hooksOf, complain)
   }
 
   /** Fills the host caches and starts the workers. */
@@ -321,7 +335,7 @@ export class Syncer {
 
   /** Deletes the unfinished host pods of a removed cluster. Returns those that are still terminating. */
   withdraw(uid: string): Promise<readonly KubeObject[]> {
-    return this.#purges.withdraw(uid)
+    return withdrawPods(this.#host, uid)
   }
 
   /** Looks at everything once more: what an event should have told and did not. */
@@ -458,17 +472,16 @@ export class Syncer {
   async #do(direction: Direction, work: Work): Promise<Outcome | void> {
     const { session } = work
     switch (work.what) {
-      case 'object':
-        if (work.kind === 'Service') {
-          const pause = this.#requests.pause(session, work.namespace, work.name)
-          if (Number.isFinite(pause) && pause > 0) this.#queues.later(direction, work, pause)
-          if (pause > 0) return
-        }
+      case 'object': {
+        const delay = this.#hooksOf(work.kind).getSyncDelay?.(session, work.namespace, work.name) ?? 0
+        if (Number.isFinite(delay) && delay > 0) this.#queues.later(direction, work, delay)
+        if (delay > 0) return
         if (direction === 'down') return this.#down.sync(session, work.kind, work.namespace, work.name)
         if ((await this.#up.sync(session, work.kind, work.namespace, work.name)) === 'down') {
           this.#queues.object('down', session, work.kind, work.namespace, work.name)
         }
         return
+      }
       case 'ranges':
         return syncRanges(session.tenant.client, this.#ranges.known)
       case 'classes':
@@ -498,17 +511,8 @@ export class Syncer {
           this.#namespaces.ensure(session, namespace),
         )
       case 'event':
-        if (work.kind === 'Pod' && work.event['reason'] === 'FailedScheduling')
-          await this.#checkScaleUp(session, work.about)
         return this.#up.syncEvent(session, work.event, work.about, work.kind)
     }
-  }
-
-  async #checkScaleUp(session: Session, hostPod: KubeObject): Promise<void> {
-    const { namespace, name } = identityOf(hostPod)!
-    const pod = session.get('Pod', namespace, name)
-    const warning = pod && checkScaleUp(pod, session)
-    if (warning !== undefined) await this.#complain(session, pod!, 'NotCarried', warning)
   }
 
   #hostNameOf(work: TrackedWork): string | undefined {
@@ -521,7 +525,7 @@ export class Syncer {
   async #report(work: TrackedWork, blocker: Blocker, repeated: boolean): Promise<void> {
     const { client, uid } = work.session.tenant
     try {
-      for (const { object, reason, message } of findSubjects(this.#host, work, blocker))
+      for (const { object, reason, message } of findSubjects(this.#host, this.#hooksOf, work, blocker))
         await this.#recorder.record(client, object, reason, message, !repeated)
     } catch (error) {
       this.#options.onError?.('event was not written', { tenant: uid, error: String(error) })

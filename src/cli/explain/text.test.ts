@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../machinery/object.ts'
-import { translated } from '../../syncer/engine/to-host.ts'
+import { translated } from '../../syncer/resources/translation.ts'
 import { explanationOf, type Known } from '../../syncer/explain/explanation.ts'
 import { tenantPod, tenantView, type ViewOptions } from '../../syncer/fixture.ts'
 import { descriptors, type SyncedKind } from '../../syncer/resources/registry.ts'

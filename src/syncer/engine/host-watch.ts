@@ -1,24 +1,20 @@
 /** What happens on the host, and which work it makes for whom. */
-import type { Client, InformerEvent } from '../../client/contract.ts'
+import type { Client } from '../../client/contract.ts'
 import { follow } from '../../client/follow.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { isFormer } from '../translate/last-applied.ts'
-import { formerReferences, type Host } from '../host/host.ts'
+import type { Host } from '../host/host.ts'
 import { annotations, identityOf } from '../identity.ts'
 import { extendedOf } from '../from-host/nodes/resources.ts'
 import { isNews } from '../from-host/nodes/mirrored-node.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import type { Queues } from './queues.ts'
-import { podAddresses } from '../policy/endpoint-addresses.ts'
 import { sameBody } from '../tenant/changes.ts'
 import type { Session } from '../tenant/session.ts'
-import { TOLERANT } from '../tenant/view.ts'
 import { madeFor } from '../from-host/generated-secrets.ts'
 import { isProjected, makeAgain, type Projected } from '../resources/projected/projected.ts'
-import type { PodDepartures } from '../resources/pod/departure.ts'
-import { lookedAt } from '../throttle/pending-pods.ts'
+import type { HooksOf } from '../lifecycle/hooks.ts'
 
 export interface HostWatchOptions {
   readonly client: Client
@@ -27,7 +23,7 @@ export interface HostWatchOptions {
   readonly queues: Queues
   /** By tenant. */
   readonly sessions: ReadonlyMap<string, Session>
-  readonly departures: PodDepartures
+  readonly hooksOf: HooksOf
   /** Called with an object of ours that has come or gone. */
   readonly onChange: (object: KubeObject, gone: boolean) => void
 }
@@ -96,75 +92,26 @@ export class HostWatch {
       if (lost) queues.namespace(session, namespace)
       return
     }
-    if (kind === 'Pod' && (lost || lookedAt(object))) queues.left(session, `${namespace}/${name}`)
-    if (kind === 'Pod' && lost && isFormer(object)) this.#release(session, object)
-    if ((kind === 'Service' || kind === 'Gateway') && lost) this.#dependents(session, kind, namespace, name)
+    this.#options.hooksOf(kind).onHostChange?.(session, object, identity!, lost)
     if (session.kinds.of(kind).toTenant !== undefined) queues.object('up', session, kind, namespace, name)
     if (!lost) return
     queues.object('down', session, kind, namespace, name)
     queues.namespace(session, namespace)
   }
 
-  /** What leads to a Service or Gateway looks for its name on the host. */
-  #dependents(session: Session, kind: 'Service' | 'Gateway', namespace: string, name: string): void {
-    session.caches.dependents(kind, namespace, name, (one, { metadata }) =>
-      this.#options.queues.object('down', session, one, metadata.namespace!, metadata.name!),
-    )
-  }
-
-  #appeared(kind: 'Service' | 'Gateway', object: KubeObject): void {
-    const identity = identityOf(object)
-    const session = identity && this.#options.sessions.get(identity.tenant)
-    if (session !== undefined) this.#dependents(session, kind, identity!.namespace, identity!.name)
-  }
-
-  /** An address is another pod's now: who may lead to it is another one. */
-  #watchAddresses(event: InformerEvent): void {
-    const now = event.type === 'delete' ? [] : podAddresses(event.object)
-    const before = event.type === 'add' ? [] : podAddresses(event.type === 'update' ? event.old : event.object)
-    if (equalJson(now, before)) return
-    const { host, queues, sessions } = this.#options
-    const look = (session: Session | undefined, namespace: string, name: string): void => {
-      if (session !== undefined) queues.object('down', session, 'EndpointSlice', namespace, name)
-    }
-    const own = sessions.get(identityOf(event.object)?.tenant ?? '')
-    for (const address of new Set([...now, ...before])) {
-      for (const { metadata } of own?.caches.endpointsAt(address) ?? []) look(own, metadata.namespace!, metadata.name!)
-      for (const slice of host.endpointsAt(address)) {
-        const { tenant, namespace, name } = identityOf(slice) ?? { tenant: '', namespace: '', name: '' }
-        look(sessions.get(tenant), namespace, name)
-      }
-    }
-  }
-
-  /** What had a readable name for the sake of a pod of the first form may not need it any more. */
-  #release(session: Session, pod: KubeObject): void {
-    const { host, queues } = this.#options
-    for (const reference of formerReferences(pod)) {
-      const [kind, namespace, name] = reference.split('/') as ['ConfigMap' | 'Secret', string, string]
-      const identity = identityOf(host.informers[kind].get(namespace, name) ?? { metadata: {} })
-      if (identity !== undefined) queues.object('down', session, kind, identity.namespace, identity.name)
-    }
-  }
-
-  #rememberDeparture(pod: KubeObject): void {
-    const session = this.#options.sessions.get(identityOf(pod)?.tenant ?? '')
-    if (session !== undefined) this.#options.departures.remember(session, pod)
-  }
-
   #watch(kind: SyncedKind): void {
     const { host, projected, queues, sessions, onChange } = this.#options
+    const hooks = this.#options.hooksOf(kind)
     this.#stops.push(
       host.informers[kind].onEvent((event) => {
-        if (kind === 'Pod' && event.type === 'delete') this.#rememberDeparture(event.object)
+        if (event.type === 'delete') hooks.onHostDeleted?.(event.object)
         this.changed(kind, event.object, event.type === 'delete')
-        if (kind === 'Pod') this.#watchAddresses(event)
-        if ((kind === 'Service' || kind === 'Gateway') && event.type === 'add') this.#appeared(kind, event.object)
+        hooks.afterHostEvent?.(event)
         if (event.type !== 'update') onChange(event.object, event.type === 'delete')
         if (event.type === 'delete') return
         this.#tellEarly(event.object)
         const wrote = event.type === 'add' || rewritten(event.old, event.object)
-        if (!wrote && !edited(event.old, event.object)) return
+        if (!wrote && (hooks.ignoresHostEdits === true || !edited(event.old, event.object))) return
         const identity = identityOf(event.object)
         const session = identity && sessions.get(identity.tenant)
         if (session === undefined) return
@@ -193,7 +140,7 @@ export class HostWatch {
     this.#stops.push(
       host.nodes.onEvent((event) => {
         const name = event.object.metadata.name!
-        this.#watchTaints(event)
+        for (const kind of host.kinds.all) this.#options.hooksOf(kind).onHostNodeEvent?.(event)
         if (event.type === 'update' && !isNews(event.old, event.object)) return
         const before = event.type === 'update' ? extendedOf(event.old) : []
         const isOther = !equalJson(before, event.type === 'delete' ? [] : extendedOf(event.object))
@@ -204,17 +151,6 @@ export class HostWatch {
         }
       }),
     )
-  }
-
-  /** Who tolerates all taints tolerates a new one, too; the host's pod says each by its name. */
-  #watchTaints(event: InformerEvent): void {
-    const { queues, sessions } = this.#options
-    const taints = event.object['spec']?.taints ?? []
-    const before = event.type === 'update' ? (event.old['spec']?.taints ?? []) : []
-    if (event.type === 'delete' || taints.length === 0 || equalJson(taints, before)) return
-    for (const session of sessions.values())
-      for (const { metadata } of session.informers.Pod.byIndex(TOLERANT, 'yes'))
-        queues.object('down', session, 'Pod', metadata.namespace!, metadata.name!)
   }
 
   #watchEvents(): void {
@@ -260,6 +196,6 @@ function rewritten(old: KubeObject, now: KubeObject): boolean {
 
 /** Whether somebody else changed what the tenant alone decides, or the marks by which an object is known. */
 function edited(old: KubeObject, now: KubeObject): boolean {
-  if (now.metadata.deletionTimestamp !== undefined || now.kind === 'Pod') return false
+  if (now.metadata.deletionTimestamp !== undefined) return false
   return appliedTo(now) !== appliedTo(old) || !sameBody(old, now)
 }

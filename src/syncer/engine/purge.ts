@@ -2,29 +2,28 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
-import type { Pod } from '../../controllers/objects.ts'
-import { isTerminal } from '../../controllers/pods.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isHollow } from '../host/namespace-termination.ts'
 import type { Host } from '../host/host.ts'
 import { labels } from '../identity.ts'
 import type { SyncedKind } from '../resources/registry.ts'
+import type { HooksOf } from '../lifecycle/hooks.ts'
 
 /** Milliseconds before the host is asked again while the caches do not show yet what it has, at first. */
 const BEHIND = 100
-/** A tenant cannot delay the pause or deletion of its cluster for longer than this. */
-const MAX_GRACE_SECONDS = 600
 
 type Kind = SyncedKind | 'Namespace' | 'ServiceAccount'
 type ObjectsOf = (kind: Kind) => readonly KubeObject[]
 
 export class Purges {
   readonly #host: Host
+  readonly #hooksOf: HooksOf
   readonly #all: readonly Kind[]
   /** Called when something of a cluster has come to the host, or gone from it. */
   readonly #waiting = new Map<string, () => void>()
 
-  constructor(host: Host) {
+  constructor(host: Host, hooksOf: HooksOf) {
+    this.#hooksOf = hooksOf
     this.#host = host
     this.#all = ['Namespace', ...host.kinds.all, 'ServiceAccount']
   }
@@ -60,27 +59,6 @@ export class Purges {
     }
   }
 
-  /**
-   * Deletes the unfinished pods of a cluster from the host, and returns those that the host still listed. Finished pods stay:
-   * they use no resources, and they hold the tenant's logs.
-   */
-  async withdraw(uid: string): Promise<readonly KubeObject[]> {
-    await this.#host.settled(uid)
-    const listed = await this.#host.left(resources.pods, uid)
-    const pods = listed.filter((pod) => !isTerminal(pod) || pod.metadata.deletionTimestamp !== undefined)
-    await Promise.all(pods.filter(needsDeletion).map((pod) => this.#deletePod(pod)))
-    return pods
-  }
-
-  #deletePod(pod: KubeObject): Promise<void> {
-    const wanted = pod.metadata.deletionGracePeriodSeconds ?? (pod as Pod).spec.terminationGracePeriodSeconds ?? 0
-    return this.#host.delete(
-      resources.pods,
-      pod,
-      wanted > MAX_GRACE_SECONDS ? { gracePeriodSeconds: MAX_GRACE_SECONDS } : {},
-    )
-  }
-
   #resource(kind: Kind): Resource {
     if (kind === 'Namespace') return resources.namespaces
     return kind === 'ServiceAccount' ? resources.serviceaccounts : this.#host.resource(kind)
@@ -88,9 +66,8 @@ export class Purges {
 
   async #delete(objectsOf: ObjectsOf, asked: Set<string>): Promise<void> {
     for (const [kind, doomed] of this.#selectDeletions(objectsOf, asked)) {
-      await Promise.all(
-        doomed.map((one) => (kind === 'Pod' ? this.#deletePod(one) : this.#host.delete(this.#resource(kind), one))),
-      )
+      const { gracefulPurge } = this.#hooksOf(kind)
+      await Promise.all(doomed.map((one) => gracefulPurge?.delete(one) ?? this.#host.delete(this.#resource(kind), one)))
       for (const { metadata } of doomed) asked.add(metadata.uid!)
     }
   }
@@ -101,12 +78,14 @@ export class Purges {
    */
   #selectDeletions(objectsOf: ObjectsOf, asked: ReadonlySet<string>): [Kind, KubeObject[]][] {
     const own = new Set(objectsOf('Namespace').map(({ metadata }) => metadata.name!))
-    const withPods = new Set(objectsOf('Pod').map(({ metadata }) => metadata.namespace!))
+    const graceful = this.#all.filter((kind) => this.#hooksOf(kind).gracefulPurge !== undefined)
+    const occupied = new Set(graceful.flatMap((kind) => objectsOf(kind)).map(({ metadata }) => metadata.namespace!))
     const isDue = (kind: Kind, object: KubeObject): boolean => {
       const { uid, name, namespace = '', deletionTimestamp } = object.metadata
       if (asked.has(uid!)) return false
-      if (kind === 'Pod') return needsDeletion(object)
-      return deletionTimestamp === undefined && (kind === 'Namespace' ? !withPods.has(name!) : !own.has(namespace))
+      const { gracefulPurge } = this.#hooksOf(kind)
+      if (gracefulPurge !== undefined) return gracefulPurge.needsDeletion(object)
+      return deletionTimestamp === undefined && (kind === 'Namespace' ? !occupied.has(name!) : !own.has(namespace))
     }
     return this.#all.map((kind) => [kind, objectsOf(kind).filter((object) => isDue(kind, object))])
   }
@@ -154,11 +133,6 @@ export class Purges {
   #unseen(uid: string): boolean {
     return this.#all.every((kind) => this.#host.ofTenant(kind, uid).every((object) => isOver(kind, object)))
   }
-}
-
-/** Whether a pod is not terminating yet, or with a grace period above the limit. */
-function needsDeletion({ metadata }: KubeObject): boolean {
-  return metadata.deletionTimestamp === undefined || (metadata.deletionGracePeriodSeconds ?? 0) > MAX_GRACE_SECONDS
 }
 
 /** Nobody is given a name of a namespace again, so that its empty shell is waited for by nobody. */

@@ -5,6 +5,7 @@ import { tenantView } from '../fixture.ts'
 import { Queues } from './queues.ts'
 import type { Session } from '../tenant/session.ts'
 import { Window } from '../throttle/pending-pods.ts'
+import { releasePendingSlot } from '../lifecycle/pod/pending-slots.ts'
 
 const { tenant } = tenantView()
 
@@ -47,9 +48,9 @@ test('when a pod no longer waits for the scheduler, the next of its tenant is lo
   const one = session()
   one.window.enter('n/first')
   one.window.enter('n/second')
-  queues.left(one, 'n/nobody')
+  releasePendingSlot(queues, one, 'n/nobody')
   assert.equal(queues.of('down').length(), 0)
-  queues.left(one, 'n/first')
+  releasePendingSlot(queues, one, 'n/first')
   const taken = await queues.of('down').take()
   assert.deepEqual([taken?.flow, taken?.key], [tenant.uid, 'Pod/n/second'])
   queues.close()

@@ -165,14 +165,6 @@ export class Queues {
     this.#queues.events.add(uid, `${namespace!}/${name!}`, { what: 'event', session, kind, event, about })
   }
 
-  /** A pod (`namespace/name`) no longer waits for the host's scheduler: another one of its tenant may. */
-  left(session: Session, key: string): void {
-    const next = session.window.leave(key)
-    if (next === undefined) return
-    const slash = next.indexOf('/')
-    this.object('down', session, 'Pod', next.slice(0, slash), next.slice(slash + 1))
-  }
-
   setWeight(uid: string, weight: number): void {
     for (const queue of Object.values(this.#queues)) queue.setWeight(uid, weight)
   }

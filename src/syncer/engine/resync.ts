@@ -8,12 +8,12 @@ import type { Host } from '../host/host.ts'
 import { revisionOf, statesOf, type Revisions } from '../host/pairs.ts'
 import { identityOf } from '../identity.ts'
 import type { SyncedKind } from '../resources/registry.ts'
-import type { Network } from './host-context.ts'
+import type { Network } from '../lifecycle/host-context.ts'
 import type { Queues } from './queues.ts'
 import { givesDefinitions } from '../policy/host-rules.ts'
 import type { Session } from '../tenant/session.ts'
 import { renew, type Projected } from '../resources/projected/projected.ts'
-import { lookedAt } from '../throttle/pending-pods.ts'
+import type { HooksOf } from '../lifecycle/hooks.ts'
 
 /** Milliseconds of a scan in one turn of the event loop: it is in nobody's way. */
 const STRETCH = 0.5
@@ -22,6 +22,7 @@ const BETWEEN = 8
 
 export interface ScanOptions {
   readonly host: Host
+  readonly hooksOf: HooksOf
   readonly network: Network
   readonly watch: HostWatch
   readonly projected: Projected
@@ -67,7 +68,7 @@ export class Scan {
 
   /** One scan, now. */
   async run(): Promise<void> {
-    const { host, network, watch, projected, queues, sessions } = this.#options
+    const { host, hooksOf, network, watch, projected, queues, sessions } = this.#options
     await Promise.all([host.look(), network.look()])
     let looked = 0
     for (const session of sessions.values()) {
@@ -99,11 +100,7 @@ export class Scan {
         session.pairs.set(kind, pairs)
       }
       watch.namespaces(session)
-      for (const key of session.window.open) {
-        const slash = key.indexOf('/')
-        const pod = host.find('Pod', session.tenant, key.slice(0, slash), key.slice(slash + 1))
-        if (pod === undefined || lookedAt(pod)) queues.left(session, key)
-      }
+      for (const kind of host.kinds.all) hooksOf(kind).onResync?.(session)
       renew(projected, queues, session)
       await yieldToOthers()
     }

@@ -1,75 +1,31 @@
 /** Syncs one tenant object to the host. A sync that cannot finish returns a blocker or throws: see pending/tracker.ts. */
 import { hash } from 'node:crypto'
 import { ifThere } from '../../client/errors.ts'
-import { resources } from '../../client/resources.ts'
-import { isTerminal } from '../../controllers/pods.ts'
 import { apiVersionOf, type KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
-import { isApplied, metadataChange, stamp, touchedSince, withoutNotes } from '../translate/last-applied.ts'
-import type { Descriptor, SubresourceChange, TenantView } from '../types.ts'
-import { checkClaimLimits } from '../resources/pod/outdated.ts'
+import { isApplied, metadataChange, touchedSince, withoutNotes } from '../translate/last-applied.ts'
+import type { Descriptor, SubresourceChange } from '../types.ts'
 import { dropped } from '../translate/dropped-fields.ts'
-import { hostName, REFERRED, type Host } from '../host/host.ts'
+import { hostName, type Host } from '../host/host.ts'
 import { annotations, identityOf } from '../identity.ts'
-import type { Complaint } from './warning-events.ts'
-import { isWallPolicy, WALL_POLICIES } from '../resources/network-policy.ts'
-import { wasOnHost } from '../resources/pod/binding.ts'
-import type { PodDepartures } from '../resources/pod/departure.ts'
-import { checkWorkloadIdentity } from '../resources/pod/workload-identity.ts'
-import { kindsOf, type SyncedKind } from '../resources/registry.ts'
-import { keepHostAdditions, recordFields } from '../translate/merge/host-additions.ts'
+import type { Complain } from './warning-events.ts'
+import { REFERRED, type SyncedKind } from '../resources/registry.ts'
+import { keepHostAdditions } from '../translate/merge/host-additions.ts'
 import { findOverwritten } from '../translate/merge/overwritten.ts'
 import type { Namespaces } from '../host/namespaces.ts'
-import {
-  BlockedError,
-  delayed,
-  findDependency,
-  REPLACING,
-  THROTTLED,
-  waitsFor,
-  type Blocker,
-} from './pending/blocker.ts'
-import { decideAboutService, findMissingServices } from './pending/service-order.ts'
-import type { Outcome, Pending } from './pending/tracker.ts'
-import { findStaleAddress } from '../resources/pod/stale-addresses.ts'
+import { BlockedError, REPLACING } from './pending/blocker.ts'
+import type { Outcome } from './pending/tracker.ts'
 import { lacksRestriction } from '../resources/publishing/annotations.ts'
 import type { Session } from '../tenant/session.ts'
-import { isStorageKind } from '../resources/storage/host-storage.ts'
-import type { Retention } from '../resources/storage/retention.ts'
-
-/** Tells the tenant, as an event on its object, why something is not on the host. */
-export type Complain = (session: Session, object: KubeObject, reason: Complaint, message: string) => void
-
-/** One tenant object and one host name that it has, or should have. */
-interface Place {
-  readonly session: Session
-  readonly kind: SyncedKind
-  readonly object: KubeObject
-  readonly hostName: string
-}
-
-export interface Translated {
-  readonly object: KubeObject | undefined
-  /** What the tenant has to know of it. */
-  readonly told: readonly string[]
-  /** Whether what is on the host goes. */
-  readonly absent?: boolean
-}
+import type { HooksOf, SyncTarget } from '../lifecycle/hooks.ts'
+import { findTranslationBlocker } from '../lifecycle/dependencies.ts'
+import { listed, translated, type Translated } from '../resources/translation.ts'
 
 export interface DownOptions {
   readonly host: Host
   readonly namespaces: Namespaces
-  readonly departures: PodDepartures
+  readonly hooksOf: HooksOf
   readonly complain: Complain
-  readonly retention: Retention
-  /** Called when a pod no longer waits for the host: see {@link Window}. */
-  left(session: Session, key: string): void
-  /** Queues another sync after `delay` milliseconds. @default half a second */
-  again(session: Session, kind: SyncedKind, namespace: string, name: string, delay?: number): void
-  /** Returns the state of an object's sync, unless it has succeeded. */
-  pending(session: Session, kind: SyncedKind, namespace: string, name: string): Pending | undefined
-  /** Milliseconds since some moment. */
-  steady(): number
   /** Finds out where addresses are that an object leads to. */
   look(session: Session, addresses: readonly string[]): Promise<void>
 }
@@ -81,8 +37,6 @@ export class Down {
   readonly #complain: Complain
   /** What was written last, or put right of others' changes, by the host object's uid: the same is not written twice. */
   readonly #mended = new Map<string, string>()
-  /** Services that waited for pods of the first form, by the host object's uid. */
-  readonly #waited = new Set<string>()
 
   constructor(options: DownOptions) {
     this.#options = options
@@ -92,16 +46,14 @@ export class Down {
   }
 
   async sync(session: Session, kind: SyncedKind, namespace: string, name: string): Promise<Outcome> {
-    const retention = isStorageKind(kind)
-      ? this.#options.retention.syncOwner(session, kind, namespace, name)
-      : undefined
-    if (retention !== undefined) return retention
+    const hooks = this.#options.hooksOf(kind)
+    const intercepted = hooks.interceptSync?.(session, namespace, name)
+    if (intercepted !== undefined) return intercepted
     const { tenant } = session
     const object = session.get(kind, namespace, name)
     const wanted = object !== undefined && session.wanted(kind, object)
     const places = wanted ? this.#host.places(kind, tenant, namespace, name, object.metadata.uid) : []
-    if (!wanted && kind === 'Pod' && this.#host.find(kind, tenant, namespace, name) === undefined)
-      this.#options.left(session, `${namespace}/${name}`)
+    if (!wanted) hooks.onUnwanted?.(session, namespace, name)
     const both = ([0, 1] as const).map((rank) => hostName(kind, tenant, namespace, name, rank))
     const at = (place: string) => this.#host.at(kind, tenant, namespace, name, place)
     // What is made meanwhile, because the one place is taken, is not in the other one by mistake.
@@ -116,10 +68,10 @@ export class Down {
   }
 
   async #remove(kind: SyncedKind, host: KubeObject): Promise<void> {
-    await this.#host.delete(this.#host.resource(kind), host, kind === 'Pod' ? { gracePeriodSeconds: 0 } : {})
+    await this.#host.delete(this.#host.resource(kind), host, this.#options.hooksOf(kind).removeOptions)
   }
 
-  async #syncPlace(place: Place, host: KubeObject | undefined): Promise<Outcome> {
+  async #syncPlace(place: SyncTarget, host: KubeObject | undefined): Promise<Outcome> {
     const { session, kind, object } = place
     // A new object under an old name: the twin goes first, its deletion brings us back here.
     if (host !== undefined && identityOf(host)!.uid !== object.metadata.uid) {
@@ -128,70 +80,34 @@ export class Down {
     }
     const addresses = session.kinds.of(kind).addresses?.(object) ?? []
     if (addresses.length > 0) await this.#options.look(session, addresses)
+    const hooks = this.#options.hooksOf(kind)
     if (object.metadata.deletionTimestamp !== undefined) {
-      if (kind === 'Pod') await this.#deletePod(session, object, host)
+      if (hooks.onTenantDeleting !== undefined) await hooks.onTenantDeleting(session, object, host)
       return undefined
     }
-    if (host === undefined) return this.#create(place)
+    if (host === undefined) return hooks.aroundCreate?.(place, this.#create) ?? this.#create(place)
     if (host.metadata.deletionTimestamp === undefined) return this.#update(place, host)
-    // A pod that the host deletes is deleted in the virtual cluster too. Any other object is created again afterwards.
-    return kind === 'Pod' ? undefined : REPLACING
+    return hooks.followsHostDeletion === true ? undefined : REPLACING
   }
 
-  /** The host pod ends with the tenant pod's grace; the tenant pod goes when the host pod has gone. */
-  async #deletePod(session: Session, pod: KubeObject, host: KubeObject | undefined): Promise<void> {
-    const grace = pod.metadata.deletionGracePeriodSeconds ?? 0
-    if (host !== undefined) {
-      const under =
-        host.metadata.deletionTimestamp !== undefined && (host.metadata.deletionGracePeriodSeconds ?? 0) <= grace
-      if (!under) await this.#host.delete(resources.pods, host, { gracePeriodSeconds: grace })
-      return
-    }
-    await this.#options.departures.finish(session, pod)
-  }
-
-  async #create(place: Place): Promise<Outcome> {
-    const { session, kind, object } = place
-    // A pod that ran already and has no host pod is over, wherever it went while nobody watched.
-    if (kind === 'Pod' && wasOnHost(object)) {
-      await this.#options.departures.finish(session, object)
-      return undefined
-    }
-    if (kind === 'Pod' && isTerminal(object)) return undefined
-    const key = `${object.metadata.namespace!}/${object.metadata.name!}`
-    if (kind === 'Pod' && !session.window.enter(key)) return THROTTLED
-    let outcome: Outcome
-    try {
-      outcome = await this.#make(place)
-      return outcome
-    } finally {
-      // A pod that is not on the host now is in nobody's way.
-      if (kind === 'Pod' && outcome !== 'created') this.#options.left(session, key)
-    }
-  }
-
-  async #make(place: Place): Promise<Outcome> {
+  readonly #create = async (place: SyncTarget): Promise<Outcome> => {
     const { session, kind, object } = place
     const { namespace = '' } = object.metadata
-    if (kind === 'Pod') await session.nameIt()
+    const hooks = this.#options.hooksOf(kind)
+    if (hooks.beforeTranslate !== undefined) await hooks.beforeTranslate(session)
     const translation = this.#translate(place)
     const { object: desired } = translation
     if (translation.absent === true) await tellLost(session, kind, object)
     if (desired === undefined) return findTranslationBlocker(session, kind, object, translation)
     const missing = this.#host.missing(kind)
     if (missing !== undefined) return { reason: 'NotSynced', message: missing }
-    const unwalled = kind === 'Pod' && session.walls.networkPolicy !== undefined && this.#host.missing('NetworkPolicy')
-    if (typeof unwalled === 'string')
-      return { reason: 'NotSynced', message: `no pod runs without the wall around its network: ${unwalled}` }
-    const awaited = kind === 'Pod' ? this.#awaitServices(session, object) : undefined
-    if (awaited !== undefined) return awaited
+    const blocker = hooks.findCreateBlocker?.(session, object)
+    if (blocker !== undefined) return blocker
     const obstacle = namespace === '' ? undefined : this.#namespaces.obstacle(session, namespace)
     if (obstacle !== undefined) throw new BlockedError({ reason: 'NotSynced', message: obstacle }, undefined)
     desired.metadata.annotations![annotations.revision] = object.metadata.resourceVersion!
-    if (kind === 'Pod') {
-      desired.metadata.ownerReferences = [await this.#namespaces.ensureForPod(session, namespace)]
-      await this.#wall(session, namespace)
-    } else if (namespace !== '') await this.#namespaces.ensure(session, namespace)
+    if (hooks.prepareCreate !== undefined) await hooks.prepareCreate(session, namespace, desired)
+    else if (namespace !== '') await this.#namespaces.ensure(session, namespace)
     if (session.stopped) return undefined
     try {
       await this.#insist(place, desired, async (body) => {
@@ -200,9 +116,7 @@ export class Down {
         if (lost.length > 0) this.#complain(session, object, 'NotCarried', notKept(lost))
         return made
       })
-      if (kind === 'Pod') this.#warnAboutIdentity(session, object)
-      if (object['spec']?.ephemeralContainers !== undefined)
-        this.#options.again(session, kind, namespace, object.metadata.name!)
+      hooks.afterCreate?.(session, object)
       return 'created'
     } catch (error) {
       if (!isReason(error, 'AlreadyExists')) throw error
@@ -210,56 +124,8 @@ export class Down {
     }
   }
 
-  /** The pod is on the host already, so a failed read must not fail its sync. */
-  #warnAboutIdentity(session: Session, pod: KubeObject): void {
-    checkWorkloadIdentity(session.tenant, pod, this.#options.steady()).then(
-      (warning) => warning !== undefined && this.#complain(session, pod, 'NotCarried', warning),
-      () => undefined,
-    )
-  }
-
-  /** Returns a blocker while a new pod waits for an older Service. Records a warning when the pod starts without one. */
-  #awaitServices(session: Session, pod: KubeObject): Blocker | undefined {
-    const services = findMissingServices(this.#host, session, pod)
-    if (services.length === 0) return undefined
-    const { namespace = '', name = '' } = pod.metadata
-    const now = this.#options.steady()
-    const skipped: string[] = []
-    let awaited: string | undefined
-    for (const service of services) {
-      const serviceName = service.metadata.name!
-      const pending = this.#options.pending(session, 'Service', namespace, serviceName)
-      if (pending === undefined && translated(session, 'Service', service).object === undefined) continue
-      const decision = decideAboutService(pending, now)
-      if (decision === 'retry') this.#options.again(session, 'Service', namespace, serviceName, 0)
-      if (decision === 'skip') skipped.push(serviceName)
-      else awaited ??= serviceName
-    }
-    if (awaited !== undefined) {
-      const waited = now - (this.#options.pending(session, 'Pod', namespace, name)?.since ?? now)
-      this.#options.again(session, 'Pod', namespace, name, Math.min(Math.max(waited, MIN_POLL_MS), MAX_POLL_MS))
-      return waitsFor(`Service ${namespace}/${awaited}`)
-    }
-    if (skipped.length > 0 && pod['spec'].enableServiceLinks !== false) {
-      const message = `the pod starts without the environment variables of these Services, which are not on the host: ${listed(skipped)}; see their events, and restart the pod once they are synced`
-      this.#complain(session, pod, 'NotCarried', message)
-    }
-    return undefined
-  }
-
-  /** No pod is anywhere before the wall around its network. */
-  async #wall(session: Session, namespace: string): Promise<void> {
-    if (session.walls.networkPolicy === undefined) return
-    for (const name of Object.keys(WALL_POLICIES)) {
-      if (this.#host.find('NetworkPolicy', session.tenant, namespace, name) !== undefined) continue
-      const outcome = await this.sync(session, 'NetworkPolicy', namespace, name)
-      if (typeof outcome === 'object')
-        throw new BlockedError(delayed(`the pod waits for its network isolation policy: ${outcome.message}`), undefined)
-    }
-  }
-
   /** The place is taken: by our own write that the cache does not show yet, or by somebody else's object. */
-  async #taken(place: Place, desired: KubeObject, error: unknown): Promise<Outcome> {
+  async #taken(place: SyncTarget, desired: KubeObject, error: unknown): Promise<Outcome> {
     const { session, kind, object } = place
     const { name, namespace } = desired.metadata as { name: string; namespace: string }
     const there = await this.#host.client.get(this.#host.resource(kind), name, { namespace })
@@ -273,26 +139,19 @@ export class Down {
     const other = hostName(kind, session.tenant, of, object.metadata.name!, 1)
     const usual = hostName(kind, session.tenant, of, object.metadata.name!, 0)
     // The readable name is another's: there is one that nobody else makes.
-    if (name === usual && other !== usual && !REFERRED.has(kind)) return this.#make({ ...place, hostName: other })
+    if (name === usual && other !== usual && !REFERRED.has(kind)) return this.#create({ ...place, hostName: other })
     const message = `${kind} ${namespace}/${name} on the host is not this object's; it is left alone`
     throw new BlockedError({ reason: 'SyncError', message }, error)
   }
 
-  async #update(place: Place, host: KubeObject): Promise<Outcome> {
+  async #update(place: SyncTarget, host: KubeObject): Promise<Outcome> {
     const { session, kind, object } = place
-    if (kind === 'Pod') {
-      // The tenant has the room of a pod back that is said to have ended: then it ends.
-      if (session.walls.quota !== undefined && isTerminal(object) && !isTerminal(host)) {
-        await this.#remove(kind, host)
-        return undefined
-      }
-      const told = session.outdatedPods.look(object, host, session.walls, session.rules)
-      if (told !== undefined) this.#complain(session, object, 'Outdated', told)
-      const stale = findStaleAddress(object, host, session)
-      if (stale !== undefined) this.#complain(session, object, 'Outdated', stale)
+    const hooks = this.#options.hooksOf(kind)
+    if (hooks.mustRemove?.(session, object, host) === true) {
+      await this.#remove(kind, host)
+      return undefined
     }
-    const exceeded = kind === 'PersistentVolumeClaim' ? checkClaimLimits(object, session.walls) : undefined
-    if (exceeded !== undefined) this.#complain(session, object, 'Outdated', exceeded)
+    hooks.beforeUpdate?.(session, object, host)
     const translation = this.#translate(place, host)
     const { object: desired } = translation
     if (translation.absent === true) await this.#remove(kind, host)
@@ -325,11 +184,10 @@ export class Down {
   }
 
   /** One request for all that the tenant changed. */
-  async #write(place: Place, descriptor: Descriptor, own: KubeObject, host: KubeObject): Promise<void> {
+  async #write(place: SyncTarget, descriptor: Descriptor, own: KubeObject, host: KubeObject): Promise<void> {
     const { session, kind, object } = place
-    // An isolation policy is the syncer's own, and any rule added to it would open the network.
-    const isIsolation = kind === 'NetworkPolicy' && isWallPolicy(object.metadata.name!)
-    const desired = isIsolation ? own : keepHostAdditions(kind, own, host)
+    const hooks = this.#options.hooksOf(kind)
+    const desired = hooks.isGenerated?.(object.metadata.name!) === true ? own : keepHostAdditions(kind, own, host)
     const touched = touchedSince(desired, host)
     const trouble = await this.#writeSubresources(place, descriptor.subresources?.(desired, host, touched) ?? [], host)
     let change = descriptor.change(desired, host, touched)
@@ -337,16 +195,10 @@ export class Down {
       this.#reportOverwritten(place, change.body, host)
       change = undefined
     }
-    if (kind === 'Service' && change !== undefined && (await this.#waits(session, object, host, change.body))) return
-    // Pods get renamed labels before a policy or budget selects by them, so that none is unprotected in between.
-    if (change !== undefined && (kind === 'NetworkPolicy' || kind === 'PodDisruptionBudget'))
-      for (const pod of this.#host.unlabelled(session.tenant.uid).map((one) => identityOf(one)!))
-        await this.sync(session, 'Pod', pod.namespace, pod.name)
-    // Pods of the first form have none.
-    const owner =
-      kind === 'Pod' && host.metadata.ownerReferences?.some((o) => o.controller === true) !== true
-        ? { ownerReferences: [await this.#namespaces.ensureForPod(session, object.metadata.namespace!)] }
-        : undefined
+    if (change !== undefined && hooks.beforePatch !== undefined)
+      if ((await hooks.beforePatch(place, host, change.body)) === 'defer') return
+    const missingOwner = hooks.findMissingOwner?.(session, object, host)
+    const owner = missingOwner === undefined ? undefined : { ownerReferences: [await missingOwner] }
     const all = metadataChange(desired, host, change !== undefined || owner !== undefined)
     // What was not written is not noted as such, and tried again.
     const metadata = trouble === undefined ? all : withoutNotes(all, desired, host)
@@ -370,7 +222,7 @@ export class Down {
 
   /** Answers what went wrong: it keeps nothing else from the host. */
   async #writeSubresources(
-    { session, kind, object }: Place,
+    { session, kind, object }: SyncTarget,
     changes: readonly SubresourceChange[],
     host: KubeObject,
   ): Promise<Error | undefined> {
@@ -391,7 +243,7 @@ export class Down {
 
   /** Writes an object or a patch. What the host refuses of it and it can do without is left out, which the tenant is told. */
   async #insist(
-    place: Place,
+    place: SyncTarget,
     whole: object,
     write: (body: Record<string, unknown>) => Promise<KubeObject>,
   ): Promise<void> {
@@ -409,7 +261,7 @@ export class Down {
     }
   }
 
-  #reportOverwritten({ session, object }: Place, sent: Record<string, unknown>, stored: KubeObject): void {
+  #reportOverwritten({ session, object }: SyncTarget, sent: Record<string, unknown>, stored: KubeObject): void {
     const { labels, annotations: notes } = (sent['metadata'] ?? {}) as KubeObject['metadata']
     const paths = findOverwritten({ ...sent, metadata: { labels, annotations: notes } }, stored)
     if (paths.length === 0) return
@@ -425,39 +277,12 @@ export class Down {
     return false
   }
 
-  /** Whether a Service has to wait until the pods that it selects have the labels that it will select by. */
-  async #waits(
-    session: Session,
-    service: KubeObject,
-    host: KubeObject,
-    body: Record<string, unknown>,
-  ): Promise<boolean> {
-    const { selector } = (body['spec'] ?? {}) as { selector?: unknown }
-    if (selector === undefined || selector === null || this.#waited.has(host.metadata.uid!)) return false
-    if ((await this.relabel(session, service.metadata.namespace!)) === 0) return false
-    this.#waited.add(host.metadata.uid!)
-    this.#options.again(session, 'Service', service.metadata.namespace!, service.metadata.name!)
-    return true
-  }
-
-  /** Gives pods of the first form the labels that others have; they keep their own. Answers how many there were. */
-  async relabel(session: Session, namespace: string): Promise<number> {
-    const { uid, placement } = session.tenant
-    const pods = this.#host
-      .unlabelled(placement.namespace(namespace))
-      .map((pod) => identityOf(pod)!)
-      .filter((pod) => pod.tenant === uid && pod.namespace === namespace)
-    for (const { name } of pods) await this.sync(session, 'Pod', namespace, name)
-    return pods.length
-  }
-
   /** A host object has gone. */
   gone(host: KubeObject): void {
     this.#mended.delete(host.metadata.uid!)
-    this.#waited.delete(host.metadata.uid!)
   }
 
-  #translate({ session, kind, object, hostName: name }: Place, host?: KubeObject): Translated {
+  #translate({ session, kind, object, hostName: name }: SyncTarget, host?: KubeObject): Translated {
     const translation = translated(session, kind, object, host)
     const { object: desired, told } = translation
     if (desired === undefined) return translation
@@ -470,56 +295,9 @@ export class Down {
   }
 }
 
-/** Returns why a translation has no host object, or undefined when the object does not belong on the host. */
-export function findTranslationBlocker(
-  session: Session,
-  kind: SyncedKind,
-  object: KubeObject,
-  { told }: Translated,
-): Blocker | undefined {
-  if (told.length > 0) return { reason: 'NotSynced', message: told.join('; ') }
-  const hasService = (namespace: string, name: string): boolean => session.get('Service', namespace, name) !== undefined
-  return findDependency(session, kind, object, hasService)
-}
-
-/**
- * The host object that a tenant's object should have, if it may have one, and what the tenant has to know of it.
- *
- * @param host what the host has now
- */
-export function translated(view: TenantView, kind: SyncedKind, source: KubeObject, host?: KubeObject): Translated {
-  const descriptor = kindsOf(view.rules).of(kind)
-  const translation = descriptor.toHost(source, view, host)
-  if ('absent' in translation)
-    return { object: undefined, told: translation.absent === undefined ? [] : [translation.absent], absent: true }
-  if ('refused' in translation) return { object: undefined, told: [translation.refused] }
-  const { annotations, told = [] } = translation
-  const { object, missed, overruled } = stamp(descriptor, translation.object, source, view, annotations, host)
-  recordFields(kind, object)
-  const warnings = overruled.length === 0 ? told : [...told, notReplaced(overruled)]
-  // ConfigMaps and Secrets are on the host only to be mounted: no program there needs their annotations or labels.
-  return { object, told: missed.length === 0 || REFERRED.has(kind) ? warnings : [...warnings, notCarried(missed)] }
-}
-
-function listed(items: readonly string[]): string {
-  return items.slice(0, 10).join(', ') + (items.length > 10 ? ` and ${items.length - 10} more` : '')
-}
-
-function notReplaced(keys: readonly string[]): string {
-  return `the host has set these labels and annotations itself, and its values stay there: ${listed(keys)}; use other keys`
-}
-
 function notKept(fields: readonly string[]): string {
   return `the host does not keep these fields, its version of Kubernetes may be too old for them: ${listed(fields)}`
 }
-
-function notCarried(keys: readonly string[]): string {
-  return `programs of the host do not see these annotations and labels, because its operator has not allowed them: ${listed(keys)}`
-}
-
-/** A pod that waits for a Service checks again after as long as it has waited, within these bounds. */
-const MIN_POLL_MS = 10
-const MAX_POLL_MS = 1000
 
 /** What a server says that does not know a subresource. */
 const UNSERVED = /could not find the requested resource/

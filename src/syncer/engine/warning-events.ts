@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import type { KubeObject } from '../../machinery/object.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
+import type { Session } from '../tenant/session.ts'
 
 /** Reasons of its events, with what they mean. docs/reference/conditions-and-events.md is made of it. */
 export const COMPLAINTS = {
@@ -17,6 +18,9 @@ export const COMPLAINTS = {
 } as const
 
 export type Complaint = keyof typeof COMPLAINTS
+
+/** Records an event on a tenant object. */
+export type Complain = (session: Session, object: KubeObject, reason: Complaint, message: string) => void
 
 /** Reasons that keep an object or a change off the host. The object's top-level owner gets these events too. */
 export const BLOCKING_REASONS: ReadonlySet<string> = new Set<Complaint>(['NotSynced', 'SyncDelayed', 'SyncError'])

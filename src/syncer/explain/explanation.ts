@@ -4,7 +4,7 @@
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Descriptor, TenantView } from '../types.ts'
-import type { Translated } from '../engine/to-host.ts'
+import type { Translated } from '../resources/translation.ts'
 import { DOMAIN, identityOf } from '../identity.ts'
 import { toTenantEvent } from '../resources/event.ts'
 import type { SyncedKind } from '../resources/registry.ts'

@@ -20,6 +20,7 @@ import {
   KINDS,
   kindsOf,
   mayGo,
+  REFERRED,
   type Kinds,
   type SyncedKind,
 } from '../resources/registry.ts'
@@ -40,8 +41,6 @@ const BY_ADDRESS = 'address'
 /** Services that have not their own name here, by tenant and its namespace. */
 const RENAMED = 'renamed'
 
-/** Kinds of which only those go to the host that something there refers to. */
-export const REFERRED: ReadonlySet<SyncedKind> = new Set<SyncedKind>(['ConfigMap', 'Secret'])
 /** Kinds that pods and claims refer to by name. */
 const SEALED: ReadonlySet<SyncedKind> = new Set<SyncedKind>([
   ...REFERRED,

@@ -90,3 +90,6 @@ export const mayGo = (kind: SyncedKind, rules: HostRules): boolean => OFFERED[ki
 
 /** What names other objects by classes, host names and grants, which may change without it. */
 export const LED_KINDS = ['Ingress', 'Gateway', 'HTTPRoute', 'GRPCRoute', 'TLSRoute', 'TCPRoute'] as const
+
+/** Kinds of which only those go to the host that something there refers to. */
+export const REFERRED: ReadonlySet<SyncedKind> = new Set<SyncedKind>(['ConfigMap', 'Secret'])

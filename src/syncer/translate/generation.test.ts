@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../machinery/object.ts'
-import { translated } from '../engine/to-host.ts'
+import { translated } from '../resources/translation.ts'
 import { tenantView } from '../fixture.ts'
 import { kindsOf, type SyncedKind } from '../resources/registry.ts'
 

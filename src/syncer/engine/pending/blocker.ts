@@ -3,15 +3,16 @@ import { ConnectionError, ForeignAnswer, isAway } from '../../../client/errors.t
 import type { KubeObject } from '../../../machinery/object.ts'
 import { StatusError } from '../../../machinery/status.ts'
 import type { Complaint } from '../warning-events.ts'
-import type { TenantView } from '../../types.ts'
-import type { SyncedKind } from '../../resources/registry.ts'
-import { endpointSlices } from '../../resources/endpoint-slice.ts'
-import { awaitedResources, waitsForScheduler } from '../../resources/pod/binding.ts'
 
 /** `SyncDelayed` often clears without help, so it is reported after a grace period. The other reasons are reported at once. */
 export interface Blocker {
   readonly reason: Extract<Complaint, 'NotSynced' | 'SyncError' | 'SyncDelayed'>
   readonly message: string
+}
+
+/** A blocker and the tenant object that gets its event. */
+export interface Subject extends Blocker {
+  readonly object: KubeObject
 }
 
 export const delayed = (message: string): Blocker => ({ reason: 'SyncDelayed', message })
@@ -62,57 +63,5 @@ export function describeError(error: unknown, rename: (message: string) => strin
   return delayed(`${what}; the syncer keeps retrying: ${message}`)
 }
 
-/**
- * Names the dependency of an object whose translation is absent without a reason. Returns undefined when the object does not
- * belong on the host, for example because a controller in the virtual cluster serves its class.
- *
- * @param hasService whether the virtual cluster has a Service
- */
-export function findDependency(
-  view: TenantView,
-  kind: SyncedKind,
-  object: KubeObject,
-  hasService: (namespace: string, name: string) => boolean,
-): Blocker | undefined {
-  if (kind === 'Pod') return findPodDependency(view, object)
-  if (kind.endsWith('Route')) return findGateway(view, object)
-  if (kind !== 'EndpointSlice') return undefined
-  const [, namespace = '', name = ''] = endpointSlices.references!(object)[0]?.split('/') ?? []
-  // The virtual cluster's own API server has no copy on the host.
-  if (!hasService(namespace, name) || (namespace === 'default' && name === 'kubernetes')) return undefined
-  return waitsFor(`Service ${namespace}/${name}`)
-}
-
 export const waitsFor = (what: string): Blocker =>
   delayed(`the object waits for ${what}, which is not on the host yet; its events give the reason`)
-
-function findPodDependency(view: TenantView, pod: KubeObject): Blocker {
-  if (waitsForScheduler(pod, view.rules))
-    return delayed(
-      `the pod waits for the scheduler ${pod['spec'].schedulerName}, which has to run in the virtual cluster; start it, or remove spec.schedulerName`,
-    )
-  const awaited = awaitedResources(pod, view)
-  if (awaited.length > 0) {
-    const conditions: readonly KubeObject[] = pod['status']?.conditions ?? []
-    const why = conditions.find(({ type }) => type === 'PodScheduled')?.['message'] as string | undefined
-    const what = `the virtual cluster places it, for ${awaited.join(', ')} of its own`
-    return delayed(why === undefined ? what : `${what}: ${why}`)
-  }
-  const created: readonly KubeObject[] = pod['status']?.resourceClaimStatuses ?? []
-  const template = ((pod['spec'].resourceClaims ?? []) as readonly KubeObject[]).find(
-    (claim) => claim['resourceClaimName'] === undefined && !created.some(({ name }) => name === claim['name']),
-  )?.['resourceClaimTemplateName'] as string | undefined
-  return template === undefined
-    ? delayed('the pod waits for an object that it refers to, which is not on the host yet')
-    : delayed(`the pod waits for a claim from ResourceClaimTemplate ${template}; check that the template exists`)
-}
-
-function findGateway(view: TenantView, route: KubeObject): Blocker | undefined {
-  const parents: readonly { namespace?: string; name: string }[] = route['spec']?.parentRefs ?? []
-  for (const { namespace = route.metadata.namespace!, name } of parents) {
-    const gateway = view.gateway(namespace, name)
-    if (gateway === undefined || view.classOf('GatewayClass', gateway['spec'].gatewayClassName) === 'own') continue
-    if (view.hostName('Gateway', namespace, name) === undefined) return waitsFor(`Gateway ${namespace}/${name}`)
-  }
-  return undefined
-}

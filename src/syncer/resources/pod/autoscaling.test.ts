@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { TenantView } from '../../types.ts'
-import { translated } from '../../engine/to-host.ts'
+import { translated } from '../translation.ts'
 import { tenantView } from '../../fixture.ts'
 
 const PREFIX = 'cluster-autoscaler.kubernetes.io/'

@@ -8,7 +8,8 @@ import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors, isReason, StatusError } from '../../../machinery/status.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
-import { translated, type Down } from '../../engine/to-host.ts'
+import type { LegacyPods } from '../../lifecycle/pod/legacy-pods.ts'
+import { translated } from '../translation.ts'
 import { hostName, type Host } from '../../host/host.ts'
 import { metadataChange } from '../../translate/last-applied.ts'
 import { identityOf } from '../../identity.ts'
@@ -40,14 +41,14 @@ const ENDING = /because it is being terminated|namespaces "[^"]*" not found/
 
 export class ServiceWriter {
   readonly #host: Host
-  readonly #down: Down
+  readonly #legacyPods: LegacyPods
   readonly #namespaces: Namespaces
   readonly #steady: () => number
 
-  constructor(host: Host, down: Down, namespaces: Namespaces, steady: () => number) {
+  constructor(host: Host, legacyPods: LegacyPods, namespaces: Namespaces, steady: () => number) {
     this.#host = host
     this.#namespaces = namespaces
-    this.#down = down
+    this.#legacyPods = legacyPods
     this.#steady = steady
   }
 
@@ -72,7 +73,7 @@ export class ServiceWriter {
       before = await this.#twin(object, service)
       // It was refused until now, or somebody on the host removed it.
       if (before === undefined) return this.#create(session, service, object)
-      await this.#down.relabel(session, service.metadata.namespace!)
+      await this.#legacyPods.relabel(session, service.metadata.namespace!)
       const { uid, resourceVersion } = before.metadata
       const merged = keepHostAdditions('Service', object, before)
       const metadata = { ...metadataChange(merged, before, true), uid, resourceVersion }

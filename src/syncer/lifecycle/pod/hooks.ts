@@ -1,0 +1,18 @@
+/** The lifecycle hooks of pods. */
+import { PodDepartures } from '../../resources/pod/departure.ts'
+import type { NodeWriter } from '../../from-host/nodes/writer.ts'
+import type { HookContext, LifecycleHooks } from '../hooks.ts'
+import { createPodPurge } from './shutdown.ts'
+import { createToHostHooks } from './to-host.ts'
+import { createToTenantHooks } from './to-tenant.ts'
+import { createWatchHooks } from './watch.ts'
+
+export function createPodHooks(context: HookContext, nodes: NodeWriter): LifecycleHooks {
+  const departures = new PodDepartures(() => context.now())
+  return {
+    ...createToHostHooks(context, departures),
+    ...createToTenantHooks(context, departures, nodes),
+    ...createWatchHooks(context, departures),
+    gracefulPurge: createPodPurge(context.host),
+  }
+}

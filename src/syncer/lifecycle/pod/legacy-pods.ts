@@ -1,0 +1,28 @@
+/** Adds the labels that selectors now use to host pods in the legacy format. The pods keep their old labels too. */
+import { identityOf } from '../../identity.ts'
+import type { Session } from '../../tenant/session.ts'
+import type { HookContext } from '../hooks.ts'
+
+export class LegacyPods {
+  readonly #context: HookContext
+
+  constructor(context: HookContext) {
+    this.#context = context
+  }
+
+  /** Relabels the pods of one tenant namespace, and returns their number. */
+  async relabel(session: Session, namespace: string): Promise<number> {
+    const { uid, placement } = session.tenant
+    const pods = this.#context.host
+      .unlabelled(placement.namespace(namespace))
+      .map((pod) => identityOf(pod)!)
+      .filter((pod) => pod.tenant === uid && pod.namespace === namespace)
+    for (const { name } of pods) await this.#context.sync(session, 'Pod', namespace, name)
+    return pods.length
+  }
+
+  async relabelAll(session: Session): Promise<undefined> {
+    for (const pod of this.#context.host.unlabelled(session.tenant.uid).map((one) => identityOf(one)!))
+      await this.#context.sync(session, 'Pod', pod.namespace, pod.name)
+  }
+}

@@ -1,0 +1,145 @@
+/** What the sync to the host does for pods beyond their translation. */
+import { resources } from '../../../client/resources.ts'
+import { isTerminal } from '../../../controllers/pods.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { BlockedError, delayed, THROTTLED, waitsFor, type Blocker } from '../../engine/pending/blocker.ts'
+import type { Outcome } from '../../engine/pending/tracker.ts'
+import { WALL_POLICIES } from '../../resources/network-policy.ts'
+import { wasOnHost } from '../../resources/pod/binding.ts'
+import type { PodDepartures } from '../../resources/pod/departure.ts'
+import { findStaleAddress } from '../../resources/pod/stale-addresses.ts'
+import { checkWorkloadIdentity } from '../../resources/pod/workload-identity.ts'
+import { listed, translated } from '../../resources/translation.ts'
+import type { Session } from '../../tenant/session.ts'
+import type { HookContext, ToHostHooks } from '../hooks.ts'
+import { releasePendingSlot } from './pending-slots.ts'
+import { decideAboutService, findMissingServices } from './service-order.ts'
+
+/** A pod that waits for a Service checks again after as long as it has waited, within these bounds. */
+const MIN_POLL_MS = 10
+const MAX_POLL_MS = 1000
+
+export function createToHostHooks(context: HookContext, departures: PodDepartures): ToHostHooks {
+  const { host, namespaces, queues, recordWarning } = context
+  return {
+    removeOptions: { gracePeriodSeconds: 0 },
+    followsHostDeletion: true,
+
+    onUnwanted(session, namespace, name) {
+      if (host.find('Pod', session.tenant, namespace, name) === undefined)
+        releasePendingSlot(queues, session, `${namespace}/${name}`)
+    },
+
+    // The host pod gets the tenant pod's grace period. The tenant pod is removed once the host pod is gone.
+    async onTenantDeleting(session, pod, hostPod) {
+      if (hostPod === undefined) return departures.finish(session, pod)
+      const grace = pod.metadata.deletionGracePeriodSeconds ?? 0
+      const { deletionTimestamp, deletionGracePeriodSeconds } = hostPod.metadata
+      if (deletionTimestamp === undefined || (deletionGracePeriodSeconds ?? 0) > grace)
+        await host.delete(resources.pods, hostPod, { gracePeriodSeconds: grace })
+    },
+
+    async aroundCreate(target, create) {
+      const { session, object: pod } = target
+      // A pod runs once: if its host pod disappeared while the syncer was not watching, the pod is finished.
+      if (wasOnHost(pod)) {
+        await departures.finish(session, pod)
+        return undefined
+      }
+      if (isTerminal(pod)) return undefined
+      const key = `${pod.metadata.namespace!}/${pod.metadata.name!}`
+      if (!session.window.enter(key)) return THROTTLED
+      let outcome: Outcome
+      try {
+        outcome = await create(target)
+        return outcome
+      } finally {
+        // A pod that was not created does not wait for the host's scheduler.
+        if (outcome !== 'created') releasePendingSlot(queues, session, key)
+      }
+    },
+
+    beforeTranslate: (session) => session.nameIt(),
+
+    findCreateBlocker(session, pod) {
+      const unavailable = session.walls.networkPolicy === undefined ? undefined : host.missing('NetworkPolicy')
+      if (unavailable === undefined) return awaitServices(context, session, pod)
+      return { reason: 'NotSynced', message: `no pod runs without the wall around its network: ${unavailable}` }
+    },
+
+    async prepareCreate(session, namespace, desired) {
+      desired.metadata.ownerReferences = [await namespaces.ensureForPod(session, namespace)]
+      if (session.walls.networkPolicy !== undefined) await ensureIsolationPolicies(context, session, namespace)
+    },
+
+    afterCreate(session, pod) {
+      // The pod is on the host already, so a failed read must not fail its sync.
+      checkWorkloadIdentity(session.tenant, pod, context.steady()).then(
+        (warning) => (warning === undefined ? undefined : recordWarning(session, pod, 'NotCarried', warning)),
+        () => undefined,
+      )
+      // Ephemeral containers can only be added to an existing pod.
+      if (pod['spec']?.ephemeralContainers !== undefined)
+        queues.edited(session, 'Pod', pod.metadata.namespace!, pod.metadata.name!)
+    },
+
+    // A pod whose status is terminal no longer counts against the quota, so its host pod must not keep running.
+    mustRemove: (session, pod, hostPod) => session.walls.quota !== undefined && isTerminal(pod) && !isTerminal(hostPod),
+
+    beforeUpdate(session, pod, hostPod) {
+      const outdated = session.outdatedPods.look(pod, hostPod, session.walls, session.rules)
+      if (outdated !== undefined) void recordWarning(session, pod, 'Outdated', outdated)
+      const stale = findStaleAddress(pod, hostPod, session)
+      if (stale !== undefined) void recordWarning(session, pod, 'Outdated', stale)
+    },
+
+    // Host pods in the legacy format have no owner.
+    findMissingOwner: (session, pod, { metadata }) =>
+      metadata.ownerReferences?.some((owner) => owner.controller === true) === true
+        ? undefined
+        : namespaces.ensureForPod(session, pod.metadata.namespace!),
+
+    isFinished: (pod) => isTerminal(pod) || wasOnHost(pod),
+  }
+}
+
+/** Returns a blocker while a new pod waits for an older Service. Records a warning when the pod starts without one. */
+function awaitServices(context: HookContext, session: Session, pod: KubeObject): Blocker | undefined {
+  const services = findMissingServices(context.host, session, pod)
+  if (services.length === 0) return undefined
+  const { namespace = '', name = '' } = pod.metadata
+  const requeue = (kind: 'Pod' | 'Service', objectName: string, delay: number): void =>
+    context.queues.later('down', { what: 'object', session, kind, namespace, name: objectName }, delay)
+  const now = context.steady()
+  const skipped: string[] = []
+  let awaited: string | undefined
+  for (const service of services) {
+    const serviceName = service.metadata.name!
+    const pending = context.getPending(session, 'Service', namespace, serviceName)
+    if (pending === undefined && translated(session, 'Service', service).object === undefined) continue
+    const decision = decideAboutService(pending, now)
+    if (decision === 'retry') requeue('Service', serviceName, 0)
+    if (decision === 'skip') skipped.push(serviceName)
+    else awaited ??= serviceName
+  }
+  if (awaited !== undefined) {
+    const waited = now - (context.getPending(session, 'Pod', namespace, name)?.since ?? now)
+    requeue('Pod', name, Math.min(Math.max(waited, MIN_POLL_MS), MAX_POLL_MS))
+    return waitsFor(`Service ${namespace}/${awaited}`)
+  }
+  if (skipped.length > 0 && pod['spec'].enableServiceLinks !== false) {
+    const message = `the pod starts without the environment variables of these Services, which are not on the host: ${listed(skipped)}; see their events, and restart the pod once they are synced`
+    void context.recordWarning(session, pod, 'NotCarried', message)
+  }
+  return undefined
+}
+
+/** A pod is never created before the NetworkPolicies that isolate it. */
+async function ensureIsolationPolicies(context: HookContext, session: Session, namespace: string): Promise<void> {
+  for (const name of Object.keys(WALL_POLICIES)) {
+    if (context.host.find('NetworkPolicy', session.tenant, namespace, name) !== undefined) continue
+    const outcome = await context.sync(session, 'NetworkPolicy', namespace, name)
+    if (typeof outcome === 'object')
+      throw new BlockedError(delayed(`the pod waits for its network isolation policy: ${outcome.message}`), undefined)
+  }
+}

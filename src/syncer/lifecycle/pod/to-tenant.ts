@@ -1,0 +1,79 @@
+/** What the sync to the tenant does for pods beyond copying their status. */
+import { isView } from '../../../apiserver/home.ts'
+import { resources } from '../../../client/resources.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { isReason } from '../../../machinery/status.ts'
+import type { NodeWriter } from '../../from-host/nodes/writer.ts'
+import { identityOf } from '../../identity.ts'
+import { checkScaleUp } from '../../resources/pod/affinity.ts'
+import { wasOnHost } from '../../resources/pod/binding.ts'
+import type { PodDepartures } from '../../resources/pod/departure.ts'
+import type { Session } from '../../tenant/session.ts'
+import type { HookContext, ToTenantHooks } from '../hooks.ts'
+
+export function createToTenantHooks(
+  { host, recordWarning }: HookContext,
+  departures: PodDepartures,
+  nodes: NodeWriter,
+): ToTenantHooks {
+  async function finish(session: Session, pod: KubeObject): Promise<undefined> {
+    await departures.finish(session, pod)
+    // A deletion that was remembered during the call above has queued this key again, and finds the pod finished.
+    departures.forget(session, pod.metadata.namespace!, pod.metadata.name!)
+  }
+
+  return {
+    interceptStatusSync(session, namespace, name, pod, hostPod) {
+      if (
+        hostPod === undefined &&
+        pod !== undefined &&
+        (pod.metadata.deletionTimestamp !== undefined || wasOnHost(pod))
+      )
+        return finish(session, pod)
+      departures.forget(session, namespace, name)
+      return undefined
+    },
+
+    onHostDeleting: (session, pod, hostPod) => departures.evict(session, pod, hostPod),
+
+    async bind(session, pod, hostPod, nodeName) {
+      const node = session.nodes.get(nodeName)
+      if (session.tenant.mixed === true && node !== undefined && !isView(node)) {
+        // A private node has just joined under the name of the host's node, and its kubelet would run the pod too.
+        await host.delete(resources.pods, hostPod, { gracePeriodSeconds: 0 })
+        return false
+      }
+      // A mirrored node that already exists is kept up to date by node events.
+      if (node === undefined) await nodes.sync(session, nodeName, true)
+      await createBinding(session, pod, nodeName)
+      return true
+    },
+
+    beforeEventCopy(session, event, hostPod) {
+      if (event['reason'] !== 'FailedScheduling') return undefined
+      const { namespace, name } = identityOf(hostPod)!
+      const pod = session.get('Pod', namespace, name)
+      const warning = pod && checkScaleUp(pod, session)
+      return warning === undefined ? undefined : recordWarning(session, pod!, 'NotCarried', warning)
+    },
+  }
+}
+
+async function createBinding(session: Session, pod: KubeObject, node: string): Promise<void> {
+  const binding: KubeObject = {
+    apiVersion: 'v1',
+    kind: 'Binding',
+    metadata: { name: pod.metadata.name!, namespace: pod.metadata.namespace!, uid: pod.metadata.uid! },
+    target: { apiVersion: 'v1', kind: 'Node', name: node },
+  }
+  try {
+    await session.tenant.client.create(resources.pods, binding, {
+      namespace: pod.metadata.namespace!,
+      subresource: 'binding',
+      name: pod.metadata.name!,
+    })
+  } catch (error) {
+    // The pod is bound already, and the cache was stale.
+    if (!isReason(error, 'Conflict')) throw error
+  }
+}

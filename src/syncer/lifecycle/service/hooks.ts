@@ -1,0 +1,30 @@
+/** The lifecycle hooks of Services. */
+import type { ServiceRequests } from '../../resources/service/requests.ts'
+import type { HookContext, LifecycleHooks } from '../hooks.ts'
+import type { LegacyPods } from '../pod/legacy-pods.ts'
+
+export function createServiceHooks(
+  { queues }: HookContext,
+  legacyPods: LegacyPods,
+  requests: ServiceRequests,
+): LifecycleHooks {
+  /** Uids of the host Services whose selector change has been deferred once. */
+  const deferred = new Set<string>()
+  return {
+    getSyncDelay: (session, namespace, name) => requests.pause(session, namespace, name),
+
+    // A new selector waits until legacy pods have the labels that it selects by.
+    async beforePatch({ session, object }, host, body) {
+      const { selector } = (body['spec'] ?? {}) as { selector?: unknown }
+      if (selector === undefined || selector === null || deferred.has(host.metadata.uid!)) return undefined
+      if ((await legacyPods.relabel(session, object.metadata.namespace!)) === 0) return undefined
+      deferred.add(host.metadata.uid!)
+      queues.edited(session, 'Service', object.metadata.namespace!, object.metadata.name!)
+      return 'defer'
+    },
+
+    onHostDeleted({ metadata }) {
+      deferred.delete(metadata.uid!)
+    },
+  }
+}
