@@ -1,4 +1,4 @@
-// Plain JavaScript that runs on any Node >= 20: installs what is missing, finds Node 26, hands over.
+// The launcher: plain JavaScript for Node 20 and later. It installs missing packages, finds Node 26 and runs on it.
 import { spawn, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -10,15 +10,15 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 export const root = dirname(dirname(fileURLToPath(import.meta.url)))
 const NEEDED = 26
 const STAMP = join(root, 'node_modules', '.tenantry-installed')
-/** Set for an installation that needs nothing built: a clone runs from its sources. */
+/** Set during an `npm install` that needs no build, because a clone runs from its sources. */
 export const BARE = 'TENANTRY_BARE_INSTALL'
 
-/** Everything that is built or fetched lives here, outside the tree. */
+/** Returns the directory for build output and downloads, outside the source tree. */
 export function cacheDir() {
   return join(process.env['XDG_CACHE_HOME'] || join(home(), '.cache'), 'tenantry')
 }
 
-/** A container's user may have no home, and no entry in the list of users. */
+/** A container's user may have neither a home directory nor an entry in /etc/passwd. */
 function home() {
   try {
     return homedir()
@@ -27,7 +27,7 @@ function home() {
   }
 }
 
-/** Installs the locked packages into a clone, once for each content of the lockfile. */
+/** Installs the locked packages into a clone whenever the lockfile has changed. */
 export function ensureInstalled() {
   const lock = join(root, 'package-lock.json')
   if (!existsSync(lock) || root.includes(`${join('/', 'node_modules')}/`)) return
@@ -40,24 +40,24 @@ export function ensureInstalled() {
   }
   try {
     process.stderr.write('tenantry: installing packages …\n')
-    // Not `npm ci`: it refuses a lockfile without the other platforms' optional packages, which not every registry has.
-    // Versions and hashes come from the lockfile all the same, and --no-save leaves it as it is.
+    // `npm ci` would reject a lockfile that lacks the optional packages of other platforms, which not every registry
+    // has. Versions and hashes still come from the lockfile, and --no-save leaves it unchanged.
     const npm = spawnSync('npm', ['install', '--no-save', '--no-audit', '--no-fund', '--loglevel=error'], {
       cwd: root,
       stdio: ['ignore', 2, 2],
       env: { ...process.env, [BARE]: '1' },
     })
     if (npm.status !== 0)
-      fail('"npm install" did not succeed; its own words stand above. Mend that and run the command again.')
+      fail('"npm install" failed; see its output above. Fix the cause and run the command again.')
     noteInstalled()
   } finally {
     rmSync(guard, { force: true })
   }
 }
 
-/** The packages are those of the lockfile. */
+/** Records that the installed packages match the lockfile. */
 export function noteInstalled() {
-  // A new file: clones whose packages are hard links have their own.
+  // Replace the file, because node_modules may be hard-linked between clones.
   rmSync(STAMP, { force: true })
   writeFileSync(STAMP, lockHash())
 }
@@ -68,7 +68,7 @@ function lockHash() {
     .digest('hex')
 }
 
-/** The lock is a file with the number of the process that holds it. */
+/** The lock is a file that contains the process ID of its holder. */
 function tryLock(file) {
   try {
     writeFileSync(file, String(process.pid), { flag: 'wx' })
@@ -80,7 +80,7 @@ function tryLock(file) {
   }
 }
 
-/** A lock whose holder was killed, or one that is older than ten minutes. */
+/** A lock is stale if its holder has exited or it is older than ten minutes. */
 function isStale(file) {
   if (Date.now() - statSync(file, { throwIfNoEntry: false })?.mtimeMs > 600_000) return true
   try {
@@ -92,7 +92,7 @@ function isStale(file) {
   }
 }
 
-/** The Node to run on: this one, the packaged one, or the one on PATH. */
+/** Returns the path of Node 26 or later: the running binary, the packaged one, one on PATH, or a downloaded one. */
 export function node() {
   if (Number(process.versions.node.split('.')[0]) >= NEEDED) return process.execPath
   const require = module.createRequire(import.meta.url)
@@ -101,7 +101,7 @@ export function node() {
     const packaged = join(dirname(manifest), 'bin', 'node')
     if (existsSync(packaged)) return packaged
   } catch {
-    // No package for this platform: the one on PATH decides.
+    // There is no package for this platform, so search PATH.
   }
   for (const dir of (process.env['PATH'] ?? '').split(delimiter)) {
     const candidate = join(dir, 'node')
@@ -112,7 +112,7 @@ export function node() {
   return fetched()
 }
 
-/** The Node that the published package names, fetched once into the cache: nothing of the user's project changes. */
+/** Downloads the Node version that package.json names into the cache, once. The user's project is not changed. */
 function fetched() {
   const { runtime = {} } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const name = [`node-${process.platform}-${process.arch}`, `node-bin-${process.platform}-${process.arch}`].find(
@@ -131,13 +131,13 @@ function fetched() {
   try {
     if (npm.status === 0) renameSync(making, folder)
   } catch {
-    // Another process was first.
+    // Another process has finished the download first.
   }
   rmSync(making, { recursive: true, force: true })
-  return existsSync(binary) ? binary : fail(`${why} "npm install ${name}" did not succeed.`)
+  return existsSync(binary) ? binary : fail(`${why} "npm install ${name}" failed.`)
 }
 
-/** The source file in a clone, its compiled form in the published package. */
+/** Returns the source file in a clone, or the compiled file in the published package. */
 function entry(name) {
   const source = join(root, 'src', `${name}.ts`)
   if (existsSync(source)) return source
@@ -164,13 +164,13 @@ export function environment(binary) {
 export const FORWARDED_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']
 
 /**
- * Runs the `tenantry` command on Node 26 with the user's environment unchanged, because `connect -- COMMAND` and credential
- * plugins inherit it. Whoever signals this process reaches the command.
+ * Runs the `tenantry` command on Node 26 with the user's environment unchanged, because `connect -- COMMAND` and
+ * credential plugins inherit it. Signals to this process reach the command.
  */
 export async function runCommand(args) {
   const binary = node()
   if (binary === process.execPath) return handOver(entry('cli/main'), args)
-  // Node 22.15 and later can become the other Node. An IPC channel would not survive that.
+  // Node 22.15 and later can replace the process with execve, but an IPC channel would not survive that.
   if (process.execve !== undefined && process.send === undefined)
     process.execve(binary, [binary, join(root, 'bin', 'tenantry.js'), ...args], process.env)
   const preload = `${pathToFileURL(join(root, 'bin', 'launched.js')).href}?launcher=${process.pid}`
@@ -179,7 +179,7 @@ export async function runCommand(args) {
   exitWith(child)
 }
 
-/** Runs a file of the repository on Node 26: in this process when it is one, else in a child that gets our signals. */
+/** Runs a file of the repository on Node 26: in this process if possible, else in a child that receives its signals. */
 export async function handOver(file, args, nodeArgs = []) {
   const binary = node()
   if (binary === process.execPath && nodeArgs.length === 0) {
@@ -192,7 +192,7 @@ export async function handOver(file, args, nodeArgs = []) {
     stdio: 'inherit',
     env: environment(binary),
   })
-  // A terminal sends Ctrl-C to both; the child decides what it means.
+  // A terminal sends Ctrl-C to both processes, and the child handles it.
   process.on('SIGINT', () => {})
   for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
   exitWith(child)
@@ -202,7 +202,7 @@ function exitWith(child) {
   child.on('error', (error) => fail(`cannot start ${child.spawnfile}: ${error.message}`))
   child.on('exit', (code, signal) => {
     if (signal === null) process.exit(code ?? 1)
-    // Ours would keep this process from ending the same way.
+    // The listeners would prevent this process from being terminated by the same signal.
     process.removeAllListeners(signal)
     process.kill(process.pid, signal)
   })

@@ -1,8 +1,8 @@
-// npm runs this when it has installed the packages of a clone, and before it packs: it builds what is published.
+// Builds the published files. npm runs this script after installing the packages of a clone, and before packing.
 import { join } from 'node:path'
 import { BARE, handOver, noteInstalled, root } from './bootstrap.js'
 
-// Of a git URL npm installs the packages first, and runs this once more to pack it.
+// For a git URL, npm first installs the packages, and then runs this script again to pack.
 const packsLater = process.env['_PACOTE_NO_PREPARE_'] !== undefined
 if (process.env[BARE] === undefined && !packsLater) {
   noteInstalled()

@@ -1,4 +1,4 @@
-// Says where a Node is that is new enough for the program.
+// Prints the path of a Node binary that is recent enough for Tenantry.
 import { node } from './bootstrap.js'
 
 process.stdout.write(node())

@@ -1,4 +1,4 @@
-// npm start: the whole chain on one machine.
+// npm start: runs the demo on this machine.
 import { ensureInstalled, runCommand } from './bootstrap.js'
 
 ensureInstalled()

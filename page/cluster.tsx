@@ -1,4 +1,4 @@
-/** One virtual cluster: what it is, and its pods on both sides. */
+/** The detail view of a virtual cluster, with its pods in the virtual cluster and on the host. */
 import type { PodRow } from '../src/ui/contract.ts'
 import { Events } from './events.tsx'
 import { Pods, Trouble } from './overview.tsx'
@@ -84,7 +84,7 @@ const amount = (what: 'cpu' | 'memory', which: 'used' | 'requested'): Column<Pod
   }
 }
 
-/** Two lines, each with as much as there is room for. */
+/** Shows name and namespace on two lines, each truncated to fit. */
 const Names = ({ name, namespace }: { name: string; namespace: string }) => (
   <span class="names" title={`${namespace}/${name}`}>
     <span>{name}</span> <span class="quiet small">{namespace}</span>

@@ -1,7 +1,7 @@
 import { Age } from './parts.tsx'
 import { events } from './state.ts'
 
-/** `of`: the only virtual cluster that matters. */
+/** Lists Warning events. `of` restricts them to one virtual cluster. */
 export function Events({ of }: { of?: string }) {
   const shown = events.value.filter((event) => of === undefined || event.cluster === of).slice(0, 50)
   if (shown.length === 0) return null

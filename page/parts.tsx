@@ -1,4 +1,4 @@
-/** Small things that are everywhere on the page. */
+/** Small components that the views share. */
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { host, now } from './state.ts'
@@ -6,7 +6,7 @@ import { age } from './units.ts'
 
 const GOOD = new Set(['Running', 'Succeeded'])
 const BAD = new Set(['Failed', 'Unknown'])
-/** Somebody wanted it so. */
+/** Phases that the user requested, which are shown in a neutral colour. */
 const CALM = new Set(['Pausing', 'Paused'])
 
 export function State({ phase, problem }: { phase: string; problem?: boolean }) {
@@ -14,12 +14,12 @@ export function State({ phase, problem }: { phase: string; problem?: boolean }) 
   return <span class={`state ${how}`}>{phase}</span>
 }
 
-/** Follows the clock by itself, so that nothing around it is drawn again. */
+/** Subscribes to the clock itself, so that its parents are not rendered again every second. */
 export const Age = ({ since }: { since: number }) => (
   <span title={Number.isNaN(since) ? undefined : new Date(since).toLocaleString()}>{age(since, now.value)}</span>
 )
 
-/** A bar of pieces, each with the class that colours it. */
+/** A stacked bar. The `kind` of each segment is its CSS class. */
 export function Bar({ of, pieces }: { of: number; pieces: readonly (readonly [kind: string, size: number])[] }) {
   let at = 0
   return (
@@ -33,7 +33,7 @@ export function Bar({ of, pieces }: { of: number; pieces: readonly (readonly [ki
   )
 }
 
-/** A command line that gets to this host, `after` are words for the program that it runs. */
+/** A copyable command line for this host. `after` is appended after the host options. */
 export function Command({ words, after = '' }: { words: string; after?: string }) {
   const copied = useSignal(false)
   const options = host.value?.options ?? ''

@@ -1,4 +1,4 @@
-/** What the server has told, and what the reader has chosen. */
+/** The state of the page: the rows from the server and the user's selection. */
 import { computed, signal } from '@preact/signals'
 import type { ClusterRow, Delta, EventRow, HostRow, PodRow, Rows } from '../src/ui/contract.ts'
 
@@ -6,20 +6,20 @@ type All = { readonly [table in keyof Rows]: ReadonlyMap<string, Rows[table]> }
 
 const tables = signal<All>({ clusters: new Map(), pods: new Map(), events: new Map(), host: new Map() })
 
-/** `connecting` until the first rows are there. */
+/** The state of the event stream: `connecting` until the first rows arrive. */
 export const link = signal<'connecting' | 'live' | 'lost'>('connecting')
-/** `namespace/name` of the virtual cluster that is looked into; from the address, so that links and the way back work. */
+/** The selected virtual cluster, `namespace/name`. It is kept in the URL, so that links and the back button work. */
 export const chosen = signal(hash())
 export const search = signal('')
-/** Whether rows have come since something else was chosen. */
+/** Whether rows have arrived since the selection changed. */
 const fresh = signal(false)
-/** For ages. */
+/** The current time, for ages. */
 export const now = signal(Date.now())
 
 export const host = computed<HostRow | undefined>(() => tables.value.host.get('host'))
 /** Clusters that need attention come first. */
 export const clusters = computed(() => listed(tables.value.clusters, (row) => troubleOf(row) !== undefined))
-/** Undefined: they are being read. */
+/** Undefined while the pods are loading. */
 export const pods = computed(() =>
   fresh.value ? listed(tables.value.pods, (pod) => pod.problem !== undefined) : undefined,
 )
@@ -50,7 +50,7 @@ export function troubleOf({ phase, problem, ailing, quota = [] }: ClusterRow): s
 
 let source: EventSource | undefined
 
-/** One stream for what is shown now. */
+/** Opens the event stream for the current view and closes the previous one. */
 export function follow(): void {
   source?.close()
   const query = chosen.value === '' ? '' : `?cluster=${encodeURIComponent(chosen.value)}`
@@ -58,7 +58,7 @@ export function follow(): void {
   fresh.value = false
   source = new EventSource(`/changes${query}`)
   source.onopen = () => {
-    // Each connection begins with all rows.
+    // The first message of each connection contains all rows.
     first = true
   }
   source.onmessage = ({ data }: MessageEvent<string>) => {
@@ -97,7 +97,7 @@ function hash(): string {
   return decodeURIComponent(location.hash.slice(1))
 }
 
-/** How far down the first screen was left. */
+/** The scroll position of the overview when the user left it. */
 let left = 0
 history.scrollRestoration = 'manual'
 addEventListener('hashchange', () => {
@@ -105,7 +105,7 @@ addEventListener('hashchange', () => {
   chosen.value = hash()
   follow()
   const top = chosen.value === '' ? left : 0
-  // Once it is drawn.
+  // Scroll after the view has rendered.
   requestAnimationFrame(() => scrollTo({ top }))
 })
 setInterval(() => {

@@ -1,27 +1,27 @@
-/** Tables that are ordered by a click on a column, and become lists where there is no room for columns. */
+/** Sortable tables that become lists on narrow screens. */
 import { signal, type Signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 
 export interface Column<Row> {
   readonly name: string
-  /** What it means, for those who point at it. */
+  /** The tooltip of the column header. */
   readonly title?: string
-  /** What rows are ordered by. @default they are not */
+  /** The sort key. @default the column is not sortable */
   readonly by?: (row: Row) => string | number
   readonly number?: boolean
-  /** Whether the greatest comes first. @default as `number` */
+  /** Whether the first click sorts in descending order. @default the value of `number` */
   readonly falls?: boolean
-  /** Says by itself what it is, so that a list leaves the column's name out. */
+  /** Whether the cell is self-explanatory, so that the list layout omits the column's name. */
   readonly plain?: boolean
   readonly cell: (row: Row) => ComponentChildren
 }
 
-/** The name of a column, and whether it is turned round. Undefined: as the rows come. */
+/** The sort column, and whether its order is reversed. Undefined keeps the order of the rows. */
 type Order = Signal<{ readonly column: string; readonly turned: boolean } | undefined>
 
 export const order = (): Order => signal(undefined)
 
-/** Rows that are drawn at most. */
+/** The maximum number of rendered rows. */
 const MOST_ROWS = 500
 
 export function Table<Row>(props: {
@@ -34,7 +34,7 @@ export function Table<Row>(props: {
   const { columns, rows, keyOf, onChoose } = props
   const shown = ordered(rows, columns, props.order.value).slice(0, MOST_ROWS)
   const choose = (row: Row) => () => {
-    // Who marks text to copy it wants to stay.
+    // Selecting text to copy it must not navigate away.
     if (getSelection()?.isCollapsed !== false) onChoose?.(row)
   }
   return (

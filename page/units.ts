@@ -1,4 +1,4 @@
-/** Numbers for people. */
+/** Formats ages and quantities for display. */
 
 export function age(since: number, now: number): string {
   const seconds = Math.max(0, Math.round((now - since) / 1000))
@@ -8,13 +8,13 @@ export function age(since: number, now: number): string {
   return seconds < 172_800 ? `${Math.floor(seconds / 3600)}h` : `${Math.floor(seconds / 86_400)}d`
 }
 
-/** Thousandths of a core. */
+/** Formats millicores as kubectl does: `250m`, `1.5`. */
 export function cores(milli: number): string {
   if (milli === 0) return '0'
   return milli < 1000 ? `${Math.round(milli)}m` : (milli / 1000).toFixed(milli < 10_000 ? 1 : 0)
 }
 
-/** Thousandths of a core, as a number of cores. */
+/** Formats millicores as a number of cores. */
 export function wholeCores(milli: number): string {
   return milli === 0 ? '0' : (milli / 1000).toFixed(milli < 10_000 ? 1 : 0)
 }

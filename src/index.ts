@@ -1,6 +1,5 @@
 /**
- * Tenantry as a library: a cluster, or a virtual one on it, inside a test.
- *
+ * Tenantry as a library: runs a cluster, or a virtual cluster on it, in the test's own process.
  * ```ts
  * await using host = await createCluster()
  * await using tenant = await createVirtualCluster({ host, name: 'team-a' })
@@ -37,41 +36,41 @@ export { defaultRules, type HostRules } from './syncer/policy/host-rules.ts'
 export type { VirtualCluster, VirtualClusterSpec } from './manager/api/virtual-cluster.ts'
 
 export interface CreateClusterOptions {
-  /** Simulated nodes. @default 3 */
+  /** The number of simulated nodes. @default 3 */
   readonly nodes?: number
   /**
-   * Which control loops run: 'all', 'nodes' (only the simulated nodes, for a kube-controller-manager and kube-scheduler
-   * beside it), 'none'. @default 'all'
+   * The controllers to run: 'all', 'nodes' (only the simulated nodes, for use with your own kube-controller-manager and
+   * kube-scheduler) or 'none'. @default 'all'
    */
   readonly controllers?: HostLoops
-  /** 'sqlite' is durable, 'memory' ends with the process. @default 'memory' */
+  /** 'sqlite' is persistent; 'memory' loses its data when the process exits. @default 'memory' */
   readonly store?: 'sqlite' | 'memory'
-  /** Directory for durable state. @default a temporary one, removed at the end */
+  /** The directory for stored data. @default a temporary directory, removed on close */
   readonly dataDir?: string
-  /** Port of the API server. @default a free one */
+  /** The port of the API server. @default a free port */
   readonly port?: number
   /**
-   * Addresses that API servers of virtual clusters may call: for webhooks that run beside a test, `{ allowed:
-   * ['127.0.0.0/8'] }`. @default neither this machine's own nor metadata services
+   * The addresses that API servers of virtual clusters may connect to. For webhooks that the test serves, use
+   * `{ allowed: ['127.0.0.0/8'] }`. @default this machine's addresses and metadata services are denied
    */
   readonly reach?: ReachOptions
-  /** What objects of virtual clusters may say to this one. @default {@link defaultRules} */
+  /** The policy for what virtual clusters may sync to this host. @default {@link defaultRules} */
   readonly rules?: Partial<HostRules>
-  /** @default none */
+  /** Receives the clusters' log messages. @default no logging */
   readonly log?: Log
 }
 
 /** A cluster in this process. */
 export interface TestCluster extends AsyncDisposable {
-  /** In-process, as a member of system:masters. */
+  /** An in-process client that acts as a member of system:masters. */
   readonly client: Client
-  /** `https://127.0.0.1:40123` */
+  /** The URL of the API server, such as `https://127.0.0.1:40123`. */
   readonly url: string
-  /** The admin's, as text. */
+  /** The content of the admin kubeconfig. */
   readonly kubeconfig: string
 }
 
-/** An embedded cluster with scheduler and simulated nodes, ready when the promise resolves. */
+/** Starts an embedded cluster with a scheduler and simulated nodes, and resolves when it is ready. */
 export async function createCluster(options: CreateClusterOptions = {}): Promise<HostCluster> {
   const log = options.log ?? silent
   const store = options.store ?? 'memory'
@@ -111,7 +110,7 @@ interface HostParts {
   readonly rules?: Partial<HostRules>
 }
 
-/** A cluster that can carry virtual ones. The manager starts with the first of them. */
+/** A cluster that can run virtual clusters. The manager starts with the first virtual cluster. */
 export class HostCluster implements TestCluster {
   readonly client: Client
   readonly url: string
@@ -126,7 +125,7 @@ export class HostCluster implements TestCluster {
     this.kubeconfig = parts.cluster.kubeconfig
   }
 
-  /** The manager, started when it is first asked for. */
+  /** Returns the manager, and starts it on the first call. */
   manager(): Promise<Manager> {
     return (this.#manager ??= this.#startManager())
   }
@@ -147,11 +146,11 @@ export class HostCluster implements TestCluster {
 }
 
 export interface CreateVirtualClusterOptions extends Partial<VirtualClusterSpec> {
-  /** Unique in its namespace. */
+  /** The name of the VirtualCluster, unique in its namespace. */
   readonly name: string
   /** Namespace of the VirtualCluster on the host. @default 'tenantry' */
   readonly namespace?: string
-  /** The cluster to put it on. @default a new one that ends with it */
+  /** The host cluster. @default a new host, which is closed with the virtual cluster */
   readonly host?: HostCluster
 }
 
@@ -161,7 +160,7 @@ export interface TestVirtualCluster extends TestCluster {
   readonly object: VirtualCluster
 }
 
-/** A virtual cluster; disposing deletes it with all it has on the host. */
+/** Creates a virtual cluster. Disposing of it deletes it and all its objects on the host. */
 export async function createVirtualCluster(options: CreateVirtualClusterOptions): Promise<TestVirtualCluster> {
   const { name, namespace = 'tenantry', host = await createCluster(), ...given } = options
   const manager = await host.manager()
@@ -194,7 +193,7 @@ export async function createVirtualCluster(options: CreateVirtualClusterOptions)
   }
 }
 
-/** The object once it runs. @throws Error with the reason when it failed */
+/** Resolves with the VirtualCluster once it is Running. @throws Error with the reason if it fails */
 async function settled(client: Client, namespace: string, name: string, uid: string): Promise<VirtualCluster> {
   return follow(client, namespace, name, (object) => {
     if (object?.metadata.uid !== uid) return undefined

@@ -14,10 +14,10 @@ import {
   type When,
 } from '../../src/install/template.ts'
 
-/** Where the root of all values is: another place inside of `range`. */
+/** The prefix of `.Values` and `.Release`: `$` inside `range`, which rebinds the dot. */
 type Root = '' | '$'
 
-/** Documents of a file of the chart. */
+/** Prints the YAML documents of one chart file. */
 export function printDocuments(documents: readonly Template[]): string {
   return documents.map((document) => `${printDocument(document, '').join('\n')}\n`).join('')
 }
@@ -33,12 +33,12 @@ function printDocument(document: Template, root: Root): string[] {
   return ['---', ...block(document, '', root)]
 }
 
-/** The lines of an object or a list. */
+/** Returns the lines of an object or a list. */
 function block(template: Template, indent: string, root: Root): string[] {
-  if (typeof template !== 'object') throw new Error(`${template} stands where an object is wanted`)
+  if (typeof template !== 'object') throw new Error(`expected an object, but found ${template}`)
   if (isList(template)) return template.flatMap((item) => listItem(item, indent, root))
   if (!isPart(template)) return members(template, indent, root)
-  if (template.$ !== 'merged') throw new Error(`"${template.$}" stands where an object is wanted`)
+  if (template.$ !== 'merged') throw new Error(`expected an object, but found "${template.$}"`)
   return mergedBlock(template, indent, root)
 }
 
@@ -51,7 +51,7 @@ function mergedBlock({ members: own, with: more }: Merged, indent: string, root:
   return [...members(own, indent, root), ...inserted(more, indent, root)]
 }
 
-/** All of a value that is an object or a list, if it has something. */
+/** Inserts a whole object or list, unless it is empty. */
 function inserted(value: Value, indent: string, root: Root): string[] {
   return [
     `${indent}{{- with ${expression(value, root)} }}`,
@@ -77,7 +77,7 @@ function member(key: string, value: Template, indent: string, root: Root): strin
     case 'merged':
       return [`${indent}${key}:`, ...mergedBlock(value, `${indent}  `, root)]
     case 'each':
-      throw new Error(`"each" is the value of ${key}, it stands in a list`)
+      throw new Error(`"each" is allowed only in a list, not as the value of ${key}`)
     default:
       return isCollection(value)
         ? [`${indent}${key}:`, `${indent}  {{- toYaml ${expression(value, root)} | nindent ${indent.length + 2} }}`]
@@ -87,11 +87,11 @@ function member(key: string, value: Template, indent: string, root: Root): strin
 
 function listItem(item: Template, indent: string, root: Root): string[] {
   if (typeof item !== 'object') return [`${indent}- ${scalar(item)}`]
-  if (isList(item)) throw new Error('lists of lists are not printed')
+  if (isList(item)) throw new Error('lists of lists are not supported')
   if (!isPart(item)) {
     const lines = block(item, `${indent}  `, root)
     if (lines.length === 0) return [`${indent}- {}`]
-    // The first member stands beside the dash, unless it may not be there.
+    // The first member goes on the line of the dash, unless it is conditional.
     return lines[0]!.trimStart().startsWith('{{') ? [`${indent}-`, ...lines] : [`${indent}- ${lines[0]!.trimStart()}`, ...lines.slice(1)] // prettier-ignore
   }
   switch (item.$) {
@@ -100,7 +100,7 @@ function listItem(item: Template, indent: string, root: Root): string[] {
     case 'each':
       return eachItem(item, indent, root)
     case 'merged':
-      throw new Error('"merged" is no item of a list')
+      throw new Error('"merged" is not allowed as a list item')
     default:
       return [`${indent}- {{ ${json(item, root)} }}`]
   }
@@ -164,7 +164,7 @@ function expression(value: Value, root: Root): string {
   }
 }
 
-/** A scalar as JSON, which is YAML: whatever is in a text, it stays one text. */
+/** Prints a scalar as JSON, which is valid YAML, so that a string stays one string whatever it contains. */
 function json(value: Value, root: Root): string {
   return `${expression(value, root)} | toJson`
 }
@@ -181,7 +181,7 @@ function scalar(value: Scalar): string {
   return text
 }
 
-/** An object whose members may all be missing would be printed as null. */
+/** Throws if all members of an object are conditional, because YAML reads an empty block as null. */
 function sure(parts: readonly Template[], name: string): void {
   const certain = parts.some((part) => typeof part !== 'object' || isList(part) || !isPart(part) || part.$ !== 'when')
   if (!certain) throw new Error(`${name} may be empty: put a condition before it`)

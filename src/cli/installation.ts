@@ -1,4 +1,4 @@
-/** What `install` and `uninstall` share: which cluster, which namespace, and which options. */
+/** The options that `install` and `uninstall` share: the cluster, the namespace and the values. */
 import { isRecord } from '../machinery/codec/user-file.ts'
 import { parseImage } from '../install/image.ts'
 import { OPTIONS, optionNames } from '../install/options.ts'
@@ -9,8 +9,8 @@ import { CliError, exitCodes } from './errors.ts'
 import { describeFile, readSettings } from './user-file.ts'
 
 export const clusterOptions: Command['options'] = {
-  kubeconfig: { type: 'string', value: 'FILE', description: 'the cluster', default: 'the current kubeconfig' },
-  context: { type: 'string', value: 'NAME', description: 'context of the kubeconfig', default: 'the current one' },
+  kubeconfig: { type: 'string', value: 'FILE', description: 'kubeconfig of the host cluster', default: 'the current kubeconfig' },
+  context: { type: 'string', value: 'NAME', description: 'context of the kubeconfig', default: 'the current context' },
   namespace: {
     type: 'string',
     short: 'n',
@@ -22,9 +22,9 @@ export const clusterOptions: Command['options'] = {
 
 export const valueOptions: Command['options'] = {
   image: { type: 'string', value: 'IMAGE', description: 'the image to run, with its tag or digest' },
-  set: { type: 'string', value: 'KEY=VALUE,…', description: 'an option, as helm takes it', multiple: true },
-  'set-string': { type: 'string', value: 'KEY=VALUE,…', description: 'the same, always as text', multiple: true },
-  values: { type: 'string', short: 'f', value: 'FILE', description: 'options in a file of YAML', multiple: true },
+  set: { type: 'string', value: 'KEY=VALUE,…', description: 'set a value, as with helm --set', multiple: true },
+  'set-string': { type: 'string', value: 'KEY=VALUE,…', description: 'set a value as a string, as with helm --set-string', multiple: true },
+  values: { type: 'string', short: 'f', value: 'FILE', description: 'YAML file with values', multiple: true },
 }
 
 /** Every option with its default, for help. */
@@ -37,7 +37,7 @@ export const valueHelp: NonNullable<Command['more']> = [
   }),
 ]
 
-/** @throws CliError for options that cannot be */
+/** @throws CliError if a value is invalid */
 export function optionsOf(input: Input): Options {
   const image = text(input, 'image')
   try {
@@ -49,7 +49,7 @@ export function optionsOf(input: Input): Options {
     return checked(image === undefined ? given : gather({ files: [given, { image: { ...parseImage(image) } }] }))
   } catch (error) {
     if (error instanceof OptionError || error instanceof SetError)
-      throw new CliError(error.message, exitCodes.usage, '"tenantry help install" tells all options.')
+      throw new CliError(error.message, exitCodes.usage, 'Run "tenantry help install" to list all options.')
     throw error
   }
 }

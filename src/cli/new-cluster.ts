@@ -1,4 +1,4 @@
-/** Putting a VirtualCluster on a host whose answers may get lost on the way. */
+/** Creates a VirtualCluster on a host, tolerating lost responses. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { ConnectionError, isAway } from '../client/errors.ts'
 import { queryString, resourcePath } from '../client/path.ts'
@@ -9,14 +9,14 @@ import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { say } from './output.ts'
 import type { Host } from './virtual-clusters.ts'
 
-/** Milliseconds since which an object may have been made by this command, whatever the clocks say. */
+/** An object younger than this may have been created by this command. The value allows for clock skew. */
 const RECENT = 10 * 60_000
-/** Milliseconds between attempts while the host is away. */
+/** The delay between attempts while the host is unavailable. */
 const AGAIN = 1000
 
 /**
- * Makes the object, and its namespace if that may be.
- * @param seconds for which a host that does not answer is asked again
+ * Creates the VirtualCluster, and its namespace if the user may.
+ * @param seconds how long to retry while the host is unavailable
  * @throws StatusError, ConnectionError
  */
 export async function putOnHost(host: Host, object: VirtualCluster, seconds: number): Promise<void> {
@@ -25,7 +25,7 @@ export async function putOnHost(host: Host, object: VirtualCluster, seconds: num
   await persistently(until, (again) => createOnce(host, object, again))
 }
 
-/** Again until then, as long as somebody on the way says that the host does not answer now. */
+/** Retries until the deadline while the host is temporarily unavailable. A refused connection fails at once. */
 async function persistently(until: number, run: (again: boolean) => Promise<void>): Promise<void> {
   for (let again = false; ; again = true) {
     try {
@@ -33,27 +33,27 @@ async function persistently(until: number, run: (again: boolean) => Promise<void
     } catch (error) {
       const refused = error instanceof ConnectionError && !error.broken
       if (!isAway(error) || refused || performance.now() + AGAIN > until) throw error
-      if (!again) say(`the host does not answer now, waiting: ${(error as Error).message}`)
+      if (!again) say(`the host is unavailable, retrying: ${(error as Error).message}`)
       await delay(AGAIN)
     }
   }
 }
 
-/** Makes a namespace that is not there, if that may be. */
+/** Creates a namespace if it is missing and the user may create it. */
 export async function ensureNamespace({ client }: Pick<Host, 'client'>, name: string): Promise<void> {
   try {
     await client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
   } catch (error) {
-    // Who may not make it may have it.
+    // A user who may not create namespaces may still have access to this one.
     if (!isReason(error, 'AlreadyExists') && !isReason(error, 'Forbidden')) throw error
   }
 }
 
-/** `again`: an answer was lost, so that it may be there already. */
+/** `again` marks a retry: the earlier request may have succeeded although its response was lost. */
 async function createOnce({ client }: Host, object: VirtualCluster, again: boolean): Promise<void> {
   const { name = '', namespace = '' } = object.metadata
   try {
-    // A field that is not known is a mistake of who wrote it.
+    // Strict validation reports unknown fields instead of dropping them.
     const path = resourcePath(resources.virtualclusters, namespace) + queryString({ fieldValidation: 'Strict' })
     await client.raw('POST', path, JSON.stringify(object))
   } catch (error) {

@@ -1,4 +1,4 @@
-/** Where files of this user are, by the XDG rules. */
+/** The locations of the user's files, following the XDG Base Directory Specification. */
 import { accessSync, constants, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { homeDirectory } from '../client/credentials/home.ts'
@@ -9,16 +9,16 @@ export function defaultDataDir(): string {
   return join(process.env['XDG_DATA_HOME'] || join(homeDirectory(), '.local', 'share'), 'tenantry')
 }
 
-/** Makes a data directory that is not there. @throws CliError when nothing can be written to it */
+/** Creates the data directory if it is missing. @throws CliError if it is not writable */
 export function makeDataDir(dir: string): void {
   try {
     mkdirSync(dir, { recursive: true, mode: 0o700 })
     accessSync(dir, constants.W_OK)
   } catch (error) {
     throw new CliError(
-      `the data directory cannot be written: ${(error as Error).message}`,
+      `the data directory is not writable: ${(error as Error).message}`,
       exitCodes.failed,
-      'Name another one with --data-dir; in a container, one of a volume that its user may write to.',
+      "Choose another directory with --data-dir. In a container, mount a volume that the container's user can write to.",
     )
   }
 }
@@ -27,12 +27,12 @@ function stateDir(): string {
   return join(process.env['XDG_STATE_HOME'] || join(homeDirectory(), '.local', 'state'), 'tenantry')
 }
 
-/** Points to the running `up` of this user. */
+/** The file that points to this user's running `up`. */
 export function pointerFile(): string {
   return join(stateDir(), 'up.json')
 }
 
-/** What a command says that goes on behind another. `name` may hold anything. */
+/** The log file of a background command. `name` may contain any character. */
 export function logFile(name: string): string {
   return join(stateDir(), `${encodeURIComponent(name)}.log`)
 }

@@ -1,4 +1,4 @@
-/** Setting whether a virtual cluster is paused, and waiting until it is so. */
+/** Pauses or resumes virtual clusters and waits for the result. */
 import { resources } from '../client/resources.ts'
 import type { Phase, VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { runForEach } from './batch.ts'
@@ -35,7 +35,7 @@ async function setOnePaused(host: Host, { namespace, name, paused, phase, timeou
   try {
     const { metadata: { uid }, status } = await getVirtualCluster(host, namespace, name) // prettier-ignore
     if (paused && status?.state?.volatile === true)
-      throw new CliError(`the state of virtual cluster "${name}" is in memory alone, and would end with it`)
+      throw new CliError(`cannot pause virtual cluster "${name}": its data is stored only in memory and would be lost`)
     const body = { metadata: { uid }, spec: { paused: paused || null } }
     const { metadata } = await host.client.patch<VirtualCluster>(resources.virtualclusters, name, { type: 'merge', body }, { namespace }) // prettier-ignore
     const silence = await silenceOn(host.client)
@@ -46,7 +46,7 @@ async function setOnePaused(host: Host, { namespace, name, paused, phase, timeou
       seconds: timeout,
       doing: `virtual cluster "${name}"`,
       done(now) {
-        // What is told may be of before.
+        // The status may still describe the previous generation.
         if ((now?.status?.observedGeneration ?? 0) < metadata.generation!) return undefined
         const ready = now!.status!.conditions?.find(({ type }) => type === 'Ready')
         if (ready?.reason === 'Invalid') throw new CliError(`virtual cluster "${name}": ${ready.message}`)
@@ -58,7 +58,7 @@ async function setOnePaused(host: Host, { namespace, name, paused, phase, timeou
   }
   say(
     paused
-      ? `virtual cluster "${name}" is paused; "${host.again(`resume ${name}`)}" lets it go on`
+      ? `virtual cluster "${name}" is paused; resume it with "${host.again(`resume ${name}`)}"`
       : `virtual cluster "${name}" is running; its pods are starting again`,
   )
 }

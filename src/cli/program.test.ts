@@ -5,7 +5,7 @@ import { test } from 'node:test'
 
 const module = JSON.stringify(new URL('program.ts', import.meta.url).href)
 
-/** Runs it in a process of its own, as a command does. */
+/** Calls runProgram in a separate process, as a command does. */
 function run(inner: string) {
   const words = JSON.stringify([process.execPath, '-e', inner])
   const program = `import { runProgram } from ${module}
@@ -13,12 +13,12 @@ function run(inner: string) {
   return spawn(process.execPath, ['--input-type=module', '-e', program], { stdio: ['ignore', 'pipe', 'inherit'] })
 }
 
-test('the exit code is the program’s, or tells its signal', async () => {
+test('runProgram returns the exit code, or 128 plus the signal number', async () => {
   assert.deepEqual(await once(run('process.exit(7)'), 'exit'), [7, null])
   assert.deepEqual(await once(run('process.kill(process.pid, "SIGKILL")'), 'exit'), [137, null])
 })
 
-test('a signal goes on to the program, which decides what it means', async () => {
+test('runProgram forwards signals to the program', async () => {
   const child = run(`setInterval(() => {}, 1000)
     process.on('SIGTERM', () => { console.log('heard'); process.exit(3) })
     console.log('runs')`)

@@ -1,24 +1,24 @@
-/** Another program that runs in the place of this one: with its terminal, its signals and its exit code. */
+/** Runs another program in place of this one: it inherits the terminal, receives the signals and sets the exit code. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { constants } from 'node:os'
 import { CliError } from './errors.ts'
 
 const SIGNALS = ['SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGHUP'] as const
-/** Milliseconds within which the same signal is one: who ends a whole group may tell its first process twice. */
+/** Repeats of a signal within this window count once: signalling a process group may reach its leader twice. */
 const ONCE = 100
 
-/** Answers its exit code; 128 and the number of the signal that ended it, as shells do. @throws CliError */
+/** Returns the exit code, or 128 plus the number of the terminating signal, as shells do. @throws CliError */
 export async function runProgram([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
   let child: ChildProcess | undefined
   const heard = new Map<string, number>()
   const pass = (signal: NodeJS.Signals): void => {
     const before = heard.get(signal) ?? Number.NEGATIVE_INFINITY
     heard.set(signal, performance.now())
-    // What a terminal sends it sends to both.
+    // A terminal already sends its signals to both processes.
     if (performance.now() - before > ONCE && (signal === 'SIGTERM' || !inForeground())) child?.kill(signal)
   }
-  // Before there is a program that could be left alone.
+  // Install the handlers first, so that a signal cannot orphan the child.
   for (const signal of SIGNALS) process.on(signal, pass)
   try {
     child = spawn(program, args, { stdio: 'inherit', env })
@@ -31,16 +31,16 @@ export async function runProgram([program = '', ...args]: readonly string[], env
   }
 }
 
-/** With the codes of shells. */
+/** Uses the exit codes of shells: 127 for not found, 126 for not executable. */
 function notRun(program: string, error: NodeJS.ErrnoException): Error {
-  if (error.code === 'ENOENT') return new CliError(`there is no program "${program}" on PATH`, 127)
-  return error.code === 'EACCES' ? new CliError(`"${program}" is no program that may be run`, 126) : error
+  if (error.code === 'ENOENT') return new CliError(`program "${program}" was not found on PATH`, 127)
+  return error.code === 'EACCES' ? new CliError(`"${program}" is not executable`, 126) : error
 }
 
-/** Whether a terminal tells this process and its children of Ctrl-C and of its end. */
+/** Whether this process is in the terminal's foreground group, which receives Ctrl-C and hangups. */
 function inForeground(): boolean {
   try {
-    // Behind the name, which may hold anything: state, parent, group, session, terminal, its foreground group.
+    // The name may contain any character. It is followed by state, parent, group, session, terminal, foreground group.
     const fields = readFileSync('/proc/self/stat', 'latin1').split(') ').at(-1)!.split(' ')
     return fields[2] === fields[5]
   } catch {

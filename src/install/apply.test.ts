@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { createCluster, resources } from '../index.ts'
 import { applyAll, present } from './apply.ts'
 
-test('what controllers write meanwhile is no change', async () => {
+test('applyAll reports an object as unchanged if only controllers have written to it', async () => {
   await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
   const { client } = cluster
   const at = { namespace: 'default' }

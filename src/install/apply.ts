@@ -1,4 +1,4 @@
-/** Puts an installation's objects on a cluster, and takes away what it no longer has. Nothing of others is touched. */
+/** Applies the objects of an installation and removes obsolete ones. Objects of other owners are never changed. */
 import type { Client } from '../client/contract.ts'
 import { ifThere } from '../client/errors.ts'
 import { equalMembers } from '../machinery/equality.ts'
@@ -8,12 +8,12 @@ import { INSTALLATION } from '../manager/api/virtual-cluster.ts'
 import { isEscalationPolicy, KINDS, kindOf, titleOf, type InstalledKind } from './kinds.ts'
 import { OWN_LABELS } from './options.ts'
 
-/** Who writes the fields that an installation decides. */
+/** The field manager for server-side apply. */
 const FIELD_MANAGER = 'tenantry-install'
 
-/** An object in the way that belongs to somebody else. */
+/** An object of the same name exists and belongs to another owner. */
 export class Foreign extends Error {
-  /** What to do, a sentence of its own. */
+  /** A sentence that tells the user how to resolve the conflict. */
   readonly hint: string
 
   constructor(message: string, hint: string) {
@@ -23,28 +23,28 @@ export class Foreign extends Error {
 }
 
 export interface ApplyOptions {
-  /** Ask the server, and change nothing. */
+  /** Sends the requests as a server-side dry run. */
   readonly dryRun?: boolean
-  /** Take over fields that others have changed. */
+  /** Takes ownership of fields that other field managers have changed. */
   readonly force?: boolean
-  /** Called for each object, once it is as it should be. */
+  /** Called after each object is applied. */
   onDone?(object: KubeObject, what: 'created' | 'changed' | 'unchanged'): void
 }
 
-/** What there is of these objects now. @throws Foreign */
+/** Returns the existing version of each object. @throws ForeignObjectError */
 export async function present(
   client: Client,
   objects: readonly KubeObject[],
   namespace: string,
 ): Promise<(KubeObject | undefined)[]> {
   const there = await Promise.all(objects.map((object) => find(client, object)))
-  // Those who work in named namespaces share the definition.
+  // Installations that are restricted to namespaces share the CRD.
   const shares = !objects.some(({ kind }) => kind === 'ClusterRole')
   for (const found of there) if (found !== undefined) refuseForeign(found, namespace, shares)
   return there
 }
 
-/** @param there what {@link present} found of them @throws StatusError for what the server refuses */
+/** @param there the result of {@link findExisting} for these objects @throws StatusError if the server rejects one */
 export async function applyAll(
   client: Client,
   objects: readonly KubeObject[],
@@ -69,7 +69,7 @@ function isWrittenByManagers(object: KubeObject): boolean {
   return object.kind === 'CustomResourceDefinition' || isEscalationPolicy(object)
 }
 
-/** Controllers write what they have seen of an object at any moment: that is no change of the installation. */
+/** Ignores the status and bookkeeping metadata, which controllers can write at any time. */
 function isSame(before: KubeObject, now: KubeObject): boolean {
   return (
     equalMembers(before, now, new Set(['metadata', 'status'])) &&
@@ -79,13 +79,13 @@ function isSame(before: KubeObject, now: KubeObject): boolean {
 
 export interface Leftover {
   readonly object: KubeObject
-  /** What is lost with it: it stays. */
+  /** The data that deleting the object would destroy. An upgrade keeps such an object. */
   readonly holds: string | undefined
 }
 
 /**
- * Objects of the installation in a namespace that are not among `wanted`, in the order in which they may go. Those that go
- * already, once somebody lets them, are not.
+ * Returns the objects of the installation in `namespace` that are not among `wanted`, in deletion order. Objects that
+ * are already being deleted are left out.
  */
 export async function leftovers(client: Client, namespace: string, wanted: readonly KubeObject[]): Promise<Leftover[]> {
   const keep = new Set(wanted.map(titleOf))
@@ -102,7 +102,7 @@ export async function leftovers(client: Client, namespace: string, wanted: reado
   return lists.flat()
 }
 
-/** Deletes exactly these objects. Gone already is fine. */
+/** Deletes the object with this uid. Succeeds if it no longer exists. */
 export async function remove(client: Client, object: KubeObject): Promise<void> {
   const { metadata } = object
   try {
@@ -119,7 +119,7 @@ async function find(client: Client, object: KubeObject): Promise<KubeObject | un
   return ifThere(client.get(kindOf(object).resource, object.metadata.name!, placeOf(object)))
 }
 
-/** What cannot be seen of a kind cannot be taken away either: who may look into a namespace only sees what is there. */
+/** Lists the objects of a kind. A user without cluster-wide permission gets only those of the namespace. */
 async function listOf(
   client: Client,
   { resource, anywhere }: InstalledKind,
@@ -131,7 +131,7 @@ async function listOf(
     return (await client.list(resource, wide ? everywhere : query)).items
   } catch (error) {
     if (wide && isReason(error, 'Forbidden')) return resource.namespaced ? listOf(client, { resource }, query) : []
-    // This cluster does not serve it.
+    // The cluster does not serve this kind.
     if (isReason(error, 'NotFound')) return []
     throw error
   }
@@ -155,12 +155,12 @@ function refuseForeign(object: KubeObject, namespace: string, shares: boolean): 
     throw new Foreign(
       `${title} belongs to the installation in namespace ${home}`,
       shares && isWrittenByManagers(object)
-        ? 'Leave it to that one with --set crd.install=false.'
-        : `Upgrade that one with "tenantry install --namespace ${home}".`,
+        ? 'To share it with that installation, use --set crd.install=false.'
+        : `Upgrade that installation with "tenantry install --namespace ${home}".`,
     )
   }
   if (isWrittenByManagers(object) || home !== undefined) return
-  throw new Foreign(`${title} exists and is not Tenantry's`, 'Delete it, or give it another name.')
+  throw new Foreign(`${title} exists and is not managed by Tenantry`, 'Delete or rename it.')
 }
 
 function placeOf({ metadata }: KubeObject): { namespace?: string } {

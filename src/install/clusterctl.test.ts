@@ -9,7 +9,7 @@ const place = { namespace: 'tenantry', version: '2.13.4' }
 const files = clusterctlFiles(checked({}), place)
 const objects = (path: string): KubeObject[] => loadAll(files[path]!) as KubeObject[]
 
-test('what clusterctl deletes with an upgrade holds nothing', () => {
+test('clusterctlFiles contains no object whose deletion during an upgrade would lose data', () => {
   const all = objects('control-plane-tenantry/v2.13.4/control-plane-components.yaml')
   assert.ok(!all.some(({ kind }) => kind === 'PersistentVolumeClaim'))
   const { volumeClaimTemplates: claims, template } = all.find(({ kind }) => kind === 'StatefulSet')!['spec']
@@ -19,7 +19,7 @@ test('what clusterctl deletes with an upgrade holds nothing', () => {
   assert.deepEqual(mounts, volumes)
 })
 
-test('a claim that is there already, and no volume, stay as they are', () => {
+test('clusterctlFiles adds no claim template with an existing claim or without persistence', () => {
   for (const persistence of [{ existingClaim: 'mine' }, { enabled: false }]) {
     const made = clusterctlFiles(checked({ persistence }), place)
     const text = made['control-plane-tenantry/v2.13.4/control-plane-components.yaml']!
@@ -27,7 +27,7 @@ test('a claim that is there already, and no volume, stay as they are', () => {
   }
 })
 
-test('each provider has one namespace, of its own, and says its contract', () => {
+test('clusterctlFiles gives each provider its own namespace and declares its contract', () => {
   for (const [name, kind] of [
     ['control-plane', 'StatefulSet'],
     ['infrastructure', 'CustomResourceDefinition'],

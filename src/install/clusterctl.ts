@@ -1,6 +1,6 @@
 /**
- * The files by which clusterctl installs Tenantry: two providers, because a template of a cluster is looked for with that of
- * the infrastructure.
+ * Generates the files from which clusterctl installs Tenantry. There are two providers, because clusterctl looks for
+ * cluster templates in the infrastructure provider.
  */
 import { dump } from 'js-yaml'
 import type { KubeObject } from '../machinery/object.ts'
@@ -15,7 +15,7 @@ const NAME = 'tenantry'
 const CORE = `${CLUSTER_API.group}/${CLUSTER_API.version}`
 const OWN = `${kinds.controlPlanes.group}/${kinds.controlPlanes.version}`
 
-/** Texts by path, as clusterctl reads them from a directory. */
+/** Returns the content of each file by its path in a local provider repository. */
 export function clusterctlFiles(
   options: Options,
   { namespace, version }: { readonly namespace: string; readonly version: string },
@@ -35,7 +35,7 @@ export function clusterctlFiles(
       withOwnClaim(all.filter((one) => !isInfrastructure(one))),
     ),
     [`${controlPlane}/metadata.yaml`]: metadata,
-    // Whoever deletes this provider with its namespace means no virtual clusters.
+    // A separate namespace, so that deleting this provider with its namespace does not delete the virtual clusters.
     [`${infrastructure}/infrastructure-components.yaml`]: components(
       `${namespace}-infrastructure`,
       all.filter(isInfrastructure),
@@ -52,7 +52,7 @@ export function clusterctlFiles(
   }
 }
 
-/** What a user's clusterctl.yaml says, to find them in a directory. */
+/** Returns a clusterctl.yaml that points to the providers in `directory`. */
 export function clusterctlConfig(directory: string, version: string): string {
   const provider = (type: string, label: string, file: string) => ({
     name: NAME,
@@ -80,8 +80,8 @@ function components(namespace: string, objects: readonly KubeObject[]): string {
 }
 
 /**
- * An upgrade by clusterctl deletes every object of the version before. So the volume is no object of the provider: the
- * StatefulSet makes its claim, which stays without it.
+ * Replaces the PersistentVolumeClaim with a claim template. A clusterctl upgrade deletes every object of the previous
+ * version, but a claim that the StatefulSet created survives.
  */
 function withOwnClaim(objects: readonly KubeObject[]): readonly KubeObject[] {
   const claim = objects.find(({ kind }) => kind === 'PersistentVolumeClaim')
@@ -96,18 +96,18 @@ function withOwnClaim(objects: readonly KubeObject[]): readonly KubeObject[] {
   })
 }
 
-/** Clusterctl fills them in. */
+/** Variables that clusterctl substitutes. */
 const named = { name: '${CLUSTER_NAME}', namespace: '${NAMESPACE}' }
 const version = `\${KUBERNETES_VERSION:=${KUBERNETES_VERSION}}`
 
-/** Made last: the Cluster API looks again after half a minute for what it does not find. */
+/** Created last, because Cluster API waits 30 seconds before it retries a missing reference. */
 const cluster = {
   apiVersion: CORE,
   kind: 'Cluster',
   metadata: named,
   spec: {
     controlPlaneRef: { apiGroup: kinds.controlPlanes.group, kind: kinds.controlPlanes.kind, name: named.name },
-    // A Cluster without one never becomes Available.
+    // A Cluster without an infrastructure reference never becomes Available.
     infrastructureRef: { apiGroup: kinds.infrastructures.group, kind: kinds.infrastructures.kind, name: named.name },
   },
 }

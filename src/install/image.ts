@@ -1,4 +1,4 @@
-/** An image's name taken apart, as container runtimes read it: `registry:5000/path/name:tag@sha256:…`. */
+/** The parts of an image reference, as container runtimes parse it: `registry:5000/path/name:tag@sha256:…`. */
 
 export interface ImageName {
   readonly repository: string
@@ -8,7 +8,7 @@ export interface ImageName {
 
 export function parseImage(name: string): ImageName {
   const [named = '', digest = ''] = name.split('@')
-  // A colon before a slash is a port's.
+  // A colon before the last slash separates the registry's port, not a tag.
   const colon = named.indexOf(':', named.lastIndexOf('/') + 1)
   if (colon < 0) return { repository: named, tag: '', digest }
   return { repository: named.slice(0, colon), tag: named.slice(colon + 1), digest }

@@ -1,4 +1,4 @@
-/** Kinds of objects that an installation has, or that one of an earlier version had: a kind never leaves this table. */
+/** The kinds of objects in an installation. Never remove a kind: upgrades must find the objects of earlier versions. */
 import type { Resource } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { workloads } from '../controllers/resources.ts'
@@ -7,9 +7,9 @@ import { BINDINGS, POLICIES } from '../manager/escalation/policy.ts'
 
 export interface InstalledKind {
   readonly resource: Resource
-  /** What is lost with such an object: it is never taken away without being asked for. */
+  /** The data that deleting such an object would destroy. It is deleted only on explicit request. */
   readonly holds?: string
-  /** An installation has them in other namespaces than its own, too. */
+  /** Whether the installation also creates such objects outside its own namespace. */
   readonly anywhere?: true
 }
 
@@ -21,7 +21,7 @@ const servicemonitors: Resource = {
   namespaced: true,
 }
 
-/** In the order in which they are taken away: first what makes others, at last what others need. */
+/** In deletion order: workloads first, and the objects that they depend on last. */
 export const KINDS: readonly InstalledKind[] = [
   { resource: servicemonitors },
   { resource: workloads.statefulsets },
@@ -44,7 +44,7 @@ export const KINDS: readonly InstalledKind[] = [
 /** @throws Error for a kind that is not in the table */
 export function kindOf(object: KubeObject): InstalledKind {
   const found = KINDS.find(({ resource }) => resource.kind === object.kind)
-  if (found === undefined) throw new Error(`${object.kind} is in no table of installed kinds`)
+  if (found === undefined) throw new Error(`${object.kind} is missing from the table of installed kinds`)
   return found
 }
 
@@ -53,7 +53,7 @@ export function isEscalationPolicy({ kind }: KubeObject): boolean {
   return kind === POLICIES.kind || kind === BINDINGS.kind
 }
 
-/** `StatefulSet tenantry/tenantry` */
+/** Formats an object for messages: `StatefulSet tenantry/tenantry`. */
 export function titleOf({ kind, metadata: { namespace, name } }: KubeObject): string {
   return `${kind!} ${namespace === undefined ? '' : `${namespace}/`}${name!}`
 }

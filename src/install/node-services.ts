@@ -1,11 +1,11 @@
-/** `tenantry node` on each node, for virtual clusters whose pods the node's own rules do not lead to Services. */
+/** The DaemonSet of the node agent (`tenantry node`), which routes Service traffic for pods that bypass kube-proxy. */
 import { OWN_LABELS } from './options.ts'
 import { each, given, ifGiven, item, merged, namespace, not, option, since, when } from './template.ts'
 import { fromField, image, metadata, NAME, nodeServices } from './workload.ts'
 
 export const NODE_SERVICES = `${NAME}-node`
 
-/** With room for large amounts of young objects, as V8 takes it, the program would have half as much memory again. */
+/** With V8's default size of the young generation, the agent would use 50% more memory. */
 export const NODE_FLAGS = '--max-semi-space-size=1'
 
 const SELECTOR = { [OWN_LABELS.component]: 'node' } as const
@@ -21,7 +21,7 @@ export const priorityQuota = when(nodeServices, {
   kind: 'ResourceQuota',
   metadata: metadata(NODE_SERVICES, { namespace }),
   spec: {
-    // More than any cluster has nodes.
+    // Higher than the number of nodes in any cluster.
     hard: { pods: '1M' },
     scopeSelector: { matchExpressions: [{ scopeName: 'PriorityClass', operator: 'In', values: [PRIORITY_CLASS] }] },
   },
@@ -45,12 +45,12 @@ export const daemon = when(nodeServices, {
         serviceAccountName: NODE_SERVICES,
         enableServiceLinks: false,
         terminationGracePeriodSeconds: 5,
-        // Pods wait for it, as they do for a network plug-in.
+        // Pods wait for the agent, as they do for a network plugin.
         priorityClassName: PRIORITY_CLASS,
         nodeSelector: ifGiven('nodeServices.nodeSelector'),
         tolerations: ifGiven('nodeServices.tolerations'),
         imagePullSecrets: when(given('image.pullSecrets'), [each('image.pullSecrets', { name: item })]),
-        // It finds the sandboxes of pods by their processes.
+        // The agent finds the sandboxes of pods through their processes.
         hostPID: true,
         containers: [
           {
@@ -65,9 +65,9 @@ export const daemon = when(nodeServices, {
               runAsUser: 0,
               runAsGroup: 0,
               readOnlyRootFilesystem: true,
-              // To look at processes of others, to enter their networks, and to write rules there.
+              // Needed to inspect other processes, enter their network namespaces, and write packet filter rules there.
               capabilities: { drop: ['ALL'], add: ['SYS_PTRACE', 'SYS_ADMIN', 'NET_ADMIN'] },
-              // Others' processes have other profiles, and are out of reach of one that is confined.
+              // A confined process cannot inspect processes that run under another AppArmor profile.
               appArmorProfile: when(hasAppArmorField, { type: 'Unconfined' }),
               seccompProfile: { type: 'RuntimeDefault' },
             },

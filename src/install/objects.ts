@@ -1,4 +1,4 @@
-/** All objects of an installation, in the order in which they are made. */
+/** All objects of an installation, in creation order. */
 import type { KubeObject } from '../machinery/object.ts'
 import { CLUSTER_API, kinds } from '../manager/cluster-api/contract.ts'
 import { controlPlaneDefinitions, infrastructureDefinitions } from '../manager/cluster-api/definitions.ts'
@@ -54,7 +54,7 @@ const rights = given('rights.install')
 
 const crd = when(given('crd.install'), {
   ...(definition as unknown as Members),
-  // Every virtual cluster goes with it.
+  // Deleting the CRD would delete every virtual cluster.
   metadata: metadata(definition.metadata.name!, {}, KEPT),
   spec: withPlacement(when(confined, 'single', 'namespaces')),
 })
@@ -73,19 +73,19 @@ const escalationPolicy = (
   }),
 )
 
-/** The Cluster API is there, or is going to be. */
+/** Whether Cluster API is installed, or is being installed together with Tenantry. */
 const managing = serves(`${CLUSTER_API.group}/${CLUSTER_API.version}`)
 const PROVIDER = `${NAME}-cluster-api`
-/** By this the Cluster API's own controllers get them. */
+/** This label aggregates a ClusterRole into the role of Cluster API's controllers. */
 const AGGREGATED = { [`${CLUSTER_API.group}/aggregate-to-manager`]: 'true' }
 const definitionOf = ({ metadata: { name, labels }, ...others }: KubeObject): When =>
   when(all(managing, given('crd.install')), {
     ...(others as unknown as Members),
-    // Every control plane goes with it.
+    // Deleting the CRD would delete every control plane.
     metadata: metadata(name!, {}, KEPT, labels),
   })
 
-/** By the file that has them in the chart. */
+/** The templates, by the name of their file in the chart. */
 export const TEMPLATES: Readonly<Record<string, readonly Template[]>> = {
   // Before the CRD, so that no VirtualCluster is admitted without it.
   'escalation-policy': escalationPolicy,
@@ -139,7 +139,7 @@ export const TEMPLATES: Readonly<Record<string, readonly Template[]>> = {
   manager: [claim, governing, disruptionBudget, policy, manager, monitor],
 }
 
-/** The definition's spec with another placement of those who name none. */
+/** Returns the CRD's spec with another default for `spec.placement`. */
 function withPlacement(standard: Template): Members {
   const spec = structuredClone(definition['spec'])
   const { properties } = spec.versions[0].schema.openAPIV3Schema.properties.spec
@@ -173,7 +173,7 @@ function binding(kind: 'ClusterRole' | 'Role', place: Members, name = NAME, acco
 
 export interface Place {
   readonly namespace: string
-  /** Of Tenantry. */
+  /** The version of Tenantry. */
   readonly version: string
   /** Whether the cluster serves `group/version`. */
   serves(api: string): boolean
@@ -181,7 +181,7 @@ export interface Place {
   readonly minor?: number
 }
 
-/** What these options mean in a cluster. */
+/** Evaluates the templates with these options for a cluster. */
 export function objectsOf(
   options: Options,
   place: Place,

@@ -1,45 +1,44 @@
 /**
- * Every option of an installation: one table for `tenantry install --set`, the values of the Helm chart and their
- * schema, and the documentation. The default says what an option is without a word of the user; an empty one means
- * "left out" unless `about` says else.
+ * The options of an installation. This table defines the keys of `tenantry install --set`, the values of the Helm
+ * chart, their schema and their documentation. An empty default leaves the field out, unless `about` says otherwise.
  */
 import { BYTES_PATTERN, DEFAULT_STORE_LIMIT } from '../manager/api/store-limit.ts'
 import { INSTALLATION } from '../manager/api/virtual-cluster.ts'
 import type { Json } from './template.ts'
 
 export type OptionType =
-  /** A text, or a whole number, or true and false. */
+  /** A string, an integer or a boolean. */
   | 'text'
   | 'integer'
   | 'boolean'
-  /** A list of texts. */
+  /** A list of strings. */
   | 'texts'
-  /** Names with a text each, as labels are. */
+  /** A map of strings, such as labels. */
   | 'map'
-  /** As Kubernetes has it in the place that `about` names; the host's API server checks it. */
+  /** The Kubernetes type that `about` names, or a list of them. The host's API server validates it. */
   | 'object'
   | 'objects'
 
 export interface OptionSpec {
   readonly type: OptionType
   readonly default: Json
-  /** What it means, with its unit. */
+  /** The description, including the unit. */
   readonly about: string
   readonly choices?: readonly string[]
-  /** What a text must match, the whole of it, written so that JavaScript and Go read it alike. */
+  /** An anchored regular expression for a string. It must mean the same in JavaScript and Go. */
   readonly pattern?: string
-  /** The same for people: `an amount such as 10Gi`. */
+  /** Describes `pattern` in error messages: `an amount such as 10Gi`. */
   readonly like?: string
   /** Bounds of an integer. */
   readonly least?: number
   readonly most?: number
-  /** Keys of a map that are the installation's own. */
+  /** Keys of a map that the installation sets itself. */
   readonly reserved?: readonly string[]
 }
 
 const QUANTITY = '^[0-9]+(\\.[0-9]+)?(m|k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$'
 
-/** Labels by which the parts of an installation find each other. Syncers never give a tenant's objects such keys. */
+/** The labels that the installation's selectors use. The syncer never sets these keys on a tenant's objects. */
 export const OWN_LABELS = {
   component: 'tenantry.dev/component',
   name: 'app.kubernetes.io/name',
@@ -53,47 +52,47 @@ export const OPTIONS = {
   'image.repository': {
     type: 'text',
     default: 'tenantry',
-    about: 'Where the image is, without tag: registry.example/tenantry.',
+    about: 'Image repository, without a tag: registry.example/tenantry.',
     pattern: '^[a-z0-9][-a-z0-9._:/]*$',
     like: 'an image without tag, such as registry.example/tenantry',
   },
-  'image.tag': { type: 'text', default: '', about: 'Tag of the image. Empty: the version that this installs.' },
+  'image.tag': { type: 'text', default: '', about: 'Image tag. Empty: the version that is being installed.' },
   'image.digest': {
     type: 'text',
     default: '',
-    about: 'Exactly this image, whatever its tag says.',
+    about: 'Image digest. Takes precedence over the tag.',
     pattern: '^(sha256:[0-9a-f]{64})?$',
     like: 'a digest, such as sha256: and 64 digits',
   },
   'image.pullPolicy': {
     type: 'text',
     default: 'IfNotPresent',
-    about: 'When nodes ask the registry.',
+    about: 'Image pull policy.',
     choices: ['Always', 'IfNotPresent', 'Never'],
   },
   'image.pullSecrets': {
     type: 'texts',
     default: [],
-    about: 'Secrets in this namespace with credentials of the registry.',
+    about: 'Names of image pull Secrets in the namespace of the installation.',
   },
 
   namespaces: {
     type: 'texts',
     default: [],
     about:
-      'Namespaces that the manager works in, with no rights beyond; the status of virtual clusters says what they do without. Empty: all.',
+      'Restrict the manager and its RBAC permissions to these namespaces. The status of each virtual cluster lists the features that are then unavailable. Empty: all namespaces.',
   },
 
   'persistence.enabled': {
     type: 'boolean',
     default: true,
     about:
-      'Keep the state of all virtual clusters on a volume. false: it is lost with the pod, and all virtual clusters with it.',
+      "Store the data of all virtual clusters on a persistent volume. If false, all virtual clusters are lost when the manager's pod is deleted.",
   },
   'persistence.size': {
     type: 'text',
     default: '10Gi',
-    about: 'Size of the volume. It may grow later, where the storage class allows it.',
+    about: 'Size of the volume. It can be increased later if the storage class allows expansion.',
     pattern: QUANTITY,
     like: 'an amount such as 10Gi',
   },
@@ -105,7 +104,7 @@ export const OPTIONS = {
   'persistence.accessMode': {
     type: 'text',
     default: 'ReadWriteOnce',
-    about: 'ReadWriteOncePod lets only one pod have the volume; the storage must be a CSI driver. Cannot be changed.',
+    about: 'Access mode of the volume. ReadWriteOncePod restricts it to one pod and requires a CSI driver. Cannot be changed.',
     choices: ['ReadWriteOnce', 'ReadWriteOncePod'],
   },
   'persistence.existingClaim': {
@@ -117,7 +116,7 @@ export const OPTIONS = {
   resources: {
     type: 'object',
     default: { requests: { cpu: '100m', memory: '512Mi' }, limits: { memory: '2Gi' } },
-    about: 'What the manager requests, and its limits.',
+    about: 'Resource requests and limits of the manager.',
   },
   storeLimit: {
     type: 'text',
@@ -138,21 +137,21 @@ export const OPTIONS = {
     type: 'integer',
     default: 65_532,
     about:
-      'Group that the volume is given to, so that the manager may write whatever user it runs as. 0: none. Left out on OpenShift, which has its own.',
+      "fsGroup of the manager's pod, which makes the volume writable for any user ID. 0: none. Ignored on OpenShift, which assigns its own.",
     least: 0,
     most: 2_147_483_647,
   },
   terminationGracePeriodSeconds: {
     type: 'integer',
     default: 60,
-    about: 'Seconds that the manager has to stop.',
+    about: "Termination grace period of the manager's pod, in seconds.",
     least: 1,
     most: 3600,
   },
   priorityClassName: { type: 'text', default: '', about: 'Priority class of the manager.' },
-  nodeSelector: { type: 'map', default: {}, about: 'Labels of nodes that the manager may run on.' },
-  tolerations: { type: 'objects', default: [], about: 'Taints that the manager tolerates, as in a pod.' },
-  affinity: { type: 'object', default: {}, about: 'Affinity of the manager, as in a pod.' },
+  nodeSelector: { type: 'map', default: {}, about: "Node selector of the manager's pod." },
+  tolerations: { type: 'objects', default: [], about: "Tolerations of the manager's pod." },
+  affinity: { type: 'object', default: {}, about: "Affinity of the manager's pod." },
   labels: { type: 'map', default: {}, about: 'Labels for every object of the installation.', reserved: RESERVED },
   annotations: {
     type: 'map',
@@ -162,33 +161,33 @@ export const OPTIONS = {
   },
   podLabels: { type: 'map', default: {}, about: "Labels for the manager's pod.", reserved: RESERVED },
   podAnnotations: { type: 'map', default: {}, about: "Annotations for the manager's pod." },
-  extraArgs: { type: 'texts', default: [], about: 'More words for "tenantry manager".' },
-  extraEnv: { type: 'objects', default: [], about: 'More environment variables, as in a container.' },
+  extraArgs: { type: 'texts', default: [], about: 'Additional arguments for "tenantry manager".' },
+  extraEnv: { type: 'objects', default: [], about: "Additional environment variables of the manager's container." },
 
   'metrics.tokenSecret': {
     type: 'text',
     default: '',
     about:
-      'Secret in this namespace whose key "token" opens /metrics. Empty: tokens of who may get /metrics of the host cluster do, which needs rights beyond named namespaces.',
+      'Secret in the namespace of the installation whose key "token" is the bearer token for /metrics. Empty: accept any token that may get /metrics on the host cluster, which requires cluster-wide permissions.',
   },
   'serviceMonitor.enabled': {
     type: 'boolean',
     default: false,
-    about: "Tell Prometheus about the manager, by the Prometheus operator's ServiceMonitor.",
+    about: 'Create a ServiceMonitor for the Prometheus Operator.',
   },
-  'serviceMonitor.interval': { type: 'text', default: '30s', about: 'Time between two looks of Prometheus.' },
+  'serviceMonitor.interval': { type: 'text', default: '30s', about: 'Scrape interval of the ServiceMonitor.' },
   'networkPolicy.enabled': {
     type: 'boolean',
     default: false,
-    about: 'Allow what the manager needs, in a namespace whose other policies deny it.',
+    about: "Create a NetworkPolicy that allows the manager's traffic, for namespaces that deny traffic by default.",
   },
 
-  'podDisruptionBudget.enabled': { type: 'boolean', default: true, about: 'Say how many managers a drain may end.' },
+  'podDisruptionBudget.enabled': { type: 'boolean', default: true, about: 'Create a PodDisruptionBudget for the manager.' },
   'podDisruptionBudget.maxUnavailable': {
     type: 'integer',
     default: 1,
     about:
-      '1: a drain of the node moves the manager, virtual clusters answer again when it runs elsewhere. 0: a drain waits until somebody deletes the pod.',
+      '1: a node drain evicts the manager, and virtual clusters are unavailable until it has restarted. 0: a drain blocks until you delete the pod.',
     least: 0,
     most: 1,
   },
@@ -197,24 +196,24 @@ export const OPTIONS = {
     type: 'boolean',
     default: false,
     about:
-      'Run "tenantry node" on each node, for virtual clusters with isolation.services node. Its pods need rights on their nodes that the namespace has to allow, and read pods and Services of all namespaces.',
+      'Run the node agent on each node, for virtual clusters with isolation.services set to node. The namespace must allow privileged pods. The agent reads pods and Services in all namespaces.',
   },
   'nodeServices.resources': {
     type: 'object',
     default: { requests: { cpu: '20m', memory: '100Mi' } },
-    about: 'What it requests on each node, and its limits.',
+    about: 'Resource requests and limits of the node agent.',
   },
-  'nodeServices.nodeSelector': { type: 'map', default: {}, about: 'Labels of nodes that it runs on.' },
+  'nodeServices.nodeSelector': { type: 'map', default: {}, about: 'Node selector of the node agent.' },
   'nodeServices.tolerations': {
     type: 'objects',
     default: [{ operator: 'Exists' }],
-    about: 'Taints that it tolerates, as in a pod.',
+    about: 'Tolerations of the node agent.',
   },
 
   'crd.install': {
     type: 'boolean',
     default: true,
-    about: 'Install the definition of VirtualCluster. false: somebody else does.',
+    about: 'Install the VirtualCluster CRD. Set to false if you manage it separately.',
   },
   'escalationPolicy.enabled': {
     type: 'boolean',
@@ -225,7 +224,7 @@ export const OPTIONS = {
   'rights.install': {
     type: 'boolean',
     default: true,
-    about: "Install the manager's roles and their bindings. false: somebody else does.",
+    about: 'Create the RBAC roles and bindings. Set to false if you manage them separately.',
   },
 } as const satisfies Readonly<Record<string, OptionSpec>>
 

@@ -28,9 +28,9 @@ const warning = (uid: string, reason: string, message: string, lastTimestamp = '
 const says = (facts: Partial<Facts>) => progressOf({ set, pod: undefined, claim: undefined, events: [], ...facts }).says
 const container = (state: object, more: object = {}) => ({ containerStatuses: [{ ready: false, state, ...more }] })
 
-test('each reason why a pod does not start has its words', () => {
-  assert.match(says({ set: undefined }), /controllers have not looked/)
-  assert.equal(says({}), 'the pod is being made')
+test('progressOf describes each reason why the pod does not start', () => {
+  assert.match(says({ set: undefined }), /controller has not observed/)
+  assert.equal(says({}), 'the pod is being created')
   assert.equal(
     says({
       events: [
@@ -39,20 +39,20 @@ test('each reason why a pod does not start has its words', () => {
         warning('other', 'FailedCreate', 'not ours'),
       ],
     }),
-    'the pod cannot be made: exceeded quota: small',
+    'the pod cannot be created: exceeded quota: small',
   )
   const old = { ...pod(), metadata: { labels: { 'controller-revision-hash': 'old' } } }
-  assert.equal(says({ pod: old }), 'the pod of before is being replaced')
+  assert.equal(says({ pod: old }), 'the previous pod is being replaced')
   const refused = { conditions: [{ type: 'PodScheduled', status: 'False', message: '0/3 nodes are available' }] }
-  assert.equal(says({ pod: pod({}, refused) }), 'no node takes the pod: 0/3 nodes are available')
-  assert.match(says({ pod: pod({}, refused), claim: claim({}) }), /cannot be made: it names no storage class/)
+  assert.equal(says({ pod: pod({}, refused) }), 'the pod cannot be scheduled: 0/3 nodes are available')
+  assert.match(says({ pod: pod({}, refused), claim: claim({}) }), /cannot be provisioned: it names no storage class/)
   assert.equal(
     says({
       pod: pod(),
       claim: claim({ storageClassName: 'x' }),
       events: [warning('claim', 'ProvisioningFailed', 'no space')],
     }),
-    'the volume tenantry-data cannot be made: no space',
+    'the volume tenantry-data cannot be provisioned: no space',
   )
   const here = { nodeName: 'a' }
   const back = container({ waiting: { reason: 'ImagePullBackOff', message: 'Back-off' } })
@@ -64,13 +64,13 @@ test('each reason why a pod does not start has its words', () => {
     { waiting: { reason: 'CrashLoopBackOff' } },
     { lastState: { terminated: { exitCode: 5, message: 'first\ntenantry: no host cluster\n' } } },
   )
-  assert.equal(says({ pod: pod(here, crashed) }), 'the manager ended with code 5 and is started again: tenantry: no host cluster') // prettier-ignore
+  assert.equal(says({ pod: pod(here, crashed) }), 'the manager exited with code 5 and is restarting: tenantry: no host cluster') // prettier-ignore
   const config = container({ waiting: { reason: 'CreateContainerConfigError', message: 'image will run as root' } })
-  assert.equal(says({ pod: pod(here, config) }), 'the container cannot be made: image will run as root')
+  assert.equal(says({ pod: pod(here, config) }), 'the container cannot be created: image will run as root')
   assert.equal(says({ pod: pod(here, container({ running: {} })) }), 'the manager is starting')
 })
 
-test('it is done when the pod of the newest revision is ready', () => {
+test('progressOf is done when the pod of the latest revision is ready', () => {
   const ready = { containerStatuses: [{ ready: true, state: { running: {} } }] }
   const facts: Facts = { set, pod: pod({ nodeName: 'a' }, ready), claim: undefined, events: [] }
   assert.equal(progressOf(facts).done, true)

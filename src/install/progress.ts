@@ -1,17 +1,17 @@
-/** How far an installation is, and what it waits for: a pure reading of what the cluster shows. */
+/** Derives the progress of a rollout from the objects in the cluster. Pure: it performs no I/O. */
 import type { KubeObject } from '../machinery/object.ts'
 
 export interface Facts {
   readonly set: KubeObject | undefined
   readonly pod: KubeObject | undefined
   readonly claim: KubeObject | undefined
-  /** Events about these three. */
+  /** Events about the StatefulSet, the pod and the claim. */
   readonly events: readonly KubeObject[]
 }
 
 export interface Progress {
   readonly done: boolean
-  /** What is waited for, without a full stop: `the image is being pulled`. */
+  /** What the rollout is waiting for, without a full stop: `the manager is starting`. */
   readonly says: string
 }
 
@@ -40,14 +40,14 @@ export function progressOf(facts: Facts): Progress {
   const { set, pod } = facts
   const waits = (says: string): Progress => ({ done: false, says })
   if (set === undefined || (set['status']?.observedGeneration ?? 0) < set.metadata.generation!)
-    return waits("the cluster's controllers have not looked at the StatefulSet yet")
+    return waits('the StatefulSet controller has not observed the StatefulSet yet')
   if (pod === undefined) {
     const refused = lastWarning(facts, set)
-    return waits(refused === undefined ? 'the pod is being made' : `the pod cannot be made: ${refused}`)
+    return waits(refused === undefined ? 'the pod is being created' : `the pod cannot be created: ${refused}`)
   }
-  if (pod.metadata.deletionTimestamp !== undefined) return waits('the pod of before is ending')
+  if (pod.metadata.deletionTimestamp !== undefined) return waits('the previous pod is terminating')
   const revision = pod.metadata.labels?.['controller-revision-hash']
-  if (revision !== set['status'].updateRevision) return waits('the pod of before is being replaced')
+  if (revision !== set['status'].updateRevision) return waits('the previous pod is being replaced')
   const status: ContainerStatus | undefined = pod['status']?.containerStatuses?.[0]
   if (pod['spec'].nodeName === undefined) return waits(unscheduled(facts, pod))
   if (status?.ready === true) return { done: true, says: 'the manager is ready' }
@@ -62,14 +62,14 @@ function unscheduled(facts: Facts, pod: KubeObject): string {
   const reason = condition?.['message'] as string | undefined
   const pending = claim !== undefined && claim['status']?.phase !== 'Bound'
   const unbound = pending ? (lastWarning(facts, claim) ?? withoutClass(claim)) : undefined
-  if (unbound !== undefined) return `the volume ${claim!.metadata.name!} cannot be made: ${unbound}`
-  return reason === undefined ? 'no node has been chosen for the pod yet' : `no node takes the pod: ${reason}`
+  if (unbound !== undefined) return `the volume ${claim!.metadata.name!} cannot be provisioned: ${unbound}`
+  return reason === undefined ? 'the pod has not been scheduled yet' : `the pod cannot be scheduled: ${reason}`
 }
 
-/** Clusters without a default class say so in an event of the type Normal. */
+/** A cluster without a default storage class reports that only in a Normal event, so there is no warning to quote. */
 function withoutClass(claim: KubeObject): string | undefined {
   return claim['spec'].storageClassName === undefined
-    ? 'it names no storage class, and the cluster has no default one; name one with --set persistence.storageClass=NAME'
+    ? 'it names no storage class, and the cluster has no default; choose one with --set persistence.storageClass=NAME'
     : undefined
 }
 
@@ -81,16 +81,16 @@ function unready(facts: Facts, pod: KubeObject, status: ContainerStatus | undefi
   const ended = status?.state?.terminated ?? status?.lastState?.terminated
   if (ended !== undefined) {
     const why = ended.message?.trim().split('\n').at(-1) ?? ended.reason ?? ''
-    return `the manager ended with code ${ended.exitCode ?? '?'} and is started again${why === '' ? '' : `: ${why}`}`
+    return `the manager exited with code ${ended.exitCode ?? '?'} and is restarting${why === '' ? '' : `: ${why}`}`
   }
   if (running !== undefined) return 'the manager is starting'
-  if (waiting?.message !== undefined) return `the container cannot be made: ${waiting.message}`
+  if (waiting?.message !== undefined) return `the container cannot be created: ${waiting.message}`
   const trouble = lastWarning(facts, pod)
-  if (trouble !== undefined) return `the container cannot be made: ${trouble}`
-  return `node ${pod['spec'].nodeName as string} is pulling the image and making the container`
+  if (trouble !== undefined) return `the container cannot be created: ${trouble}`
+  return `node ${pod['spec'].nodeName as string} is pulling the image and creating the container`
 }
 
-/** The newest warning about an object. */
+/** Returns the message of the latest Warning event about an object. */
 function lastWarning({ events }: Facts, about: KubeObject, reason?: string): string | undefined {
   const time = (event: KubeObject): string =>
     event['series']?.lastObservedTime ??

@@ -1,7 +1,7 @@
 /**
- * What the manager may do on the host: one table, each entry with its reason. test/install/rights.test.ts reads in the
- * host's audit log what the manager asks for while tenants use all there is, and fails for a verb or a resource that
- * nobody needs. scripts/chart.ts writes them into the Helm chart.
+ * The manager's RBAC permissions on the host, each with its purpose. test/install/rights.test.ts compares this table
+ * with the host's audit log while tenants use every feature, and fails for an unused verb or resource. scripts/chart.ts
+ * writes the permissions into the Helm chart.
  */
 
 import { CLUSTER_API } from '../manager/cluster-api/contract.ts'
@@ -12,13 +12,13 @@ export interface Right {
   readonly group: string
   readonly resources: readonly string[]
   readonly verbs: readonly string[]
-  /** Only objects of these names. */
+  /** Restricts the rule to these resource names. */
   readonly names?: readonly string[]
-  /** What the manager does with it. */
+  /** The purpose, as printed in the reference. */
   readonly why: string
-  /** Clusters that ask for it; others do not. */
+  /** The clusters that require the permission, if not all do. */
   readonly only?: string
-  /** Not given to a manager that works in named namespaces, and not missed there. */
+  /** Left out for a manager that is restricted to namespaces, which works without it. */
   readonly wide?: true
 }
 
@@ -37,50 +37,50 @@ const SNAPSHOTS = 'snapshot.storage.k8s.io'
 const SNAPSHOT_API = ['volumesnapshots', 'volumesnapshotclasses', 'volumesnapshotcontents']
 const LEASES = { group: 'coordination.k8s.io', resources: ['leases'] } as const
 
-/** In the namespace of the installation, or in those that are named. */
+/** Granted in the namespace of the installation, or in each namespace that the manager is restricted to. */
 export const OWN_RIGHTS: readonly Right[] = [
-  { ...LEASES, verbs: ['create'], why: 'makes the Lease by which it is the only one that writes' },
-  { ...LEASES, names: [LEASE], verbs: ['get', 'patch'], why: 'renews it' },
+  { ...LEASES, verbs: ['create'], why: 'creates the Lease for leader election' },
+  { ...LEASES, names: [LEASE], verbs: ['get', 'patch'], why: 'renews the Lease for leader election' },
 ]
 
-/** On clusters that serve the Cluster API. */
+/** Granted on hosts that serve Cluster API. */
 export const CLUSTER_API_RIGHTS: readonly Right[] = [
   {
     group: CLUSTER_API.group,
     resources: ['clusters'],
     verbs: ['get', 'list', 'watch'],
-    why: 'sees whose control planes are, and whether they are paused',
+    why: 'finds the Cluster that owns a control plane, and whether it is paused',
   },
   {
     group: TENANTRY,
     resources: ['tenantrycontrolplanes', 'tenantryclusters'],
     verbs: ['list', 'watch'],
-    why: 'reads what is asked for',
+    why: 'watches the Cluster API objects that it reconciles',
   },
   {
     group: TENANTRY,
     resources: ['tenantrycontrolplanes'],
     verbs: ['patch'],
-    why: 'puts its finalizer and the endpoint on them',
+    why: 'sets the finalizer and the endpoint of a control plane',
   },
   {
     group: TENANTRY,
     resources: ['tenantrycontrolplanes/status', 'tenantryclusters/status'],
     verbs: ['patch'],
-    why: 'says how they are',
+    why: 'reports the status of the Cluster API objects',
   },
   {
     group: TENANTRY,
     resources: ['tenantrycontrolplanes/finalizers'],
     verbs: ['update'],
-    why: 'makes a control plane the owner of its kubeconfig',
-    only: 'OpenShift, and others with the admission plug-in OwnerReferencesPermissionEnforcement',
+    why: 'makes a control plane the owner of its kubeconfig Secret',
+    only: 'OpenShift, and other clusters with the admission plugin OwnerReferencesPermissionEnforcement',
   },
   {
     group: TENANTRY,
     resources: ['virtualclusters'],
     verbs: ['create', 'delete'],
-    why: 'makes that of a control plane',
+    why: 'creates and deletes the VirtualCluster of a control plane',
   },
   {
     group: TENANTRY,
@@ -90,15 +90,15 @@ export const CLUSTER_API_RIGHTS: readonly Right[] = [
   },
 ]
 
-/** Of `tenantry node`, on each node. */
+/** The permissions of the node agent. */
 export const NODE_RIGHTS: readonly Right[] = [
   {
     group: '',
     resources: ['pods', 'services'],
     verbs: ['list', 'watch'],
-    why: 'sees which pods of its node it leads, and to what',
+    why: 'finds the pods on its node and the Services to route for them',
   },
-  { group: 'discovery.k8s.io', resources: ['endpointslices'], verbs: ['list', 'watch'], why: 'and where that is' },
+  { group: 'discovery.k8s.io', resources: ['endpointslices'], verbs: ['list', 'watch'], why: 'finds the endpoints of those Services' },
 ]
 
 export const RIGHTS: readonly Right[] = [
@@ -106,17 +106,17 @@ export const RIGHTS: readonly Right[] = [
     group: TENANTRY,
     resources: ['virtualclusters'],
     verbs: ['get', 'list', 'watch', 'patch'],
-    why: 'reads what is asked for, and puts its finalizer on it',
+    why: 'watches VirtualClusters and sets their finalizer',
   },
-  { group: TENANTRY, resources: ['virtualclusters/status'], verbs: ['patch'], why: 'says how they are' },
+  { group: TENANTRY, resources: ['virtualclusters/status'], verbs: ['patch'], why: 'reports the status of VirtualClusters' },
   {
     group: TENANTRY,
     resources: ['virtualclusters/finalizers'],
     verbs: ['update'],
-    why: 'makes a VirtualCluster the owner of its kubeconfig',
-    only: 'OpenShift, and others with the admission plug-in OwnerReferencesPermissionEnforcement',
+    why: 'makes a VirtualCluster the owner of its kubeconfig Secret',
+    only: 'OpenShift, and other clusters with the admission plugin OwnerReferencesPermissionEnforcement',
   },
-  { ...LEASES, names: [LEASE], verbs: ['get'], why: 'sees whether another manager works', wide: true },
+  { ...LEASES, names: [LEASE], verbs: ['get'], why: 'checks whether a manager in another namespace is running', wide: true },
   {
     group: 'apiextensions.k8s.io',
     resources: ['customresourcedefinitions'],
@@ -126,7 +126,7 @@ export const RIGHTS: readonly Right[] = [
       ...SNAPSHOT_API.map((plural) => `${plural}.${SNAPSHOTS}`),
     ],
     verbs: ['get'],
-    why: 'looks whether the definition of VirtualCluster is the one that it knows, gives tenants those of the Gateway API and of volume snapshots',
+    why: 'checks that the VirtualCluster CRD matches its version, and copies the Gateway API and volume snapshot CRDs to virtual clusters',
     wide: true,
   },
   {
@@ -141,197 +141,197 @@ export const RIGHTS: readonly Right[] = [
     group: '',
     resources: ['pods', 'services', 'configmaps', 'secrets'],
     verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
-    why: 'carries those of tenants, writes kubeconfigs, reads what a VirtualCluster refers to',
+    why: 'syncs tenant objects to the host, writes kubeconfig Secrets, and reads the objects that a VirtualCluster references',
   },
   {
     group: '',
     resources: ['pods/status'],
     verbs: ['patch'],
-    why: "sets conditions that tenants' readiness gates wait for",
+    why: "sets the conditions of tenants' readiness gates",
   },
   {
     group: '',
     resources: ['pods/ephemeralcontainers', 'pods/resize'],
     verbs: ['patch'],
-    why: "adds tenants' debug containers, and changes resources in place",
+    why: "adds tenants' ephemeral containers and resizes pods in place",
   },
   {
     group: '',
     resources: ['namespaces'],
     verbs: ['get'],
-    why: "makes the namespace the owner of tenants' pods, as drains and autoscalers want it",
+    why: 'makes the namespace the owner of tenant pods, because drains and autoscalers require an owner',
   },
   {
     group: '',
     resources: ['namespaces'],
     verbs: ['list', 'watch', 'create', 'delete'],
-    why: 'makes one for each namespace of a tenant, with placement "namespaces"',
+    why: 'creates a host namespace for each tenant namespace, with placement "namespaces"',
     wide: true,
   },
   {
     group: '',
     resources: ['serviceaccounts'],
     verbs: ['list', 'watch', 'create', 'delete'],
-    why: "makes those that tenants' pods run as",
+    why: 'creates the service accounts that tenant pods run as',
   },
   {
     group: '',
     resources: ['resourcequotas', 'limitranges'],
     verbs: ['list'],
-    why: 'keeps a namespace in which others have something when its tenant deletes it',
+    why: 'keeps a host namespace that contains objects of other owners when the tenant deletes its namespace',
     wide: true,
   },
-  { group: 'rbac.authorization.k8s.io', resources: ['rolebindings'], verbs: ['list'], why: 'the same', wide: true },
+  { group: 'rbac.authorization.k8s.io', resources: ['rolebindings'], verbs: ['list'], why: 'keeps a host namespace that contains RoleBindings of other owners when the tenant deletes its namespace', wide: true },
   {
     group: '',
     resources: ['nodes'],
     verbs: ['list', 'watch'],
-    why: 'shows tenants the nodes of their pods',
+    why: "mirrors the nodes that run a tenant's pods into its virtual cluster",
     wide: true,
   },
   {
     group: 'networking.k8s.io',
     resources: ['networkpolicies'],
     verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
-    why: "carries those of tenants, has walls around tenants' networks",
+    why: 'syncs tenant NetworkPolicies and enforces network isolation',
   },
   {
     group: 'policy',
     resources: ['poddisruptionbudgets'],
     verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
-    why: "lets drains of the host's nodes keep to budgets of tenants",
+    why: 'syncs tenant PodDisruptionBudgets, so that drains of host nodes respect them',
   },
   {
     group: '',
     resources: ['persistentvolumeclaims'],
     verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
-    why: "has the host make volumes for tenants' claims",
+    why: 'syncs tenant PersistentVolumeClaims, so that the host provisions their volumes',
   },
   {
     group: '',
     resources: ['persistentvolumes'],
     verbs: ['get', 'patch'],
-    why: 'moves a retained volume when its tenant claims it in another namespace',
+    why: 'rebinds a retained volume when its tenant claims it in another namespace',
     wide: true,
   },
   {
     group: 'storage.k8s.io',
     resources: ['storageclasses', 'volumeattributesclasses'],
     verbs: ['list', 'watch'],
-    why: 'shows tenants those that they may use',
+    why: 'mirrors the allowed classes into virtual clusters',
     wide: true,
   },
   {
     group: 'resource.k8s.io',
     resources: ['resourceclaims'],
     verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
-    why: "claims devices for tenants' pods",
+    why: 'syncs the ResourceClaims of tenant pods',
   },
   {
     group: 'resource.k8s.io',
     resources: ['deviceclasses'],
     verbs: ['list', 'watch'],
-    why: 'shows tenants those that they may use',
+    why: 'mirrors the allowed classes into virtual clusters',
     wide: true,
   },
   {
     group: SNAPSHOTS,
     resources: ['volumesnapshots'],
     verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
-    why: "has the host take snapshots of tenants' volumes",
+    why: 'syncs tenant VolumeSnapshots',
   },
   {
     group: SNAPSHOTS,
     resources: ['volumesnapshotclasses'],
     verbs: ['list', 'watch'],
-    why: 'shows tenants those that they may use',
+    why: 'mirrors the allowed classes into virtual clusters',
     wide: true,
   },
   {
     group: '',
     resources: ['events'],
     verbs: ['list', 'watch', 'create', 'patch'],
-    why: "brings events of tenants' pods to them, and writes its own on VirtualClusters",
+    why: 'copies the events of tenant pods to virtual clusters, and records events on VirtualClusters',
   },
   {
     group: 'networking.k8s.io',
     resources: ['servicecidrs'],
     verbs: ['list', 'watch'],
-    why: 'shows tenants from which ranges their Services get addresses',
+    why: 'mirrors the Service IP ranges into virtual clusters',
     wide: true,
   },
-  { group: '', resources: ['pods/log'], verbs: ['get'], why: 'kubectl logs of tenants' },
+  { group: '', resources: ['pods/log'], verbs: ['get'], why: 'serves kubectl logs for tenants' },
   {
     group: '',
     resources: ['pods/exec', 'pods/attach', 'pods/portforward'],
     verbs: ['get', 'create'],
-    why: 'kubectl exec, cp, attach and port-forward of tenants; which verb depends on the protocol',
+    why: 'serves kubectl exec, cp, attach and port-forward for tenants; the verb depends on the protocol',
   },
   {
     group: 'discovery.k8s.io',
     resources: ['endpointslices'],
     verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
-    why: 'carries those that tenants write, leads pods to their API server, finds those behind headless Services',
+    why: 'syncs tenant EndpointSlices, routes pods to their API server, and resolves headless Services',
   },
   {
     group: 'discovery.k8s.io',
     resources: ['endpointslices/restricted'],
     verbs: ['create'],
-    why: 'puts addresses of pods there',
+    why: 'writes pod IP addresses into EndpointSlices',
     only: 'OpenShift',
   },
   {
     group: 'networking.k8s.io',
     resources: ['ingresses'],
     verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
-    why: 'carries those of tenants, leads to virtual clusters that are exposed by one',
+    why: 'syncs tenant Ingresses, and exposes virtual clusters through an Ingress',
   },
   {
     group: 'node.k8s.io',
     resources: ['runtimeclasses'],
     verbs: ['list', 'watch'],
-    why: 'shows tenants those that their pods may name',
+    why: 'mirrors the allowed classes into virtual clusters',
     wide: true,
   },
   {
     group: 'scheduling.k8s.io',
     resources: ['priorityclasses'],
     verbs: ['list', 'watch'],
-    why: 'finds those that the rule priorityClasses names',
+    why: 'looks up the classes that the host rule priorityClasses names',
     wide: true,
   },
   {
     group: 'networking.k8s.io',
     resources: ['ingressclasses'],
     verbs: ['list', 'watch'],
-    why: 'shows tenants those that they may use',
+    why: 'mirrors the allowed classes into virtual clusters',
     wide: true,
   },
   {
     group: GATEWAY,
     resources: GATEWAY_API.filter((plural) => plural !== 'gatewayclasses'),
     verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
-    why: 'the same by the Gateway API',
+    why: 'syncs tenant Gateway API objects, and exposes virtual clusters through a Gateway',
   },
   {
     group: GATEWAY,
     resources: ['gatewayclasses'],
     verbs: ['list', 'watch'],
-    why: 'shows tenants those that they may use',
+    why: 'mirrors the allowed classes into virtual clusters',
     wide: true,
   },
   {
     group: 'metrics.k8s.io',
     resources: ['pods'],
     verbs: ['list'],
-    why: 'kubectl top and autoscalers of tenants',
+    why: 'serves pod metrics to tenants, for kubectl top and autoscalers',
     only: 'clusters with a metrics server',
   },
   {
     group: 'metrics.k8s.io',
     resources: ['nodes'],
     verbs: ['list'],
-    why: 'the same for nodes',
+    why: 'serves node metrics to tenants',
     only: 'clusters with a metrics server',
     wide: true,
   },
@@ -339,14 +339,14 @@ export const RIGHTS: readonly Right[] = [
     group: 'authentication.k8s.io',
     resources: ['tokenreviews'],
     verbs: ['create'],
-    why: 'finds out who wants to get its metrics',
+    why: "authenticates requests for the manager's metrics",
     wide: true,
   },
   {
     group: 'authorization.k8s.io',
     resources: ['subjectaccessreviews'],
     verbs: ['create'],
-    why: 'and whether he may',
+    why: "authorizes requests for the manager's metrics",
     wide: true,
   },
 ]

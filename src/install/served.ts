@@ -1,8 +1,8 @@
-/** Which APIs a cluster serves, and its version. */
+/** Discovers the APIs and the version of a cluster. */
 import type { Client } from '../client/contract.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 
-/** `group/version` of all, without those of the core group. */
+/** Returns the `group/version` of every served API, except the core group. */
 export async function servedApis(client: Client): Promise<ReadonlySet<string>> {
   const { groups } = parseJson(await client.raw('GET', '/apis')) as {
     groups: readonly { readonly versions: readonly { readonly groupVersion: string }[] }[]

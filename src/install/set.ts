@@ -1,20 +1,19 @@
-/** `--set` as Helm reads it: `a.b=c,list[0].x=1,names={a,b}`; a backslash takes the next character as it is. */
+/** Parses `--set` as Helm does: `a.b=c,list[0].x=1,names={a,b}`. A backslash escapes the next character. */
 import type { Json } from './template.ts'
 
-/** Objects while values are gathered. */
+/** A mutable tree of values. */
 export type Values = { [key: string]: Json }
 
-/** A text that cannot be read, in a sentence. */
+/** A malformed `--set` argument. */
 export class SetError extends Error {}
 
-/** As Helm: what is beyond is a mistake. */
+/** Helm's limits. */
 const MAX_INDEX = 65_536
 const MAX_DEPTH = 30
 
 /**
- * Writes what a text says into `values`.
- *
- * @param texts whether every value stays a text, as with `--set-string`
+ * Parses a `--set` argument into `values`.
+ * @param texts whether every value stays a string, as with `--set-string`
  * @throws SetError
  */
 export function setInto(values: Values, text: string, texts = false): void {
@@ -36,7 +35,7 @@ class Reader {
     return this.#at >= this.#text.length
   }
 
-  /** `key=value`, `key.…`, `key[0]…`, with the comma behind it. */
+  /** Reads `key=value`, `key.…` or `key[0]…`, including the comma that follows. */
   member(into: Values, depth: number): void {
     const { word: key, end } = this.#until('=[,.')
     switch (end) {
@@ -45,7 +44,7 @@ class Reader {
       case '[':
         return put(into, key, this.#item(listOf(into, key), this.#index(), depth))
       case '.': {
-        if (depth >= MAX_DEPTH) throw new SetError(`a name has more than ${MAX_DEPTH} parts`)
+        if (depth >= MAX_DEPTH) throw new SetError(`a key has more than ${MAX_DEPTH} parts`)
         const inner = objectOf(into, key)
         if (this.done) throw new SetError(`key ${JSON.stringify(`${key}.`)} has no value`)
         this.member(inner, depth + 1)
@@ -56,17 +55,17 @@ class Reader {
     }
   }
 
-  /** What stands behind `[index]`. */
+  /** Reads what follows `[index]`. */
   #item(list: Json[], index: number, depth: number): Json[] {
     const { word, end } = this.#until('=[.')
-    if (word !== '' || end === undefined) throw new SetError(`${JSON.stringify(word)} stands behind an index`)
-    // Holes are null, as in Go.
+    if (word !== '' || end === undefined) throw new SetError(`${JSON.stringify(word)} is not allowed after a list index`)
+    // Gaps are filled with null, as in Helm.
     while (list.length <= index) list.push(null)
     const there = list[index]
     if (end === '=') list[index] = this.#value()
     else if (end === '[') list[index] = this.#item(Array.isArray(there) ? (there as Json[]) : [], this.#index(), depth)
     else {
-      if (depth >= MAX_DEPTH) throw new SetError(`a name has more than ${MAX_DEPTH} parts`)
+      if (depth >= MAX_DEPTH) throw new SetError(`a key has more than ${MAX_DEPTH} parts`)
       const inner = isObject(there) ? there : empty()
       this.member(inner, depth + 1)
       list[index] = inner
@@ -77,7 +76,7 @@ class Reader {
   #index(): number {
     const { word, end } = this.#until(']')
     const index = /^[0-9]+$/.test(word) ? Number(word) : -1
-    if (end === undefined || index < 0) throw new SetError(`${JSON.stringify(word)} is no index of a list`)
+    if (end === undefined || index < 0) throw new SetError(`${JSON.stringify(word)} is not a list index`)
     if (index > MAX_INDEX) throw new SetError(`the index ${index} is greater than ${MAX_INDEX}`)
     return index
   }
@@ -88,7 +87,7 @@ class Reader {
     const list: Json[] = []
     for (;;) {
       const { word, end } = this.#until(',}')
-      if (end === undefined) throw new SetError('a list ends with "}"')
+      if (end === undefined) throw new SetError('a list must end with "}"')
       list.push(this.#typed(word))
       if (end === ',') continue
       if (this.#text[this.#at] === ',') this.#at++
@@ -101,11 +100,11 @@ class Reader {
     const lower = word.toLowerCase()
     if (lower === 'true' || lower === 'false') return lower === 'true'
     if (lower === 'null') return null
-    // A number with a leading zero is a text: zip codes, modes of files.
+    // A number with a leading zero stays a string, such as a postal code or a file mode.
     return word === '0' || /^[-+]?[1-9][0-9]{0,15}$/.test(word) ? Number(word) : word
   }
 
-  /** Reads up to one of the characters, and passes it. */
+  /** Reads up to the first of the `stops` characters, and consumes it. */
   #until(stops: string): { readonly word: string; readonly end: string | undefined } {
     let word = ''
     while (!this.done) {
@@ -118,7 +117,7 @@ class Reader {
   }
 }
 
-/** Objects without a prototype: `__proto__` is a name like others. */
+/** Returns an object without a prototype, so that `__proto__` is an ordinary key. */
 function empty(): Values {
   return Object.create(null) as Values
 }
@@ -130,14 +129,14 @@ function isObject(value: Json | undefined): value is Values {
 function objectOf(values: Values, key: string): Values {
   const there = values[key]
   if (there === undefined) return empty()
-  if (!isObject(there)) throw new SetError(`${JSON.stringify(key)} has a value already, which is no object`)
+  if (!isObject(there)) throw new SetError(`${JSON.stringify(key)} already has a value that is not an object`)
   return there
 }
 
 function listOf(values: Values, key: string): Json[] {
   const there = values[key]
   if (there === undefined) return []
-  if (!Array.isArray(there)) throw new SetError(`${JSON.stringify(key)} has a value already, which is no list`)
+  if (!Array.isArray(there)) throw new SetError(`${JSON.stringify(key)} already has a value that is not a list`)
   return there as Json[]
 }
 

@@ -1,28 +1,27 @@
 /**
- * Objects whose parts depend on options. `tenantry install` evaluates them here; scripts/chart.ts prints the same ones
- * as Go templates for the Helm chart. So there is nothing but data in them: each part says what it means, and both
- * readers know every kind of part.
+ * Templates of objects that depend on options. `tenantry install` evaluates them here, and scripts/chart.ts prints them
+ * as Go templates for the Helm chart. They are therefore plain data, and both consumers must handle every node type.
  */
 import type { OptionName } from './options.ts'
 
 export type Scalar = string | number | boolean
 export type Json = Scalar | null | readonly Json[] | { readonly [key: string]: Json }
 
-/** What gives a value. */
+/** An expression that yields a value. */
 export type Value =
   | { readonly $: 'option'; readonly name: OptionName }
-  /** The first, unless it is empty. */
+  /** `value`, or `fallback` if `value` is empty. */
   | { readonly $: 'or'; readonly value: Value; readonly fallback: Value | string }
   | { readonly $: 'text'; readonly parts: readonly (string | Value)[] }
-  /** Where it is installed, who installs (`tenantry` or `Helm`), and which version. */
+  /** The namespace, the installing tool (`tenantry` or `Helm`), or the version. */
   | { readonly $: 'release'; readonly what: 'namespace' | 'service' | 'version' }
   /** The manager's defaults, as the CEL literal of the escalation policy. */
   | { readonly $: 'managerDefaults' }
-  /** The one that is worked on in an `each`. */
+  /** The current item of the enclosing `each`. */
   | { readonly $: 'item' }
 
 export type Condition =
-  /** Neither false, nor 0, nor empty. */
+  /** The value is not false, 0 or empty. */
   | { readonly $: 'given'; readonly value: Value }
   /** The cluster serves this group and version. */
   | { readonly $: 'serves'; readonly api: string }
@@ -31,7 +30,7 @@ export type Condition =
   | { readonly $: 'not'; readonly condition: Condition }
   | { readonly $: 'all'; readonly conditions: readonly Condition[] }
 
-/** A member of an object, or an item of a list, that is not there without its condition. */
+/** An object member or list item that is present only if the condition holds. */
 export interface When {
   readonly $: 'when'
   readonly condition: Condition
@@ -39,14 +38,14 @@ export interface When {
   readonly otherwise?: Template
 }
 
-/** In a list: one item for each of a list of options. */
+/** Expands to one list item for each item of a list option. */
 export interface Each {
   readonly $: 'each'
   readonly of: Value
   readonly as: Template
 }
 
-/** An object with the members of an option beside its own. */
+/** An object with its own members plus those of an option. */
 export interface Merged {
   readonly $: 'merged'
   readonly members: Members
@@ -85,7 +84,7 @@ export const ifGiven = (name: OptionName): When => when(given(name), option(name
 export const each = (name: OptionName, as: Template = item): Each => ({ $: 'each', of: option(name), as })
 export const merged = (members: Members, name: OptionName): Merged => ({ $: 'merged', members, with: option(name) })
 
-/** What templates are evaluated with. */
+/** The context in which templates are evaluated. */
 export interface Scope {
   option(name: OptionName): Json
   readonly namespace: string
@@ -99,7 +98,7 @@ export interface Scope {
   readonly item?: Json
 }
 
-/** A template's value; undefined: it is not there. */
+/** Returns the value of a template, or undefined if a condition leaves it out. */
 export function evaluate(template: Template, scope: Scope): Json | undefined {
   if (typeof template !== 'object') return template
   if (isList(template)) {
@@ -124,7 +123,7 @@ export function evaluate(template: Template, scope: Scope): Json | undefined {
     case 'merged':
       return { ...(evaluate(template.members, scope) as object), ...(valueOf(template.with, scope) as object) }
     case 'each':
-      throw new Error('"each" stands in a list')
+      throw new Error('"each" is allowed only in a list')
     default:
       return valueOf(template, scope)
   }
@@ -177,7 +176,7 @@ function scalarOf(value: Value, scope: Scope): string {
   return typeof found === 'string' ? found : JSON.stringify(found)
 }
 
-/** As Go's templates see it. */
+/** Matches the definition of "empty" in Go templates. */
 function isEmpty(value: Json): boolean {
   if (value === null || value === false || value === 0 || value === '') return true
   return typeof value === 'object' && Object.keys(value).length === 0

@@ -5,12 +5,12 @@ import { checked, gather, OptionError, type Given } from './values.ts'
 
 const options = (given: Given) => checked(gather(given))
 
-test('defaults are what the table says', () => {
+test('options that are not set have their defaults', () => {
   const all = options({})
   for (const name of optionNames) assert.deepEqual(all.get(name), OPTIONS[name].default, name)
 })
 
-test('later values win, and members of objects stay beside each other', () => {
+test('later values take precedence, and objects are merged', () => {
   const all = options({
     files: [{ persistence: { size: '1Gi' }, resources: { requests: { cpu: '1' } } }, { persistence: { size: '2Gi' } }],
     set: ['persistence.storageClass=fast', 'resources.limits.memory=null'],
@@ -20,11 +20,11 @@ test('later values win, and members of objects stay beside each other', () => {
   assert.deepEqual(all.get('resources'), { requests: { cpu: '1', memory: '512Mi' }, limits: {} })
 })
 
-test('what cannot be is refused, with the option and what to do', () => {
+test('an invalid value is rejected with the name of the option and the fix', () => {
   for (const [set, says] of [
     ['persistance.size=1Gi', 'there is no option persistance.size; did you mean'],
     ['storageClass=x', 'there is no option storageClass; did you mean persistence.storageClass?'],
-    ['persistence=1', 'persistence is no option, but persistence.enabled,'],
+    ['persistence=1', 'persistence is not an option, but persistence.enabled,'],
     ['persistence.size=much', 'persistence.size is "much", it must be an amount such as 10Gi'],
     ['persistence.size=null', 'persistence.size has no value'],
     ['persistence.enabled=maybe', 'persistence.enabled is "maybe", it must be true or false'],
@@ -35,7 +35,7 @@ test('what cannot be is refused, with the option and what to do', () => {
     ['image.pullPolicy=Sometimes', 'image.pullPolicy is "Sometimes", it must be one of Always, IfNotPresent, Never'],
     ['terminationGracePeriodSeconds=0', 'it must be a whole number from 1 to 3600'],
     ['nodeSelector.disk=1', 'nodeSelector has 1 for disk, it must be a string'],
-    ['labels.tenantry\\.dev/component=x', "labels has tenantry.dev/component, which is the installation's own"],
+    ['labels.tenantry\\.dev/component=x', "labels has tenantry.dev/component, which is reserved for the installation"],
     ['tolerations=x', 'tolerations is "x", it must be a list of objects'],
   ] as const)
     assert.throws(

@@ -1,21 +1,21 @@
-/** From what a user gives to the checked options of an installation, merged as Helm merges them. */
+/** Merges the user's values as Helm does, and validates them as the options of an installation. */
 import { OPTIONS, optionNames, type OptionName, type OptionSpec } from './options.ts'
 import { setInto, type Values } from './set.ts'
 import type { Json } from './template.ts'
 
-/** An option that cannot be, with its name, and what to do. */
+/** An invalid option. The message names the option and the fix. */
 export class OptionError extends Error {}
 
 export interface Given {
-  /** Contents of values files; later ones win. */
+  /** The contents of values files. Later files take precedence. */
   readonly files?: readonly Values[]
-  /** Texts of `--set`. */
+  /** The arguments of `--set`. */
   readonly set?: readonly string[]
-  /** Texts of `--set-string`. */
+  /** The arguments of `--set-string`. */
   readonly setString?: readonly string[]
 }
 
-/** What a user gives, in one object. @throws SetError */
+/** Merges the files and arguments into one object. @throws SetError */
 export function gather({ files = [], set = [], setString = [] }: Given): Values {
   let values: Values = Object.create(null) as Values
   for (const file of files) values = over(values, file)
@@ -26,7 +26,7 @@ export function gather({ files = [], set = [], setString = [] }: Given): Values 
 
 export type Options = ReadonlyMap<OptionName, Json>
 
-/** All options, those that were given over the defaults. @throws OptionError */
+/** Applies the defaults and validates every option. @throws OptionError */
 export function checked(given: Values): Options {
   refuseUnknown(given, '')
   const out = new Map<OptionName, Json>()
@@ -40,7 +40,7 @@ export function checked(given: Values): Options {
   return out
 }
 
-/** `over` wins; objects become one. */
+/** Merges objects recursively. `values` takes precedence. */
 function over(base: Values, values: Values): Values {
   const out = Object.assign(Object.create(null) as Values, base)
   for (const [key, value] of Object.entries(values)) {
@@ -50,7 +50,7 @@ function over(base: Values, values: Values): Values {
   return out
 }
 
-/** The default's members stay beside those that were given; null takes one away. */
+/** Merges a value with its default. As in Helm, null removes a member. */
 function withDefault(given: Json | undefined, standard: Json | undefined): Json | undefined {
   if (given === undefined) return standard
   if (given === null) return undefined
@@ -72,7 +72,7 @@ function at(values: Values, name: string): Json | undefined {
   return value
 }
 
-/** Names that mean nothing: an option that is misspelt must not be without effect. */
+/** Rejects unknown keys, so that a misspelt option is not silently ignored. */
 function refuseUnknown(values: Values, prefix: string): void {
   for (const [key, value] of Object.entries(values)) {
     const name = prefix + key
@@ -83,17 +83,17 @@ function refuseUnknown(values: Values, prefix: string): void {
       throw new OptionError(`there is no option ${whole}${meant(whole)}`)
     }
     if (isObject(value)) refuseUnknown(value, `${name}.`)
-    else if (value !== null) throw new OptionError(`${name} is no option, but ${list(inside)} are`)
+    else if (value !== null) throw new OptionError(`${name} is not an option, but ${list(inside)} are`)
   }
 }
 
-/** The name with all that was written behind it. */
+/** Returns the full dotted key of the first value below `name`. */
 function leaf(name: string, value: Json): string {
   const [first] = isObject(value) ? Object.entries(value) : []
   return first === undefined ? name : leaf(`${name}.${first[0]}`, first[1])
 }
 
-/** A known option that was probably meant: one with the same last word. */
+/** Suggests a known option with the same last segment. */
 function meant(name: string): string {
   const last = (text: string) => text.split('.').at(-1)!.toLowerCase()
   const near = optionNames.find((known) => last(known) === last(name))
@@ -102,14 +102,14 @@ function meant(name: string): string {
 
 const STRING = 'a string: put it in quotes in a values file, or use --set-string'
 
-/** What is wrong with a value, as the end of a sentence that begins with the option's name. */
+/** Returns why a value is invalid, as the rest of a sentence that starts with the option's name. */
 function problem(spec: OptionSpec, value: Json | undefined): string | undefined {
   const is = `is ${JSON.stringify(value)}, it must be`
   switch (spec.type) {
     case 'text':
       if (typeof value === 'number' || typeof value === 'boolean') return `${is} ${STRING}`
       if (value === undefined) return 'has no value'
-      if (typeof value !== 'string') return `${is} a text`
+      if (typeof value !== 'string') return `${is} a string`
       if (spec.choices !== undefined && !spec.choices.includes(value)) return `${is} one of ${spec.choices.join(', ')}`
       if (spec.pattern !== undefined && !new RegExp(spec.pattern).test(value)) return `${is} ${spec.like}`
       return undefined
@@ -123,16 +123,16 @@ function problem(spec: OptionSpec, value: Json | undefined): string | undefined 
     case 'texts':
       return value === undefined || (isList(value) && value.every((one) => typeof one === 'string'))
         ? undefined
-        : `${is} a list of texts`
+        : `${is} a list of strings`
     case 'objects':
       return value === undefined || (isList(value) && value.every(isObject)) ? undefined : `${is} a list of objects`
     case 'object':
       return value === undefined || isObject(value) ? undefined : `${is} an object`
     case 'map': {
       if (value === undefined) return undefined
-      if (!isObject(value)) return `${is} names with a text each`
+      if (!isObject(value)) return `${is} a map of strings`
       for (const [key, text] of Object.entries(value)) {
-        if (spec.reserved?.includes(key) === true) return `has ${key}, which is the installation's own`
+        if (spec.reserved?.includes(key) === true) return `has ${key}, which is reserved for the installation`
         if (typeof text !== 'string') return `has ${JSON.stringify(text)} for ${key}, it must be ${STRING}`
       }
       return undefined

@@ -1,4 +1,4 @@
-/** Waits until an installation runs, and tells what it waits for. */
+/** Waits for the manager's rollout and reports its progress. */
 import type { Client, Informer } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { workloads } from '../controllers/resources.ts'
@@ -10,7 +10,7 @@ export interface WaitOptions {
   /** Name of the claim that holds the data, if there is one. */
   readonly claim: string | undefined
   readonly signal: AbortSignal
-  /** Called when something else is waited for. */
+  /** Called whenever the reason for waiting changes. */
   onWait(says: string): void
 }
 

@@ -1,4 +1,4 @@
-/** The manager's pod and what keeps it: a StatefulSet of one, which never runs two pods on one volume. */
+/** The manager's workload: a StatefulSet with one replica, which guarantees that two pods never share the volume. */
 import type { KubeObject } from '../machinery/object.ts'
 import { INSTALLATION } from '../manager/api/virtual-cluster.ts'
 import { OWN_LABELS } from './options.ts'
@@ -22,16 +22,16 @@ import {
 } from './template.ts'
 
 export const NAME = 'tenantry'
-/** Where the kubelet and Prometheus find the manager; see cli/commands/manager.ts. */
+/** The ports for probes and metrics. They must match cli/serving/pod.ts. */
 const PORTS = { probes: 8081, metrics: 8443 } as const
-/** Before a namespace that the manager works in; see cli/commands/manager.ts. */
+/** The manager's flag that restricts it to a namespace; see cli/commands/manager.ts. */
 const WORKS_IN = '--namespace='
 const SELECTOR = { [OWN_LABELS.component]: 'manager' } as const
 
-/** Helm leaves such an object when its release goes. */
+/** Helm keeps an object with this annotation when the release is uninstalled. */
 export const KEPT: Members = { 'helm.sh/resource-policy': 'keep' }
 
-/** What every object carries. */
+/** Returns the metadata that every object of the installation has. */
 export function metadata(name: string, place: Members = {}, annotations: Members = {}, more: Members = {}): Members {
   const labels = {
     [OWN_LABELS.name]: NAME,
@@ -53,7 +53,7 @@ const claimed = all(given('persistence.enabled'), not(given('persistence.existin
 export const claim = when(claimed, {
   apiVersion: 'v1',
   kind: 'PersistentVolumeClaim',
-  // All that tenants have.
+  // The volume holds the data of all tenants.
   metadata: metadata('tenantry-data', { namespace }, KEPT),
   spec: {
     accessModes: [option('persistence.accessMode')],
@@ -73,7 +73,7 @@ export const fromField = (name: string, fieldPath: string): Members => ({
   valueFrom: { fieldRef: { fieldPath } },
 })
 
-/** A program on each node, which reads pods and Services of all namespaces. */
+/** The node agent reads pods and Services in all namespaces, so a restricted installation cannot have it. */
 export const nodeServices = all(given('nodeServices.enabled'), not(given('namespaces')))
 
 const metricsToken: Members = { name: option('metrics.tokenSecret'), key: 'token' }
@@ -110,11 +110,11 @@ const container: Members = {
     { name: 'probes', containerPort: PORTS.probes },
     { name: 'metrics', containerPort: PORTS.metrics },
   ],
-  // A first start reads every virtual cluster: it has ten minutes.
+  // Startup loads every virtual cluster and may take up to ten minutes.
   startupProbe: probe('/startupz', { periodSeconds: 2, failureThreshold: 300 }),
   livenessProbe: probe('/livez', { periodSeconds: 10, failureThreshold: 6 }),
   readinessProbe: probe('/readyz', { periodSeconds: 5, failureThreshold: 2 }),
-  // The end of the log says why it ended.
+  // The end of the log explains why the container exited.
   terminationMessagePolicy: 'FallbackToLogsOnError',
   resources: ifGiven('resources'),
   securityContext: {
@@ -137,7 +137,7 @@ export const manager: Members = {
   spec: {
     replicas: 1,
     serviceName: 'tenantry-manager',
-    // With the other policy a pod that never became ready would keep its correction from being rolled out.
+    // With OrderedReady, a pod that never became ready would block the rollout of the fix.
     podManagementPolicy: 'Parallel',
     selector: { matchLabels: SELECTOR },
     template: {
@@ -147,7 +147,7 @@ export const manager: Members = {
       },
       spec: {
         serviceAccountName: NAME,
-        // Services of others in the namespace would become hundreds of variables.
+        // Other Services in the namespace could add hundreds of environment variables.
         enableServiceLinks: false,
         terminationGracePeriodSeconds: option('terminationGracePeriodSeconds'),
         priorityClassName: ifGiven('priorityClassName'),
@@ -159,7 +159,7 @@ export const manager: Members = {
           runAsNonRoot: true,
           seccompProfile: { type: 'RuntimeDefault' },
           fsGroup: when(hasGroup, option('fsGroup')),
-          // Not file by file at each start.
+          // Avoids changing the ownership of every file on each start.
           fsGroupChangePolicy: when(hasGroup, 'OnRootMismatch'),
         },
         containers: [container],
@@ -179,7 +179,7 @@ export const manager: Members = {
   },
 }
 
-/** The namespaces that an installed manager works in; undefined: all. */
+/** Returns the namespaces that an installed manager is restricted to, or undefined if it is not restricted. */
 export function worksIn(set: KubeObject): readonly [string, ...string[]] | undefined {
   const words: readonly string[] = set['spec']?.template?.spec?.containers?.[0]?.args ?? []
   const [first, ...others] = words
@@ -188,7 +188,7 @@ export function worksIn(set: KubeObject): readonly [string, ...string[]] | undef
   return first === undefined ? undefined : [first, ...others]
 }
 
-/** Names the pod, and leads Prometheus to it; it has no address of its own. */
+/** The StatefulSet's headless governing Service. Prometheus discovers the pod through it. */
 export const governing: Members = {
   apiVersion: 'v1',
   kind: 'Service',
@@ -214,14 +214,14 @@ export const monitor = when(given('serviceMonitor.enabled'), {
         interval: option('serviceMonitor.interval'),
         authorization: when(given('metrics.tokenSecret'), { credentials: metricsToken }),
         bearerTokenFile: when(not(given('metrics.tokenSecret')), '/var/run/secrets/kubernetes.io/serviceaccount/token'),
-        // The manager makes its certificate for itself.
+        // The manager's metrics certificate is self-signed.
         tlsConfig: { insecureSkipVerify: true },
       },
     ],
   },
 })
 
-/** Virtual clusters answer on ports that are theirs alone, and everything that listens knows whom it lets in. */
+/** Each virtual cluster has its own ports, and every listener controls access itself. */
 const OPEN = { port: 1024, endPort: 65_535 } as const
 
 export const policy = when(given('networkPolicy.enabled'), {
@@ -250,7 +250,7 @@ export const disruptionBudget = when(given('podDisruptionBudget.enabled'), {
   spec: {
     maxUnavailable: option('podDisruptionBudget.maxUnavailable'),
     selector: { matchLabels: SELECTOR },
-    // A manager that does not work is in nobody's way.
+    // An unhealthy manager must not block a drain.
     unhealthyPodEvictionPolicy: 'AlwaysAllow',
   },
 })

@@ -1,4 +1,4 @@
-/** The process in which the clusters of a test run, seen from the test's. */
+/** The test's handle on the child process that runs its clusters. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -8,7 +8,7 @@ import { StatusError } from '../machinery/status.ts'
 import type { Log } from './contract.ts'
 import type { Abort, Answer, Failure, Question, Request } from './messages.ts'
 
-/** The program's own version of Node. */
+/** The minimum major version of Node for the child process. */
 const NEEDED = 26
 
 interface Waiting {
@@ -45,9 +45,9 @@ export class ClustersProcess {
         resolve()
       }
       child.on('error', lost)
-      child.once('exit', (code, signal) => lost(new Error(`the clusters' process ended with ${signal ?? code}`)))
+      child.once('exit', (code, signal) => lost(new Error(`the clusters' process exited with ${signal ?? code}`)))
     })
-    // A test that forgets to close its clusters ends all the same, and they with it.
+    // A test that forgets to close its clusters still exits, and the child process exits with it.
     child.unref()
     child.channel?.unref()
   }
@@ -58,7 +58,7 @@ export class ClustersProcess {
     })
   }
 
-  /** The way to the API server of one of the clusters. */
+  /** Returns a wire that forwards requests to the API server of one cluster. */
   wire(cluster: number, server: string): Wire {
     return {
       server,
@@ -119,7 +119,7 @@ export class ClustersProcess {
           end({ error })
           reject(error)
         },
-        // The first one is empty: it is open.
+        // The first chunk is empty and signals that the stream is open.
         piece: (text) => {
           if (text !== '') pieces.push(Buffer.from(text))
           resolve()
@@ -212,7 +212,7 @@ function errorOf({ message, code, status }: Failure): Error {
   return Object.assign(new Error(message), code !== undefined && { code })
 }
 
-/** The path of a Node that is new enough: this one, or the one that the package finds. */
+/** Returns the path of a recent enough Node: the running one, or the one that bin/runtime.js finds. */
 async function runtime(env: NodeJS.ProcessEnv): Promise<string> {
   if (Number(process.versions.node.split('.')[0]) >= NEEDED) return process.execPath
   const program = ownFile(import.meta.url, 'index')

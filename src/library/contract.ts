@@ -1,6 +1,6 @@
 /**
- * What a test has of a cluster. It runs in a process of its own, so that a test may wait synchronously (`execFileSync` of
- * kubectl), and on whatever Node and test runner there is.
+ * The library's public types. The clusters run in a child process, so that a test can block (for example in
+ * `execFileSync` of kubectl) and can use any Node version and test runner.
  */
 import type { Limit } from '../apiserver/admission/limit-ranger.ts'
 import type { ReachOptions } from '../apiserver/dial/reach.ts'
@@ -43,12 +43,12 @@ type Written<T, Sent> = [T] extends [never]
 export interface Client {
   get<T extends object = KubeObject>(resource: Resource, name: string, where?: Where): Promise<T>
   list<T extends object = KubeObject>(resource: Resource, query?: ListQuery): Promise<List<T>>
-  /** Ends without an error when the server ends it or `signal` fires. */
+  /** Ends without an error when the server closes the watch or `signal` is aborted. */
   watch<T extends object = KubeObject>(
     resource: Resource,
     query?: WatchQuery,
   ): AsyncIterable<WatchEvent<T & KubeObject>>
-  /** With a subresource (`binding`, `eviction`, `token`), `name` says whose. */
+  /** With a subresource (`binding`, `eviction`, `token`), `name` identifies the parent object. */
   create<T extends object = never, Sent extends object = T | KubeObject>(
     resource: Resource,
     object: Sent,
@@ -61,16 +61,16 @@ export interface Client {
   ): Promise<Written<T, Sent>>
   /** The field manager of an apply patch is `tenantry` unless `query` names one. */
   patch<T extends object = KubeObject>(resource: Resource, name: string, patch: Patch, query?: WriteQuery): Promise<T>
-  /** Answers the object if it still exists (finalizers, grace), else nothing. */
+  /** Returns the object if it still exists because of finalizers or a grace period, else undefined. */
   delete(resource: Resource, name: string, query?: DeleteQuery): Promise<KubeObject | undefined>
   /** Without a namespace, this deletes the matching objects of all namespaces. */
   deleteCollection(
     resource: Resource,
     query?: DeleteQuery & { readonly labelSelector?: string; readonly fieldSelector?: string },
   ): Promise<void>
-  /** Any path: discovery, version, health, logs. The body as text. */
+  /** Sends a request to any path, such as discovery, version, health or logs, and returns the response body. */
   raw(method: 'GET' | 'POST' | 'PUT' | 'DELETE', path: string, body?: string, signal?: AbortSignal): Promise<string>
-  /** A cache of a resource with its changes, shared by those who ask for the same. */
+  /** Returns a cache of a resource that reports changes. Calls with the same arguments share one informer. */
   informer<T extends object = KubeObject>(resource: Resource, options?: InformerOptions): Informer<T & KubeObject>
   close(): Promise<void>
 }
@@ -84,39 +84,39 @@ export interface List<T> {
 
 interface Definitions {
   /**
-   * Files with CustomResourceDefinitions, or folders of such files (`.yaml`, `.yml`, `.json`): served when the promise
-   * resolves. A warning names every file, subfolder and other object that is skipped.
+   * Files with CustomResourceDefinitions, or folders of such files (`.yaml`, `.yml`, `.json`). The CRDs are served when
+   * the promise resolves. A warning names every file, subfolder and other object that is skipped.
    */
   readonly crds?: string | readonly string[]
 }
 
 export interface CreateClusterOptions extends Definitions {
-  /** A cluster that is there, instead of a new one. It stays as it is at the end. */
+  /** Uses an existing cluster instead of starting one. Closing leaves that cluster running and unchanged. */
   readonly existing?: {
-    /** @default those of KUBECONFIG, else ~/.kube/config */
+    /** The path of the kubeconfig. @default the files in KUBECONFIG, else ~/.kube/config */
     readonly kubeconfig?: string
-    /** @default the current one */
+    /** The context in the kubeconfig. @default the current context */
     readonly context?: string
   }
-  /** Simulated nodes, ready when the promise resolves. @default 3 */
+  /** The number of simulated nodes. They are ready when the promise resolves. @default 3 */
   readonly nodes?: number
   /**
-   * Which control loops run: 'all', 'nodes' (only the simulated nodes, for a kube-controller-manager and kube-scheduler
-   * beside it), 'none'. @default 'all'
+   * The controllers to run: 'all', 'nodes' (only the simulated nodes, for use with your own kube-controller-manager and
+   * kube-scheduler) or 'none'. @default 'all'
    */
   readonly controllers?: 'all' | 'nodes' | 'none'
-  /** 'sqlite' is durable, 'memory' ends with the process. @default 'memory' */
+  /** 'sqlite' is persistent; 'memory' loses its data when the process exits. @default 'memory' */
   readonly store?: 'sqlite' | 'memory'
-  /** Directory for durable state. @default a temporary one, removed at the end */
+  /** The directory for stored data. @default a temporary directory, removed on close */
   readonly dataDir?: string
-  /** Port of the API server. @default a free one */
+  /** The port of the API server. @default a free port */
   readonly port?: number
   /**
-   * Addresses that API servers of virtual clusters may call: for webhooks that run beside a test, `{ allowed:
-   * ['127.0.0.0/8'] }`. @default none outside of this machine, and not its own ones
+   * The addresses that API servers of virtual clusters may connect to. For webhooks that the test serves, use
+   * `{ allowed: ['127.0.0.0/8'] }`. @default both external addresses and this machine's addresses are denied
    */
   readonly reach?: ReachOptions
-  /** What objects of virtual clusters may say to this one. @default `defaultRules` */
+  /** The policy for what virtual clusters may sync to this host. @default `defaultRules` */
   readonly rules?: Partial<HostRules>
   /**
    * Receives each step (`info`), each request of the library's clients (`debug`), and the clusters' own messages.
@@ -134,32 +134,32 @@ export interface Log {
 
 export interface User {
   readonly name: string
-  /** @default none beside system:authenticated */
+  /** Groups in addition to system:authenticated. @default none */
   readonly groups?: readonly string[]
 }
 
-/** Somebody with a client certificate, who may do what RBAC lets them. */
+/** A user who authenticates with a client certificate and is subject to RBAC. */
 export interface AddedUser {
   readonly kubeconfig: string
   readonly client: Client
 }
 
 export interface TestCluster extends AsyncDisposable {
-  /** As a member of system:masters; with an existing cluster, as its kubeconfig says. */
+  /** Acts as a member of system:masters, or as the kubeconfig's user for an existing cluster. */
   readonly client: Client
-  /** `https://127.0.0.1:40123` */
+  /** The URL of the API server, such as `https://127.0.0.1:40123`. */
   readonly url: string
-  /** The admin's, as text. */
+  /** The content of the admin kubeconfig. */
   readonly kubeconfig: string
   addUser(user: User): Promise<AddedUser>
-  /** Ends it; the same as leaving the block of `await using`. */
+  /** Closes the cluster. Leaving the block of `await using` does the same. */
   close(): Promise<void>
 }
 
 /** A running control plane of a virtual cluster. */
 export interface ControlPlane {
   readonly endpoint: { readonly host: string; readonly port: number }
-  /** The tenant admin's, as text. */
+  /** The content of the tenant's admin kubeconfig. */
   readonly kubeconfig: string
   /** Acts as the syncer's user. */
   readonly client: Client
@@ -237,11 +237,11 @@ type Isolation = Omit<NonNullable<VirtualClusterSpec['isolation']>, 'quota' | 'l
 export interface CreateVirtualClusterOptions extends Partial<Omit<VirtualClusterSpec, 'isolation'>>, Definitions {
   /** An isolation profile, and settings that override it. */
   readonly isolation?: Isolation
-  /** Unique in its namespace. */
+  /** The name of the VirtualCluster, unique in its namespace. */
   readonly name: string
   /** Namespace of the VirtualCluster on the host. @default 'tenantry' */
   readonly namespace?: string
-  /** The cluster to put it on. @default a new one that ends with it */
+  /** The host cluster. @default a new host, which is closed with the virtual cluster */
   readonly host?: HostCluster
 }
 

@@ -1,4 +1,4 @@
-/** CustomResourceDefinitions from files and folders. */
+/** Reads CustomResourceDefinitions from files and folders, and installs them. */
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Connection } from '../client/connection.ts'

@@ -1,8 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /// <reference types="node" preserve="true" />
 /**
- * Tenantry as a library: a cluster, or a virtual one on it, for a test.
- *
+ * Tenantry as a library: runs a cluster, or a virtual cluster on it, for a test.
  * ```ts
  * const host = await createCluster()
  * const tenant = await createVirtualCluster({ host, name: 'team-a' })
@@ -50,7 +49,7 @@ export type {
   User,
 } from './contract.ts'
 
-/** A cluster with scheduler and simulated nodes, or one that is there; ready when the promise resolves. */
+/** Starts a cluster with a scheduler and simulated nodes, or connects to an existing one. Resolves when it is ready. */
 export async function createCluster(options: CreateClusterOptions = {}): Promise<HostCluster> {
   const { log, ...rest } = options
   const running = await ClustersProcess.start(log)
@@ -78,7 +77,7 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
   }
 }
 
-/** A virtual cluster; closing it deletes it with all it has on the host. */
+/** Creates a virtual cluster. Closing it deletes it and all its objects on the host. */
 export async function createVirtualCluster(options: CreateVirtualClusterOptions): Promise<TestVirtualCluster> {
   if (options.host !== undefined) return options.host[virtual](options)
   const host = await createCluster()
@@ -91,7 +90,7 @@ export async function createVirtualCluster(options: CreateVirtualClusterOptions)
   }
 }
 
-/** The other process has the same folder today; a test may change its own. */
+/** Makes paths absolute, because a test may change its working directory after the child process has started. */
 function located<T extends { readonly crds?: string | readonly string[] }>(options: T): T {
   return options.crds === undefined ? options : { ...options, crds: [options.crds].flat().map((path) => resolve(path)) }
 }

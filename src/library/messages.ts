@@ -1,4 +1,4 @@
-/** What a test's process and that of its clusters say to each other. Plain JSON: their versions of Node differ. */
+/** The messages between a test's process and the clusters' process. They are JSON, because the Node versions differ. */
 import type { Call } from '../client/transport.ts'
 import type { Status } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
@@ -11,10 +11,10 @@ import type {
   User,
 } from './contract.ts'
 
-/** What can be told of a call. */
+/** The serializable part of a call. */
 export type Request = Omit<Call, 'signal' | 'guard'>
 
-/** `cluster`: its number, from a {@link Started}. */
+/** A request to the clusters' process. `cluster` is the number from a {@link Started}. */
 export type Question =
   | { readonly do: 'start'; readonly options: Omit<CreateClusterOptions, 'log'>; readonly logs: boolean }
   | { readonly do: 'virtual'; readonly options: Omit<CreateVirtualClusterOptions, 'host'> }
@@ -44,7 +44,7 @@ export interface Started {
   readonly object?: VirtualCluster
 }
 
-/** Ends a question that is no longer of interest. */
+/** Cancels a pending request. */
 export interface Abort {
   readonly abort: number
 }
@@ -58,7 +58,7 @@ export interface Failure {
 export type Answer =
   | { readonly id: number; readonly value: unknown }
   | { readonly id: number; readonly error: Failure }
-  /** A piece of what `open` gives; it ends with a value. */
+  /** A chunk of the stream that `open` returns. A `value` message ends the stream. */
   | { readonly id: number; readonly piece: string }
   /** Must reach the user even without a log. */
   | { readonly warning: string }

@@ -1,4 +1,4 @@
-/** Users with client certificates, which the cluster itself signs: existing clusters have them, too. */
+/** Creates users through a CertificateSigningRequest, which also works on existing clusters. */
 import { randomUUID } from 'node:crypto'
 import type { Connection } from '../client/connection.ts'
 import type { Client, Resource } from '../client/contract.ts'
@@ -14,7 +14,7 @@ const requests: Resource = {
   namespaced: false,
 }
 
-/** @param to the cluster, as its admin */
+/** @param to the admin's connection to the cluster */
 export async function newUser(client: Client, to: Connection, { name, groups = [] }: User): Promise<Connection> {
   const { request, key } = requestOf({ commonName: name, organizations: groups })
   const made = await client.create(requests, {
@@ -25,7 +25,7 @@ export async function newUser(client: Client, to: Connection, { name, groups = [
       usages: ['client auth'],
     },
   })
-  const conditions = [{ type: 'Approved', status: 'True', reason: 'Asked', message: 'a test asked for this user' }]
+  const conditions = [{ type: 'Approved', status: 'True', reason: 'Asked', message: 'requested by a test through addUser' }]
   await client.update(requests, { ...made, status: { conditions } }, { subresource: 'approval' })
   const certificate = await found(client, requests, {}, `the certificate of ${name} is signed`, (all) => {
     const own = all.find(({ metadata }) => metadata.uid === made.metadata.uid)

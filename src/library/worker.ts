@@ -1,4 +1,4 @@
-/** The process of a test's clusters: does what {@link Question}s ask until the test's process lets go. */
+/** The child process that runs a test's clusters. It serves requests until the test's process disconnects. */
 import { SYNCER_USER } from '../apiserver/authn/engine.ts'
 import { HttpsClient } from '../client/https.ts'
 import { podsCanBeMade } from '../client/informer/found.ts'
@@ -189,10 +189,10 @@ process.on('message', (message: (Question & { readonly id: number }) | Abort) =>
     .finally(() => asked.delete(id))
 })
 
-// Ctrl-C goes to the test as well, which lets go when it ends.
+// Ctrl-C also reaches the test's process, whose exit disconnects the channel.
 process.on('SIGINT', () => undefined)
 process.once('disconnect', () => {
   for (const ended of asked.values()) ended.abort()
-  // Virtual clusters go with the host.
+  // Closing the host stops its virtual clusters.
   void Promise.resolve(host?.[Symbol.asyncDispose]()).finally(() => process.exit())
 })

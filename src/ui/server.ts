@@ -1,6 +1,6 @@
 /**
- * The page on this machine: three files and one stream of changes for each tab. Only who has the link that was printed gets
- * anything; it leads to a cookie, so that the link may be forgotten.
+ * Serves the dashboard on this machine: three files, and one event stream per tab. Access requires the secret in the
+ * printed link, which is exchanged for a cookie so that it does not stay in the address bar.
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
@@ -15,20 +15,20 @@ export interface PageFile {
 
 export interface UiOptions {
   readonly live: Live
-  /** By path: `/`, `/page.js` … */
+  /** The files by URL path, such as `/` and `/page.js`. */
   readonly files: ReadonlyMap<string, PageFile>
-  /** What the link carries. */
+  /** The secret in the link. */
   readonly secret: string
-  /** 0: a free one. @default 0 */
+  /** 0 selects a free port. @default 0 */
   readonly port?: number
 }
 
-/** Milliseconds between two messages of a stream, at least. */
+/** The minimum interval between two messages of a stream. */
 const PACE = 300
-/** Milliseconds after which a quiet stream says something, so that nobody on the way cuts it. */
+/** The interval of keep-alive comments, which prevent proxies from closing an idle stream. */
 const ALIVE = 20_000
 const COOKIE = 'tenantry-ui'
-/** Streams at once: tabs that somebody forgot. */
+/** Limits the streams that forgotten tabs can hold open. */
 const MAX_STREAMS = 64
 
 const HEADERS = {
@@ -61,7 +61,7 @@ export class Ui implements AsyncDisposable {
     return ui
   }
 
-  /** What opens the page. */
+  /** The URL that opens the dashboard. */
   get link(): string {
     return `http://127.0.0.1:${this.#port}/?key=${this.#options.secret}`
   }
@@ -80,11 +80,11 @@ export class Ui implements AsyncDisposable {
     const refuse = (code: number, text: string): void => {
       response.writeHead(code, { ...HEADERS, 'content-type': 'text/plain; charset=utf-8' }).end(`${text}\n`)
     }
-    // A page of somebody else may lead its own name here; then the name is not ours.
+    // Checking the Host header prevents DNS rebinding.
     const port = this.#port
     if (![`127.0.0.1:${port}`, `localhost:${port}`].includes(request.headers.host ?? ''))
       return refuse(421, 'unknown host')
-    if (request.method !== 'GET' && request.method !== 'HEAD') return refuse(405, 'this page only shows')
+    if (request.method !== 'GET' && request.method !== 'HEAD') return refuse(405, 'the dashboard is read-only')
     const url = new URL(request.url ?? '/', 'http://127.0.0.1')
     const key = url.searchParams.get('key')
     if (key !== null && this.#knows(key)) {
@@ -96,7 +96,7 @@ export class Ui implements AsyncDisposable {
       return refuse(403, 'open the link that "tenantry ui" printed')
     if (url.pathname === '/changes') return this.#stream(url.searchParams.get('cluster') ?? undefined, response)
     const file = this.#options.files.get(url.pathname)
-    if (file === undefined) return refuse(404, 'there is nothing here')
+    if (file === undefined) return refuse(404, 'not found')
     response.writeHead(200, { ...HEADERS, 'content-type': file.type }).end(request.method === 'HEAD' ? '' : file.body)
   }
 
@@ -119,7 +119,7 @@ export class Ui implements AsyncDisposable {
     response.writeHead(200, { ...HEADERS, 'content-type': 'text/event-stream' })
     const send = (): void => {
       timer = undefined
-      // Who reads slowly gets the newest later, not everything.
+      // A slow client skips intermediate states and gets the latest one after the drain.
       if (response.writableNeedDrain) {
         waits = true
         return

@@ -53,7 +53,7 @@ suite('a host that is not always there', () => {
       const { code, stderr, stdout } = await cli.run(`create ${name} --kubeconfig ${file}`)
       assert.deepEqual([code, stdout], [0, `${name}\n`], stderr)
       assert.doesNotMatch(stderr, /delete/)
-      if (name !== 'busy') assert.match(stderr, /the host does not answer now, waiting: .*502/)
+      if (name !== 'busy') assert.match(stderr, /the host is unavailable, retrying: .*502/)
     }
   })
 

@@ -58,11 +58,11 @@ suite('without a host', () => {
       ],
       [
         'up --allow-calls 10.0.0.0',
-        'tenantry: "10.0.0.0" is no address range, such as 10.0.0.0/8\nRanges are written as 10.0.0.0/8 and joined by commas.\n',
+        'tenantry: "10.0.0.0" is no address range, such as 10.0.0.0/8\nWrite ranges in CIDR notation, separated by commas: 10.0.0.0/8,192.168.0.0/16.\n',
       ],
       [
         'up --rules {"exclusiveHosts":"yes"}',
-        'tenantry: --rules: exclusiveHosts is true or false\ndocs/reference/host-rules.md has them all.\n',
+        'tenantry: --rules: exclusiveHosts is true or false\nSee docs/reference/host-rules.md for all rules.\n',
       ],
       [
         'create a --timeout soon',
@@ -250,7 +250,7 @@ suite('with a running up', () => {
       143,
     )
     const missing = await cli.run('connect team-a -- no-such-program')
-    assert.deepEqual([missing.code, /there is no program "no-such-program" on PATH/.test(missing.stderr)], [127, true])
+    assert.deepEqual([missing.code, /program "no-such-program" was not found on PATH/.test(missing.stderr)], [127, true])
   })
 
   test('a dedicated one is a process of its own', async () => {

@@ -153,7 +153,7 @@ suite('explain', () => {
     })
     assert.equal(full.length, 2)
     const { stdout } = await cli.run(`explain pod/web --cluster farm --kubeconfig ${file}`)
-    assert.match(stdout, /^not on the host, which has no part in it: the virtual cluster has nodes of its own$/m)
+    assert.match(stdout, /^not synced to the host: the virtual cluster has its own nodes$/m)
     const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'lb' }, spec: { type: 'LoadBalancer', ports: [{ port: 80 }] } } // prettier-ignore
     await farm.create(resources.services, service, at)
     assert.deepEqual((await of('svc/lb')).holds, ['the virtual cluster has given it no load balancer yet'])
@@ -165,7 +165,7 @@ suite('explain', () => {
     assert.match(stderr, /the virtual cluster "acme" has no Service "web" in its namespace "default"/)
     const other = await cli.run(`explain role/web --cluster acme --kubeconfig ${file}`)
     assert.equal(other.code, 2)
-    assert.match(other.stderr, /nothing that is called "role" goes to the host\nThese do: pods, services/)
+    assert.match(other.stderr, /kind "role" is not synced to the host\nSynced kinds: pods, services/)
   })
 
   test('of what runs pods, the pod that needs a look is explained', async () => {
@@ -177,7 +177,7 @@ suite('explain', () => {
     await tenant.create(resources.deployments, deployment('shop', { nodeSelector: { disk: 'none-has-it' } }), at)
     const says = await eventually('its pods are there', async () => {
       const { stdout, stderr } = await cli.run(`explain deploy/shop --cluster acme --kubeconfig ${file}`)
-      return /^pods of Deployment "shop": 2; this is "shop-/m.test(stderr) && { stdout }
+      return /^pods of Deployment "shop": 2; showing "shop-/m.test(stderr) && { stdout }
     })
     assert.match(says.stdout, /^Pod default\/shop-\S+ of the virtual cluster tenantry\/acme$/m)
 

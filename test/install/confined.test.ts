@@ -93,7 +93,7 @@ suite('an installation in named namespaces', () => {
     assert.match(stderr, /^virtual cluster team-b\/one deleted$/m)
     assert.match(
       stderr,
-      /^CustomResourceDefinition virtualclusters\.tenantry\.dev stays, others have virtual clusters$/m,
+      /^CustomResourceDefinition virtualclusters\.tenantry\.dev is kept: other installations have virtual clusters$/m,
     )
     await host.client.get(resources.virtualclusters, 'theirs', { namespace: 'other' })
     assert.deepEqual((await host.client.list(resources.roles, { labelSelector: 'tenantry.dev/component' })).items, [])

@@ -44,7 +44,7 @@ suite('in a container', { skip: skipWithoutContainers() }, () => {
   for (const [signal, words, options] of [
     ['SIGTERM', /^host: /m, {}],
     // In a pod it asks again and again. Ports are always the same there, and the host is out of reach.
-    ['SIGINT', /the host does not answer; waiting for it/, { env: pod, alone: true }],
+    ['SIGINT', /the host is unavailable; waiting for it/, { env: pod, alone: true }],
   ] as const) {
     test(`a manager whose host does not answer ends in order at ${signal}`, async () => {
       const probes = ['--probe-port', String(await freePort())]
@@ -92,6 +92,6 @@ suite('in a container', { skip: skipWithoutContainers() }, () => {
     using up = new Contained(['manager', '--kubeconfig', kubeconfig], { writable, user: 123_456 })
     const { code, stderr } = await up.ended
     assert.equal(code, 1)
-    assert.match(stderr, /^tenantry: the data directory cannot be written: .*\nName another one with --data-dir; in a/m)
+    assert.match(stderr, /^tenantry: the data directory is not writable: .*\nChoose another directory with --data-dir\. In a/m)
   })
 })

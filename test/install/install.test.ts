@@ -33,7 +33,7 @@ suite('an installation', () => {
     await host.client.create(resources.serviceaccounts, other, { namespace: 'default' })
     const { stderr, code } = await run('install --namespace default')
     assert.equal(code, 1)
-    assert.match(stderr, /: ServiceAccount default\/tenantry exists and is not Tenantry's\nDelete it, or/)
+    assert.match(stderr, /: ServiceAccount default\/tenantry exists and is not managed by Tenantry\nDelete or rename it/)
     assert.deepEqual((await host.client.list(resources.clusterroles, { labelSelector: 'tenantry.dev/component' })).items, []) // prettier-ignore
   })
 
@@ -42,7 +42,7 @@ suite('an installation', () => {
     assert.equal(code, 0, stderr)
     assert.match(stderr, /^Namespace tenantry created$/m)
     assert.match(stderr, /^StatefulSet tenantry\/tenantry created$/m)
-    assert.match(stderr, /^tenantry \S+ is ready; go on with: tenantry create NAME$/m)
+    assert.match(stderr, /^tenantry \S+ is ready; next: tenantry create NAME$/m)
     const pod = await host.client.get(resources.pods, 'tenantry-0', at)
     assert.equal(pod['spec'].containers[0].image, 'registry.example/tenantry:1.2.3')
   })
@@ -67,7 +67,7 @@ suite('an installation', () => {
   test('there is one installation for all namespaces', async () => {
     const { stderr, code } = await run('install --namespace other')
     assert.equal(code, 1)
-    assert.match(stderr, /belongs to the installation in namespace tenantry\nUpgrade that one with "tenantry install --namespace tenantry"\.$/m) // prettier-ignore
+    assert.match(stderr, /belongs to the installation in namespace tenantry\nUpgrade that installation with "tenantry install --namespace tenantry"\.$/m) // prettier-ignore
     assert.ok(!(await host.client.list(resources.namespaces)).items.some(({ metadata }) => metadata.name === 'other'))
   })
 
@@ -102,7 +102,7 @@ suite('an installation', () => {
     const { code, stderr } = await run('uninstall --delete-virtual-clusters')
     assert.equal(code, 0, stderr)
     assert.match(stderr, /^virtual cluster tenantry\/team-a deleted$/m)
-    assert.match(stderr, /^PersistentVolumeClaim tenantry\/tenantry-data stays/m)
+    assert.match(stderr, /^PersistentVolumeClaim tenantry\/tenantry-data is kept/m)
     assert.equal(await end(child, 'SIGTERM'), 0)
   })
 

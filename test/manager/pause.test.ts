@@ -39,7 +39,7 @@ suite('pause and resume', () => {
       assert.ok(before.has('pods'))
       const { code, stderr } = await cli.run(`pause ${engine} --kubeconfig ${file}`)
       assert.equal(code, 0, stderr)
-      assert.match(stderr, /is paused; "tenantry resume \w+ --kubeconfig \S+" lets it go on\n$/)
+      assert.match(stderr, /is paused; resume it with "tenantry resume \w+ --kubeconfig \S+"\n$/)
       await eventually('no pod is left', async () => !(await kinds()).has('pods'))
       assert.deepEqual(new Set([...(await kinds()), 'pods']), before)
       assert.match(

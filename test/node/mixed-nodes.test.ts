@@ -58,7 +58,7 @@ for (const engine of ['packed', 'dedicated'])
 
     assert.match(
       await tenantry('explain', 'pod/home', '--cluster', 'team-a'),
-      /not on the host, which has no part in it/,
+      /not synced to the host: the virtual cluster has its own nodes/,
     )
 
     for (const side of Object.keys(sides)) {

@@ -123,7 +123,7 @@ async function saveAll(host: OpenHost, objects: readonly VirtualCluster[], out: 
 }
 
 interface Progress {
-  /** Whether something was written. */
+  /** Whether any bytes have been written. */
   begun: boolean
 }
 

@@ -24,7 +24,7 @@ import { interrupted, parentEnded } from '../signals.ts'
 import { applyHttp2Option, runOptions } from '../serving/run-options.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
-/** One tenant's process has a thread for its database once there is more to write: that thread takes 10 MiB. */
+/** A tenant's process starts its database thread only after this many commits, because the thread costs 10 MiB. */
 const LOOP_COMMITS = 50
 
 export const command: Command = {
@@ -168,7 +168,7 @@ export const command: Command = {
     const [virtual, tenants] = [role === 'virtual' || mixed, role !== 'host']
     const advertisePort = integer(input, 'advertise-port', 1, 65_535)
     const name = text(input, 'name') ?? 'tenantry'
-    // Where there is a thread for the database, it comes up while the rest is read, which takes this one.
+    // Open the store first, so that its thread, if any, starts while this thread loads the remaining modules.
     const store = (text(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
     const opening = openStore({ store, dataDir, loopCommits: tenants ? LOOP_COMMITS : 0 })
     await Promise.race([opening, nextTurn()])
@@ -210,7 +210,7 @@ export const command: Command = {
           copy: input.options['copy'] === true,
           newVolumes: input.options['new-volumes'] === true,
           running: input.options['pods-run'] === true,
-          // A manager's is for this once.
+          // A file from the manager is used once. Deleting it prevents a second restore.
           ...(manager !== undefined && { done: () => rm(backup, { force: true }) }),
         },
       }),
@@ -241,7 +241,7 @@ export const command: Command = {
       ...simulatedNodes(runtime.now),
       ...(virtual &&
         manager !== undefined && {
-          // What a new one has is written at once, and no controller begins for it.
+          // A new cluster writes its initial objects directly, without starting a controller.
           rests: true,
           services: manager.connections.services,
           logs: manager.logs,
@@ -281,11 +281,11 @@ export const command: Command = {
       process.stdout.write(`cluster is ready: ${cluster.url}${file === undefined ? '' : `, kubeconfig ${file}`}\n`)
       if (tenants)
         setTimeout(() => {
-          // Others find the program compiled, as soon as they start: Node itself writes that down when this one ends.
+          // Flush now, so that other processes can use the compile cache. Node itself writes it only on exit.
           optimize(true)
           flushCompileCache()
           optimize(optimizes)
-          // What starting has left behind.
+          // Collect the garbage from startup.
           if (manager !== undefined) runtime.rest.collect()
         }, 500).unref()
       await ended
@@ -304,14 +304,15 @@ export const command: Command = {
 }
 
 /**
- * Optimizing compilers and what they make are 10 MiB. V8 takes compiled code, that of Node itself included, only where it has the
- * flags with which that was compiled: a process begins with them, and they are there again when its own code is written down.
+ * Turns V8's optimizing compilers on or off; they and their output cost 10 MiB. V8 accepts cached code, including
+ * Node's own, only under the flags that it was compiled with. A process therefore starts with them on, and turns them
+ * on again while it writes its compile cache.
  */
 export function optimize(yes: boolean): void {
   for (const flag of yes ? ['--opt', '--maglev'] : ['--no-opt', '--no-maglev']) setFlagsFromString(flag)
 }
 
-/** Into a file that others may use as well; that of a virtual cluster is its manager's. */
+/** Merges into a kubeconfig that may have other contexts. A virtual cluster's file belongs to its manager. */
 async function writeKubeconfig(file: string, name: string, kubeconfig: string, virtual: boolean): Promise<void> {
   const shared = !virtual && statSync(file, { throwIfNoEntry: false })?.isFile() !== false
   if (shared) (await import('../user-file.ts')).clearUnlessKubeconfig(file)
@@ -319,7 +320,7 @@ async function writeKubeconfig(file: string, name: string, kubeconfig: string, v
   else writeFileSync(file, kubeconfig, { mode: 0o600 })
 }
 
-/** Whoever was at another cluster before is there again: this one is no more. A file that has nothing else stays. */
+/** Removes this cluster's context and switches back to the previous one. Does nothing if there was none. */
 async function goBack(file: string, name: string, server: string): Promise<void> {
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return
   const { contextIn, removeContext } = await import('../connect/contexts.ts')
@@ -327,7 +328,7 @@ async function goBack(file: string, name: string, server: string): Promise<void>
   if (found?.mark?.previous !== undefined) await removeContext(file, name, server)
 }
 
-/** A cluster of its own gives IPv4 addresses; a manager's host gives any. @throws CliError */
+/** A standalone cluster allocates only IPv4 addresses. A manager's host may use any range. @throws CliError */
 function serviceRange(range: string | undefined, hosted: boolean): string | undefined {
   if (range === undefined || hosted) return range
   const prefix = parsePrefix(range)
@@ -339,7 +340,7 @@ function serviceRange(range: string | undefined, hosted: boolean): string | unde
   )
 }
 
-/** Loaded where it is needed. */
+/** Imports the isolation policy lazily, because only virtual clusters need it. */
 async function podGuardOf(rules: PodRules): Promise<PodGuard> {
   const { guardOf } = await import('../../syncer/policy/isolation.ts')
   return guardOf(rules)

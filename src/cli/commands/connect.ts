@@ -119,7 +119,7 @@ export async function connect(host: OpenHost, input: Input): Promise<number> {
 
 /** The context to write, and the virtual cluster that it points to. */
 interface Target {
-  /** Of the virtual cluster. */
+  /** The name of the virtual cluster. */
   readonly name: string
   readonly context: string
   readonly file: string
@@ -128,7 +128,7 @@ interface Target {
 
 interface Read {
   readonly cluster: VirtualCluster
-  /** As its kubeconfig has it. */
+  /** The connection from the virtual cluster's kubeconfig. */
   readonly own: Connection
 }
 
@@ -156,11 +156,11 @@ function serverIn(input: Input): string | undefined {
   throw new CliError(`--server is "${server}", it must be a URL such as https://team-a.example.com`, exitCodes.usage)
 }
 
-/** The same cluster at another address, which its certificate may not name. */
+/** Returns a connection to the same cluster at another address, which its certificate may not cover. */
 async function reachedAt(own: Connection, server: string): Promise<Connection> {
   const there = { ...own, server }
   const found = await look(there)
-  // An address that does not answer yet is no name of the certificate, except for this machine's.
+  // If an IP address does not respond yet, assume that the certificate does not cover it, unless it is 127.0.0.1.
   const host = hostOf(new URL(server))
   const unnamed = found === 'no' && isIP(host) !== 0 && host !== '127.0.0.1'
   return found === 'other name' || unnamed ? { ...there, tlsServerName: own.tlsServerName ?? 'kubernetes' } : there

@@ -21,7 +21,7 @@ const NAMES = ['red', 'blue'] as const
 const PODS_EACH = 4
 const LIMIT = 60
 
-/** The demonstration's host is the one that other commands find. */
+/** Hints need no host options, because other commands find the demo's host by default. */
 const again = (words: string): string => `tenantry ${words}`
 
 export const command: Command = {
@@ -122,7 +122,7 @@ async function create(client: Client, resource: (typeof application)[number][0],
       object.metadata.namespace === undefined ? {} : { namespace: object.metadata.namespace },
     )
   } catch (error) {
-    // A data directory that was used before has it already.
+    // A reused data directory already has the object.
     if (!isReason(error, 'AlreadyExists')) throw error
   }
 }
@@ -157,7 +157,7 @@ async function running(tenant: Client, name: string, step: (line: string) => voi
   }
 }
 
-/** Both sides, side by side. */
+/** Formats the pods as each tenant and the host see them. */
 async function picture(up: Up): Promise<string> {
   const host = up.local.cluster.client
   const parts: string[] = []

@@ -17,7 +17,7 @@ import { DEFAULT_NAMESPACE, getVirtualCluster } from '../virtual-clusters.ts'
 
 export const command: Command = {
   name: 'explain',
-  summary: 'show the way of an object to the host and back, and what holds it up',
+  summary: 'show how an object is synced to the host, and what blocks it',
   usage: 'explain KIND/NAME [OPTIONS]',
   options: {
     ...hostOptions,
@@ -31,8 +31,8 @@ export const command: Command = {
     cluster: {
       type: 'string',
       value: '[NAMESPACE/]NAME',
-      description: 'the virtual cluster',
-      default: 'that of the current context, else the only one',
+      description: 'virtual cluster that has the object',
+      default: 'that of the current context, else the only virtual cluster',
     },
     output: {
       type: 'string',
@@ -52,7 +52,7 @@ export const command: Command = {
 
   async run(input) {
     const [word, name] = wordsIn(input)
-    // The namespace is none of the host's.
+    // --namespace refers to the virtual cluster here, not to the host.
     await using host = await openHost({ ...input, options: { ...input.options, namespace: undefined } })
     const cluster = await clusterIn(host, text(input, 'cluster'))
     const kinds = kindsOf({ ...defaultRules, ...cluster.status?.rules })
@@ -68,14 +68,14 @@ export const command: Command = {
       const pod = workload && (await podOf(tenant, workload, { namespace, name }))
       if (workload !== undefined && pod !== undefined) {
         named.name = pod.name
-        say(`pods of ${workload.kind} "${name}": ${pod.count}; this is "${pod.name}"`)
+        say(`pods of ${workload.kind} "${name}": ${pod.count}; showing "${pod.name}"`)
       }
       const at = `${cluster.metadata.namespace!}/${cluster.metadata.name!}`
       const explanation =
         cluster.spec.nodes === 'own'
           ? await explainAtHome(tenant, at, kinds, named)
           : ((await explainObject(await lookOptions(host.client, tenant, cluster), named)) ??
-            // It may be on a node that has joined.
+            // The pod may run on one of the tenant's own nodes.
             (cluster.spec.nodes === 'mixed' ? await explainAtHome(tenant, at, kinds, named) : undefined))
       if (explanation === undefined) {
         const place = resource.namespaced ? ` in its namespace "${named.namespace}"` : ''
@@ -96,7 +96,7 @@ function wordsIn(input: Input): readonly [word: string, name: string] {
   const words = input.words.length === 1 ? input.words[0]!.split('/') : input.words
   const [word = '', name = ''] = words
   if (words.length !== 2 || word === '' || name === '')
-    throw new CliError(`usage: tenantry ${command.usage}`, exitCodes.usage, 'Such as "tenantry explain pod/web".')
+    throw new CliError(`usage: tenantry ${command.usage}`, exitCodes.usage, 'For example: "tenantry explain pod/web".')
   return [word, name]
 }
 
@@ -105,9 +105,9 @@ function kindOf(word: string, kinds: Kinds, own: boolean): SyncedKind {
   const kind = kinds.all.find((one) => wordsFor(kinds.of(one).resource).includes(word.toLowerCase()))
   if (kind === undefined)
     throw new CliError(
-      own ? `nothing that is called "${word}" is explained` : `nothing that is called "${word}" goes to the host`,
+      own ? `kind "${word}" cannot be explained` : `kind "${word}" is not synced to the host`,
       exitCodes.usage,
-      `These ${own ? 'are' : 'do'}: ${kinds.all.map((one) => kinds.of(one).resource.resource).join(', ')}.`,
+      `${own ? 'Supported' : 'Synced'} kinds: ${kinds.all.map((one) => kinds.of(one).resource.resource).join(', ')}.`,
     )
   return kind
 }
@@ -121,14 +121,14 @@ async function clusterIn(host: OpenHost, given = host.cluster): Promise<VirtualC
     const { items } = await host.client.list<VirtualCluster>(resources.virtualclusters)
     if (items.length === 1) return items[0]!
     const names = items.map(({ metadata }) => `${metadata.namespace!}/${metadata.name!}`).join(', ')
-    const what = items.length === 0 ? 'there is no virtual cluster on this host' : `there are several: ${names}`
-    throw new CliError(what, exitCodes.usage, 'Say with --cluster which one is meant.')
+    const what = items.length === 0 ? 'there is no virtual cluster on this host' : `there are several virtual clusters: ${names}`
+    throw new CliError(what, exitCodes.usage, 'Select one with --cluster.')
   } catch (error) {
     throw explain(error, 'cannot find the virtual cluster')
   }
 }
 
-/** As its manager gives it to the syncer. */
+/** Rebuilds the tenant's settings as the manager passes them to the syncer. */
 async function lookOptions(
   host: Client,
   client: Client,

@@ -32,7 +32,7 @@ export const command: Command = {
     'dry-run': {
       type: 'string',
       value: '[client|server]',
-      description: 'change nothing: show the objects, or what the cluster would make of them',
+      description: 'change nothing: print the objects (client), or have the cluster validate them (server)',
       choices: ['client', 'server'],
       bare: 'client',
     },
@@ -40,18 +40,18 @@ export const command: Command = {
       type: 'string',
       short: 'o',
       value: 'FORMAT',
-      description: 'write the objects as yaml or json',
+      description: 'print the objects as yaml or json',
       choices: ['yaml', 'json'],
     },
     clusterctl: {
       type: 'string',
       value: 'DIR',
-      description: 'install nothing: write the files there by which clusterctl installs it as a provider',
+      description: 'write the clusterctl provider files to this directory instead of installing',
     },
-    'force-conflicts': { type: 'boolean', description: 'take over fields that others have changed' },
+    'force-conflicts': { type: 'boolean', description: 'take ownership of fields that other field managers have changed' },
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait until the manager is ready', default: '300' }, // prettier-ignore
     wait: { type: 'boolean', description: 'wait until the manager is ready (the default)' },
-    'no-wait': { type: 'boolean', description: 'return once the objects are there' },
+    'no-wait': { type: 'boolean', description: 'return once the objects are applied' },
   },
   words: [0, 0],
   more: valueHelp,
@@ -79,7 +79,7 @@ export const command: Command = {
       return exitCodes.ok
     }
     if (options.get('persistence.enabled') === false)
-      say('warning: without persistence every virtual cluster is lost when the pod of the manager goes')
+      say("warning: without persistence every virtual cluster is lost when the manager's pod is deleted")
     const home: KubeObject = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }
     if (text(input, 'dry-run') === 'client') {
       show([home, ...objectsOf(options, { namespace, version, serves: () => false })], format ?? 'yaml')
@@ -97,7 +97,7 @@ export const command: Command = {
           throw new CliError(
             `the cluster does not serve ${kind!} of ${apiVersion!}`,
             exitCodes.failed,
-            'Install what defines it first, or leave it out.',
+            'Install its CRD first, or turn off the option that creates it.',
           )
       const there = await present(host.client, objects, namespace)
       await ensureNamespace(host.client, home, dryRun)
@@ -107,11 +107,11 @@ export const command: Command = {
         onDone: (object, what) => say(`${titleOf(object)} ${what}${dryRun ? ' (dry run)' : ''}`),
       })
       for (const { object, holds } of await leftovers(host.client, namespace, objects)) {
-        // Somebody else gives the manager its rights.
+        // The host administrator manages the RBAC objects.
         if (options.get('rights.install') === false && object.apiVersion?.startsWith('rbac.') === true) continue
-        // The CRD stays when somebody else takes it over, and so does its policy.
+        // The CRD stays when it is managed separately, and so does its policy.
         if (hasPolicy && isEscalationPolicy(object)) continue
-        if (holds !== undefined) say(`${titleOf(object)} is no longer used; it stays, because it holds ${holds}`)
+        if (holds !== undefined) say(`${titleOf(object)} is no longer used; it is kept, because it holds ${holds}`)
         else if (!dryRun) await remove(host.client, object)
         if (holds === undefined) say(`${titleOf(object)} removed${dryRun ? ' (dry run)' : ''}`)
       }
@@ -128,12 +128,12 @@ export const command: Command = {
       timeout,
       claim: claim === '' ? 'tenantry-data' : (claim as string | undefined),
     })
-    say(`tenantry ${version} is ready; go on with: tenantry create NAME`)
+    say(`tenantry ${version} is ready; next: tenantry create NAME`)
     return exitCodes.ok
   },
 }
 
-/** The host is too old for the escalation policy, or somebody else installs it with the CRD. */
+/** The host is too old for the escalation policy, or the policy is installed separately with the CRD. */
 async function warnAboutPolicy(client: Client, options: Options): Promise<void> {
   const state =
     options.get('crd.install') === true ? 'unsupported' : await inspectPolicy(client, readManagerDefaults(options))
@@ -151,7 +151,7 @@ function writeProviders(directory: string, files: Readonly<Record<string, string
   } catch (error) {
     throw explain(error, `cannot write to ${directory}`)
   }
-  say(`go on with: clusterctl init --config ${config} --control-plane tenantry --infrastructure tenantry`)
+  say(`next: clusterctl init --config ${config} --control-plane tenantry --infrastructure tenantry`)
 }
 
 async function wait(
@@ -167,11 +167,11 @@ async function wait(
   try {
     await waitForManager(client, { namespace, claim, signal, onWait })
   } catch (error) {
-    if (!signal.aborted) throw explain(error, 'cannot follow the installation')
+    if (!signal.aborted) throw explain(error, 'cannot watch the rollout')
     throw new CliError(
       `the manager is not ready after ${timeout} s: ${last}`,
       exitCodes.timeout,
-      `Everything is installed and goes on; "kubectl --namespace ${namespace} describe pod tenantry-0" says more.`,
+      `All objects are applied and the rollout continues. For details, run "kubectl --namespace ${namespace} describe pod tenantry-0".`,
     )
   }
 }
@@ -184,9 +184,9 @@ async function ensureNamespace(client: Client, home: KubeObject, dryRun: boolean
     if (!isReason(error, 'NotFound')) throw error
     if (dryRun)
       throw new CliError(
-        `namespace ${name} does not exist, and a dry run makes none`,
+        `namespace ${name} does not exist, and a dry run does not create it`,
         exitCodes.failed,
-        'Make it first, or take --dry-run=client.',
+        'Create it first, or use --dry-run=client.',
       )
     await client.create(resources.namespaces, home)
     say(`Namespace ${name} created`)
@@ -209,7 +209,7 @@ function explained(error: unknown, doing: string): CliError {
     return new CliError(
       `${doing}: ${error.message}`,
       exitCodes.failed,
-      'Give it as an option instead, so that the next upgrade keeps it, or take it over with --force-conflicts.',
+      'Set the field with --set, so that upgrades keep it, or overwrite it with --force-conflicts.',
     )
   return explain(error, doing)
 }

@@ -24,14 +24,14 @@ import { applyHttp2Option, runOptions } from '../serving/run-options.ts'
 
 export const command: Command = {
   name: 'manager',
-  summary: 'run the manager against any Kubernetes as the host',
+  summary: 'run the manager, with any Kubernetes cluster as the host',
   usage: 'manager --kubeconfig FILE [OPTIONS]',
   options: {
     kubeconfig: {
       type: 'string',
       value: 'FILE',
-      description: 'the host cluster',
-      default: 'the current kubeconfig, in a pod its service account',
+      description: 'kubeconfig of the host cluster',
+      default: 'the current kubeconfig, or the service account in a pod',
     },
     'data-dir': {
       ...runOptions['data-dir']!,
@@ -42,20 +42,20 @@ export const command: Command = {
     address: {
       type: 'string',
       value: 'IP',
-      description: 'where the API servers of virtual clusters listen',
+      description: 'address on which the API servers of virtual clusters listen',
       default: 'all addresses in an installation, else 127.0.0.1',
     },
     'advertise-address': {
       type: 'string',
       value: 'IP,…',
-      description: 'where pods of the host reach them, one address of each family',
-      default: 'the pod in an installation, else that of --address',
+      description: 'addresses at which host pods reach those API servers, one per IP family',
+      default: 'the pod IPs in an installation, else the value of --address',
     },
     namespace: {
       type: 'string',
       short: 'n',
       value: 'NAME',
-      description: 'work in this namespace of the host and need no rights beyond; may be given more than once',
+      description: 'restrict the manager to this host namespace, so that it needs no cluster-wide permissions; can be repeated',
       default: 'all namespaces',
       multiple: true,
     },
@@ -76,8 +76,8 @@ export const command: Command = {
     'probe-port': {
       type: 'string',
       value: 'N',
-      description: 'answer /startupz, /livez and /readyz on this port',
-      default: `in an installation ${POD_PROBE_PORT} of all addresses, else not served`,
+      description: 'serve /startupz, /livez and /readyz on this port',
+      default: `in an installation ${POD_PROBE_PORT} on all addresses, else not served`,
     },
   },
   words: [0, 0],
@@ -99,7 +99,7 @@ export const command: Command = {
     const store = (text(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
     await using host = await openHost({ ...input, options: { kubeconfig: input.options['kubeconfig'] } })
     let ready = false
-    const started: Check = { name: 'started', problem: () => (ready ? undefined : 'it is starting') }
+    const started: Check = { name: 'started', problem: () => (ready ? undefined : 'the manager is starting') }
     let keeps: Store | undefined
     const stored = storeCheck(() => keeps)
     const probes =
@@ -155,7 +155,7 @@ export const command: Command = {
       const token = process.env['TENANTRY_METRICS_TOKEN']
       if (pod !== undefined)
         metrics.push(await serveGuardedMetrics({ port: POD_METRICS_PORT, host: host.client, clock: systemClock, render, ...(token && { token }) })) // prettier-ignore
-      // A host that does not answer may take longer than whoever wants this process to end will wait.
+      // A signal must stop the process even while startup waits for an unresponsive host.
       if (await Promise.race([start(), ended])) {
         ready = true
         process.stdout.write(`manager is ready: host ${host.label}\n`)
@@ -171,25 +171,25 @@ export const command: Command = {
     await runtime.close()
     probes?.close()
     if (taken !== undefined)
-      throw new CliError(`${taken}: two managers must not work with the same state`, exitCodes.failed)
+      throw new CliError(`${taken}: two managers must not use the same stored data`, exitCodes.failed)
     return exitCodes.ok
   },
 }
 
-/** Milliseconds between looks at a host that does not answer. */
+/** The interval between checks of an unavailable host. */
 const AGAIN = 2000
 
-/** Waits for the host: to end and be started again would take longer each time. */
+/** Waits until the host responds. Exiting instead would incur the kubelet's growing restart backoff. */
 async function answering(host: OpenHost, log: Log, signal: AbortSignal): Promise<void> {
   const check = hostCheck(host)
   for (let told = false; (await check.problem()) !== undefined; told = true) {
     signal.throwIfAborted()
-    if (!told) log.warn('the host does not answer; waiting for it', { host: host.label })
+    if (!told) log.warn('the host is unavailable; waiting for it', { host: host.label })
     await delay(AGAIN, undefined, { signal })
   }
 }
 
-/** A manager in a pod is reached from all others; one on somebody's machine by nobody, unless told so. */
+/** A manager in a pod listens on all addresses. Elsewhere it listens on loopback, unless the flags say otherwise. */
 function addresses(address?: string, advertised?: readonly string[]): Pick<ManagerSetup, 'address' | 'advertised'> {
   const every = advertised?.some((one) => one.includes(':')) === true ? '::' : '0.0.0.0'
   const listen = address ?? (advertised === undefined ? undefined : every)

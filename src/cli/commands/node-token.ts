@@ -30,28 +30,28 @@ const names = ADD_ONS.map(({ name }) => name)
 
 export const command: Command = {
   name: 'node-token',
-  summary: 'let a node join a virtual cluster that has nodes of its own',
+  summary: 'print a command that joins a node to a virtual cluster with its own nodes',
   usage: 'node-token NAME [OPTIONS]',
   options: {
     ...hostOptions,
-    ttl: { type: 'string', value: 'TIME', description: 'how long the token is good', default: '24h' },
+    ttl: { type: 'string', value: 'TIME', description: 'lifetime of the bootstrap token', default: '24h' },
     'pod-cidr': {
       type: 'string',
       value: 'CIDR',
-      description: 'addresses of its pods, told to kubeadm once',
+      description: 'range of pod IP addresses; only the first token sets it',
       default: '10.244.0.0/16',
     },
     'add-ons': {
       type: 'string',
       value: 'NAMES',
-      description: `what nodes get beside their kubelet: of ${names.join(', ')}, or none`,
-      default: 'all with the first token; then what is there is brought up to date',
+      description: `add-ons to install: any of ${names.join(', ')}, or none`,
+      default: 'all for the first token; later tokens update the installed add-ons',
     },
     tunnel: {
       type: 'string',
       value: 'IMAGE',
-      description: 'have its nodes open the way for logs and exec themselves, with this image of Tenantry',
-      default: 'the manager reaches port 10250 of the nodes',
+      description: 'deploy a reverse tunnel for logs and exec on the nodes, using this Tenantry image',
+      default: 'the manager connects to port 10250 of each node',
     },
     output: {
       type: 'string',
@@ -79,11 +79,11 @@ export const command: Command = {
       throw new CliError(
         `the pods of virtual cluster "${name}" run on the host's nodes`,
         exitCodes.failed,
-        `Nodes join those that are made for it: "${host.again('create NAME --set nodes=own')}", or nodes=mixed.`,
+        `Nodes can join only a virtual cluster that was created for them: "${host.again('create NAME --set nodes=own')}", or nodes=mixed.`,
       )
     const { server, ca } = parseKubeconfig(await kubeconfigOf(host, cluster))
     if (new URL(server).hostname.endsWith('.svc'))
-      say(`${server} is reached in the host cluster only: spec.expose lets nodes elsewhere join, too`)
+      say(`${server} is reachable only inside the host cluster; set spec.expose so that external nodes can join`)
     const token = { id: word(6), secret: word(16), ends: Date.now() + ttl * 1000 }
     await using ways = new AsyncDisposableStack()
     try {
@@ -91,7 +91,7 @@ export const command: Command = {
       ways.defer(() => tenant.close())
       const known = await ifThere(tenant.get(resources.configmaps, KUBEADM_CONFIG, { namespace: 'kube-system' }))
       const pods = (known && (await toldRange(known))) ?? text(input, 'pod-cidr') ?? '10.244.0.0/16'
-      // The host gives the addresses of Services, where it has pods, too.
+      // With mixed nodes, the host allocates the cluster IPs.
       const network = mixed
         ? { services: await servicesOf(tenant), dns: undefined }
         : { services: DEFAULT_SERVICE_CIDR, dns: DEFAULT_SERVICE_CIDR.replace(/\d+\/\d+$/, '10') }
@@ -105,7 +105,7 @@ export const command: Command = {
       const skewed = describeSkewedNodes(facts.version, (await tenant.list(resources.nodes)).items)
       if (skewed !== undefined) say(`warning: ${skewed}`)
     } catch (error) {
-      throw explain(error, `cannot let nodes join virtual cluster "${name}"`)
+      throw explain(error, `cannot create a join token for virtual cluster "${name}"`)
     }
     const bearer = `${token.id}.${token.secret}`
     if (text(input, 'output') === 'kubeconfig') {
@@ -121,25 +121,25 @@ export const command: Command = {
   },
 }
 
-/** The range of cluster IPs. */
+/** Returns the ranges of cluster IPs, separated by commas. */
 async function servicesOf(tenant: Client): Promise<string> {
   const { spec } = await tenant.get(resources.servicecidrs, 'kubernetes')
   return (spec as { cidrs: readonly string[] }).cidrs.join()
 }
 
-/** The cluster IP of the name server on nodes that have joined. */
+/** Returns the cluster IP of the DNS server for the tenant's own nodes. */
 async function nameServerOf(tenant: Client): Promise<string | undefined> {
   const service = await ifThere(tenant.get(resources.services, 'kube-dns', { namespace: 'kube-system' }))
   return service?.['spec'].clusterIP as string | undefined
 }
 
-/** @throws CliError for a name that is none */
+/** @throws CliError for an unknown add-on */
 function addOnsOf(given: string | undefined): readonly string[] | undefined {
   if (given === undefined) return undefined
   const asked = given === 'none' ? [] : given.split(',').map((name) => name.trim())
   const wrong = asked.find((name) => !names.includes(name))
   if (wrong === undefined) return asked
-  throw new CliError(`--add-ons has "${wrong}", there are ${names.join(', ')}, or none`, exitCodes.usage)
+  throw new CliError(`--add-ons: unknown add-on "${wrong}"; choose from ${names.join(', ')}, or none`, exitCodes.usage)
 }
 
 /** Creates the objects that kubeadm reads. Existing ones keep the tenant's changes, except for the endpoint and the version. */

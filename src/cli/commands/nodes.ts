@@ -11,9 +11,9 @@ import { createStderrLog } from '../output.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import { interrupted } from '../signals.ts'
 
-/** Says which process simulates the nodes that have joined a cluster: each would take all of them for its own. */
+/** Elects the one process that simulates a cluster's nodes. Two processes would both take over all of them. */
 const LEASE = { namespace: 'kube-node-lease', name: 'tenantry-nodes' } as const
-/** Seconds that the next one waits after a crash. The nodes' own Leases are good for longer. */
+/** The Lease duration, which is how long a successor waits after a crash. The nodes' own Leases last longer. */
 const SECONDS = 15
 
 export const command: Command = {
@@ -38,13 +38,13 @@ export const command: Command = {
     const ending = new AbortController()
     void interrupted().then(() => ending.abort())
     await using host = await openHost({ ...input, options: { kubeconfig: input.options['kubeconfig'] } })
-    // Who has lost the Lease looks whether somebody else has it: the cluster may have begun anew.
+    // After losing the Lease, try to acquire it again: the cluster may have been recreated.
     while (!ending.signal.aborted) await simulate(host, nodes, ending.signal)
     return exitCodes.ok
   },
 }
 
-/** Until it is to end, or somebody has taken the Lease. */
+/** Simulates the nodes until the signal is aborted or the Lease is lost. */
 async function simulate(host: OpenHost, nodes: number, signal: AbortSignal): Promise<void> {
   const there = await host.client.list(resources.nodes).catch((error: unknown) => {
     throw explain(error, `cannot join nodes to ${host.label}`)

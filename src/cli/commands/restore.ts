@@ -20,16 +20,16 @@ import { waitFor } from '../virtual-clusters.ts'
 
 export const command: Command = {
   name: 'restore',
-  summary: 'bring virtual clusters back as a backup has them',
+  summary: 'restore virtual clusters from a backup',
   usage: 'restore FILE [NAME …] [--as NAME]',
   options: {
     ...hostOptions,
-    namespace: { ...hostOptions['namespace']!, default: 'that of the backup' },
-    as: { type: 'string', value: 'NAME', description: 'make a copy of this name, with keys of its own' },
+    namespace: { ...hostOptions['namespace']!, default: 'the namespace recorded in the backup' },
+    as: { type: 'string', value: 'NAME', description: 'restore as a copy with this name and new keys' },
     'new-volumes': {
       type: 'boolean',
-      description: 'claims whose volumes the host does not have get new, empty ones',
-      default: 'of copies alone',
+      description: 'provision empty volumes for claims whose volumes are missing on the host',
+      default: 'only for copies',
     },
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait', default: '120' },
   },
@@ -60,13 +60,13 @@ interface Spool extends Disposable {
   readonly path: string
 }
 
-/** A file that can be read twice. */
+/** Returns a file that can be read twice. Standard input is spooled to a temporary file. */
 async function opened(file: string, names: readonly string[]): Promise<Spool> {
   if (file !== '-') {
     await access(file).catch((error: Error) => {
       const url = [file, ...names].find((word) => word.includes('://'))
       if (url !== undefined)
-        throw new CliError(`"${url}" is no file`, exitCodes.usage, 'Fetch it first, or pipe it into "tenantry restore -".') // prettier-ignore
+        throw new CliError(`"${url}" is not a local file`, exitCodes.usage, 'Download it first, or pipe it into "tenantry restore -".') // prettier-ignore
       throw new CliError(`cannot read the backup: ${error.message}`, exitCodes.notFound)
     })
     return { path: file, [Symbol.dispose]: () => undefined }
@@ -87,7 +87,7 @@ function ofFile(error: unknown, file: string): unknown {
 }
 
 interface Wanted extends Summary {
-  /** Its place in the file. */
+  /** The position of the backup in the file. */
   readonly index: number
 }
 
@@ -99,17 +99,17 @@ function choose(found: readonly Summary[], names: readonly string[], as: string 
     throw new CliError(
       `the backup has no virtual cluster "${missing}"`,
       exitCodes.notFound,
-      `It has ${has.join(', ')}.`,
+      `It contains ${has.join(', ')}.`,
     )
   const wanted = names.length === 0 ? all : all.filter(({ head }) => names.includes(head.virtualCluster.name))
   if (as !== undefined && wanted.length > 1)
-    throw new CliError('--as is for one virtual cluster', exitCodes.usage, `Say which behind the file: ${has.join(', ')}.`) // prettier-ignore
+    throw new CliError('--as requires exactly one virtual cluster', exitCodes.usage, `Name one after the file: ${has.join(', ')}.`) // prettier-ignore
   return wanted
 }
 
 interface Restoring extends Wanted {
   readonly file: string
-  /** Whether the file has no other one. */
+  /** Whether this is the only backup in the file. */
   readonly alone: boolean
 }
 
@@ -135,19 +135,19 @@ async function restore(
     throw explain(error, `cannot restore virtual cluster "${name}"`)
   }
   const now = await back(host, namespace, name, own, patience)
-  const state = now.status?.phase === 'Paused' ? 'is paused, and goes on with what it was' : 'is as it was'
+  const state = now.status?.phase === 'Paused' ? 'is paused and was restored to its state' : 'was restored to its state'
   say(`virtual cluster "${name}" ${copy ? `is a copy of "${from.name}"` : state} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${objects} objects`) // prettier-ignore
   if (target.made && !copy && claims > 0 && input.options['new-volumes'] !== true)
     say(
-      'claims whose volumes this host does not have are Lost: restore it with --new-volumes to give them new, empty ones',
+      'claims whose volumes are missing on this host are Lost; restore with --new-volumes to provision empty volumes for them',
     )
 }
 
 interface Target {
   readonly object: VirtualCluster
-  /** Whether it was not there before. */
+  /** Whether this command created the object. */
   readonly made: boolean
-  /** Nothing came of it. */
+  /** Reverts the preparation after a failed restore. */
   undo(): Promise<unknown>
 }
 
@@ -160,7 +160,7 @@ interface Preparing {
   readonly patience: number
 }
 
-/** The VirtualCluster, made if it is not there, waiting for its state. */
+/** Returns the VirtualCluster to restore into. A missing one is created, annotated to wait for its data. */
 async function prepare(host: OpenHost, asked: Preparing): Promise<Target> {
   const { name, namespace, copy, own } = asked
   const where = { namespace }
@@ -178,17 +178,17 @@ async function prepare(host: OpenHost, asked: Preparing): Promise<Target> {
       undo: () => host.client.delete(resources.virtualclusters, name, { ...where, preconditions }),
     }
   }
-  // Only what an earlier attempt has left waits for a state.
+  // A copy may reuse only an object that an earlier attempt left waiting for its data.
   if (copy && there.metadata.annotations?.[TRANSFER]?.startsWith('restore:') !== true)
     throw new CliError(
-      `virtual cluster "${name}" exists already in namespace "${namespace}"`,
+      `virtual cluster "${name}" already exists in namespace "${namespace}"`,
       exitCodes.failed,
-      'A copy takes the place of no other: take another name, or delete that one first.',
+      'A copy never replaces a virtual cluster. Choose another name, or delete the existing one first.',
     )
   return { object: there, made: false, undo: () => takeBack(host, there, own) }
 }
 
-/** A copy is nobody's but who makes it: what manages or exposes the other one is not told of it. */
+/** A copy drops the labels, annotations and `spec.expose`, so that tools and routes of the original ignore it. */
 function objectOf({ name, namespace, copy, head, own }: Preparing): VirtualCluster {
   const { labels, annotations, spec } = head.virtualCluster
   const { expose: _, ...hidden } = spec as VirtualCluster['spec']
@@ -205,7 +205,7 @@ function objectOf({ name, namespace, copy, head, own }: Preparing): VirtualClust
   }
 }
 
-/** One of the backups of a file. */
+/** Yields the lines of the backup at one position in a file. */
 async function* linesOf(file: string, wanted: number): AsyncGenerator<Buffer> {
   let index = -1
   for await (const part of partsOf(createReadStream(file))) {
@@ -218,7 +218,7 @@ async function* linesOf(file: string, wanted: number): AsyncGenerator<Buffer> {
   }
 }
 
-/** Waits until it goes on with its state. @throws CliError */
+/** Waits until the virtual cluster is Paused, or is Running with the restored data. @throws CliError */
 function back(host: OpenHost, namespace: string, name: string, own: Ticket, patience: number): Promise<VirtualCluster> {
   return waitFor(host, {
     namespace,
@@ -228,9 +228,9 @@ function back(host: OpenHost, namespace: string, name: string, own: Ticket, pati
     done(now) {
       const { phase, conditions = [] } = now?.status ?? {}
       const ready = conditions.find(({ type }) => type === 'Ready')
-      // Any other failure is tried again by the manager, or was the reason to restore.
+      // The manager retries every other failure, which may also be the reason for the restore.
       if (phase === 'Failed' && ready?.reason === 'Invalid')
-        throw new CliError(`virtual cluster "${name}" failed: ${ready.message}`, exitCodes.failed, `"${host.again(`status ${name}`)}" says more.`) // prettier-ignore
+        throw new CliError(`virtual cluster "${name}" failed: ${ready.message}`, exitCodes.failed, `See "${host.again(`status ${name}`)}" for details.`) // prettier-ignore
       if (phase === 'Paused') return now
       const waits = now?.metadata.annotations?.[TRANSFER]?.endsWith(own.hash) === true
       return phase === 'Running' && !waits ? now : undefined

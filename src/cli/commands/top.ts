@@ -70,7 +70,7 @@ interface Row {
 
 interface Total extends Row {
   readonly pods: number
-  /** Milliseconds, see VirtualClusterStatus. */
+  /** The sync latency in milliseconds; see VirtualClusterStatus. */
   readonly wait?: number
 }
 

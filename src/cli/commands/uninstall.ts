@@ -16,13 +16,13 @@ import { DEFAULT_NAMESPACE } from '../virtual-clusters.ts'
 
 export const command: Command = {
   name: 'uninstall',
-  summary: 'take the manager off a cluster',
+  summary: 'remove the manager from a cluster',
   usage: 'uninstall [OPTIONS]',
   options: {
     ...clusterOptions,
-    'delete-virtual-clusters': { type: 'boolean', description: 'delete every virtual cluster first, with all it has' },
-    'delete-data': { type: 'boolean', description: 'delete the volume, too: state and audit logs' },
-    timeout: { type: 'string', value: 'TIME', description: 'how long to wait for virtual clusters', default: '300' },
+    'delete-virtual-clusters': { type: 'boolean', description: 'first delete every virtual cluster and all its objects' },
+    'delete-data': { type: 'boolean', description: 'also delete the volume with the stored data and audit logs' },
+    timeout: { type: 'string', value: 'TIME', description: 'how long to wait for virtual clusters to be deleted', default: '300' },
   },
   words: [0, 0],
   examples: ['tenantry uninstall', 'tenantry uninstall --delete-virtual-clusters --delete-data'],
@@ -43,7 +43,7 @@ export const command: Command = {
         if (input.options['delete-virtual-clusters'] !== true) throw inUse(clusters)
         await deleteAll(own, clusters, timeout)
       }
-      // The definition goes while the manager is there: what was made a moment ago is cleaned up, too.
+      // Delete the CRD while the manager still runs, so that it finalizes virtual clusters that were just created.
       const definition = installed.findIndex(({ object }) => object.kind === 'CustomResourceDefinition')
       for (const { object } of [...installed.splice(definition, definition < 0 ? 0 : 1), ...installed]) {
         if (
@@ -51,11 +51,11 @@ export const command: Command = {
           places !== undefined &&
           (await virtualClusters(host.client)).length > 0
         ) {
-          say(`${titleOf(object)} stays, others have virtual clusters`)
+          say(`${titleOf(object)} is kept: other installations have virtual clusters`)
           continue
         }
         if (object.kind === 'PersistentVolumeClaim' && input.options['delete-data'] !== true) {
-          say(`${titleOf(object)} stays, with state and audit logs; --delete-data removes it`)
+          say(`${titleOf(object)} is kept with the stored data and audit logs; --delete-data removes it`)
           continue
         }
         await remove(host.client, object)
@@ -64,7 +64,7 @@ export const command: Command = {
     } catch (error) {
       throw explain(error, `cannot uninstall from ${host.label}`)
     }
-    say(`namespace ${namespace} stays; "kubectl delete namespace ${namespace}" removes it`)
+    say(`namespace ${namespace} is kept; "kubectl delete namespace ${namespace}" removes it`)
     return exitCodes.ok
   },
 }
@@ -78,7 +78,7 @@ async function virtualClusters(client: Client): Promise<VirtualCluster[]> {
   }
 }
 
-/** Names shown in a refusal. */
+/** The maximum number of names in an error message. */
 const SHOWN = 10
 
 function inUse(clusters: readonly VirtualCluster[]): CliError {
@@ -91,7 +91,7 @@ function inUse(clusters: readonly VirtualCluster[]): CliError {
   )
 }
 
-/** Deletes them and waits until the manager has cleaned up after each. */
+/** Deletes the virtual clusters and waits until the manager has finalized each of them. */
 async function deleteAll(client: Client, clusters: readonly VirtualCluster[], timeout: number): Promise<void> {
   const left = new Map(clusters.map(({ metadata }) => [metadata.uid!, `${metadata.namespace!}/${metadata.name!}`]))
   const informer = client.informer<VirtualCluster>(resources.virtualclusters)
@@ -99,8 +99,8 @@ async function deleteAll(client: Client, clusters: readonly VirtualCluster[], ti
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   const late = (): void => {
     const names = [...left.values()].slice(0, SHOWN).join(', ')
-    const hint = 'The manager must run to delete them; "tenantry install" says why it does not.'
-    reject(new CliError(`still there after ${timeout} s: ${names}`, exitCodes.timeout, hint))
+    const hint = 'Deletion needs a running manager. Run "tenantry install" to see why it is not running.'
+    reject(new CliError(`virtual clusters still exist after ${timeout} s: ${names}`, exitCodes.timeout, hint))
   }
   const timer = setTimeout(late, timeout * 1000)
   const stop = informer.onEvent(({ type, object }) => {

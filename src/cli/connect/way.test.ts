@@ -126,7 +126,7 @@ suite('the way to a virtual cluster', () => {
     await pod('tenantry', 'stranger', {}, '10.0.0.9')
     await assert.rejects(
       podBehind(host.client, service),
-      /no pod of the manager answers behind the Service tenantry\/front/,
+      /no manager pod is ready behind the Service tenantry\/front/,
     )
     await pod('managers', 'tenantry-0', { 'app.kubernetes.io/name': 'tenantry' }, '10.0.0.9')
     assert.deepEqual(await podBehind(host.client, service), { namespace: 'managers', pod: 'tenantry-0', port: 40_001 })

@@ -22,7 +22,7 @@ export interface Service {
   readonly name: string
 }
 
-/** `connection`: of the virtual cluster, as its kubeconfig has it. */
+/** `connection` comes from the virtual cluster's kubeconfig. */
 export async function wayTo(
   host: Client,
   { metadata: { namespace = '', name = '' } }: VirtualCluster,
@@ -53,7 +53,7 @@ export async function reach(
   return direct === undefined ? { way, connection: own } : { way: 'straight', connection: direct }
 }
 
-/** The virtual cluster at an endpoint of its Service, if it answers there. */
+/** Returns a connection to an endpoint of the Service, if the virtual cluster responds there. */
 async function beside(host: Client, service: Service, own: Connection): Promise<Connection | undefined> {
   const named = hostOf(new URL(own.server))
   const tlsServerName = own.tlsServerName ?? (isIP(named) === 0 ? named : 'kubernetes')
@@ -66,15 +66,15 @@ async function beside(host: Client, service: Service, own: Connection): Promise<
   return undefined
 }
 
-/** `https://team-a.tenantry.svc:443` */
+/** Parses a Service URL such as `https://team-a.tenantry.svc:443`. */
 function serviceOf(server: string): Service | undefined {
   const [name = '', namespace = '', ...rest] = new URL(server).hostname.split('.')
   return rest[0] === 'svc' ? { namespace, name } : undefined
 }
 
 /**
- * Whether the API server that a connection means answers.
- * @returns `other name`: it does, but its certificate is for other names
+ * Checks with a TLS handshake whether the connection's API server responds.
+ * @returns `other name` if it responds, but its certificate does not cover the name
  */
 export async function look({ server, ca, tlsServerName }: Connection): Promise<'yes' | 'other name' | 'no'> {
   const url = new URL(server)
@@ -119,7 +119,7 @@ async function slicesOf(host: Client, { namespace, name }: Service): Promise<(Ku
   return (await host.list<KubeObject & Slice>(resources.endpointslices, { namespace, labelSelector })).items
 }
 
-/** The pod, and its port, that answers behind a Service now. @throws Error when there is none, StatusError */
+/** Returns the pod and port that currently back a Service. @throws Error if there is none, StatusError */
 export async function podBehind(host: Client, service: Service): Promise<ForwardTarget> {
   for (const { endpoints, ports } of await slicesOf(host, service)) {
     const port = ports?.[0]?.port
@@ -131,10 +131,10 @@ export async function podBehind(host: Client, service: Service): Promise<Forward
       if (pod !== undefined) return { ...pod, port }
     }
   }
-  throw new Error(`no pod of the manager answers behind the Service ${service.namespace}/${service.name}`)
+  throw new Error(`no manager pod is ready behind the Service ${service.namespace}/${service.name}`)
 }
 
-/** A pod of an installation. */
+/** Finds the manager pod that has one of these addresses. */
 async function podAt(
   host: Client,
   own: string,
@@ -156,7 +156,7 @@ async function* managerPods(host: Client, own = DEFAULT_NAMESPACE): AsyncGenerat
       throw error
     })
     yield* items.filter(({ status }) => (status as { phase?: string } | undefined)?.phase === 'Running')
-    // There are no others.
+    // The cluster-wide list is complete.
     if (where === '' && items.length > 0) return
   }
 }

@@ -81,9 +81,9 @@ on the host: team/web-x-shop-x-acme
 What holds it up:
   nothing
 
-Changed on the way to the host:
+Changed during sync to the host:
   containers are told where the API server and the Services of the virtual cluster are
-    spec.containers[c].env: has KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, KUBERNETES_SERVICE_PORT_HTTPS, KUBERNETES_PORT and 3 more besides
+    spec.containers[c].env: KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, KUBERNETES_SERVICE_PORT_HTTPS, KUBERNETES_PORT and 3 more are added
     spec.enableServiceLinks: false is added
   on the host it runs as an account that may do nothing there; its tokens are for the virtual cluster
     spec.serviceAccountName: cart becomes tenantry-61dcf47c06
@@ -100,11 +100,11 @@ Changed on the way to the host:
   the host's operator does not let tenants say it there (rule annotations)
     metadata.annotations['cni.cncf.io/x']: a is left out
 
-The host has made something else of it:
+Differs on the host:
   spec.containers[c].image: busybox becomes mirror/busybox
   spec.containers[mesh]: {"name":"mesh"} is added
 
-Decided by the host:
+Set by the host:
   spec.nodeName: node-1
 `,
   )
@@ -137,12 +137,12 @@ What holds it up:
   the host does not schedule it: 0/3 nodes are available: 3 Insufficient cpu.
   it waits for Secret shop/keys, which is not there
 
-Changed on the way to the host:
+Changed during sync to the host:
   what it refers to has another name on the host
     spec.containers[c].envFrom[0].secretRef.name: keys becomes keys-af62236295
     spec.containers[c].envFrom[1].secretRef.name: more becomes more-4daafc710b
   containers are told where the API server and the Services of the virtual cluster are
-    spec.containers[c].env: has KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, KUBERNETES_SERVICE_PORT_HTTPS, KUBERNETES_PORT and 3 more besides
+    spec.containers[c].env: KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, KUBERNETES_SERVICE_PORT_HTTPS, KUBERNETES_PORT and 3 more are added
     spec.enableServiceLinks: true is added
   on the host it runs as an account that may do nothing there; its tokens are for the virtual cluster
     spec.serviceAccountName: tenantry-61dcf47c06 is added
@@ -172,9 +172,9 @@ not on the host; it would be tc-acme-shop-c929fb5d38e5/web
 What holds it up:
   the host refuses it: pods "web" is forbidden: exceeded quota: team, requested: pods=1, used: pods=10, limited: pods=10
 
-Changed on the way to the host:
+Changed during sync to the host:
   containers are told where the API server and the Services of the virtual cluster are
-    spec.containers[c].env: has KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, KUBERNETES_SERVICE_PORT_HTTPS, KUBERNETES_PORT and 3 more besides
+    spec.containers[c].env: KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, KUBERNETES_SERVICE_PORT_HTTPS, KUBERNETES_PORT and 3 more are added
     spec.enableServiceLinks: true is added
   on the host it runs as an account that may do nothing there; its tokens are for the virtual cluster
     spec.serviceAccountName: tenantry-61dcf47c06 is added
@@ -229,11 +229,11 @@ on the host: tc-acme-shop-c929fb5d38e5/web
 What holds it up:
   the host has given it no load balancer yet: no address is free
 
-Changed on the way to the host:
+Changed during sync to the host:
   selectors mean the virtual cluster's own pods, by the labels that these have on the host
     spec.selector['tenantry.dev/cluster-uid']: 11111111-1111-4111-8111-111111111111 is added
 
-Decided by the host:
+Set by the host:
   spec.clusterIP: 10.0.0.7
 
 Events:

@@ -1,12 +1,12 @@
-/** What `tenantry explain` says, for people. */
+/** Formats the text output of `tenantry explain`. */
 import { humanDuration } from '../../machinery/duration.ts'
 import type { Change, Explanation, ToldEvent } from '../../syncer/explain/explanation.ts'
 import { table } from '../output.ts'
 import { escapeForTerminal } from '../terminal-text.ts'
 
-/** Characters of a value that are shown. */
+/** The maximum number of characters shown of a value. */
 const MOST = 100
-/** Items of a list that are named. */
+/** The maximum number of list items that are named. */
 const NAMED = 4
 
 /** @param now milliseconds since the epoch */
@@ -17,13 +17,13 @@ export function explanationText(of: Explanation, now: number): string {
       `${kind} ${pathOf({ namespace, name })} of the virtual cluster ${cluster}`,
       placeOf(host),
       ...section('What holds it up', holds.length > 0 ? holds : ['nothing']),
-      ...section('Changed on the way to the host', reasons(changed)),
-      ...section('The host has made something else of it', otherwise.map(line)),
+      ...section('Changed during sync to the host', reasons(changed)),
+      ...section('Differs on the host', otherwise.map(line)),
       ...section(
-        'Decided by the host',
+        'Set by the host',
         Object.entries(given).map(([path, value]) => `${path}: ${shown(value)}`),
       ),
-      ...section('Its tenant is told', told),
+      ...section('Warnings for the tenant', told),
       ...section('Events', events.length === 0 ? [] : eventLines(events, now)),
       '',
     ]
@@ -34,7 +34,7 @@ export function explanationText(of: Explanation, now: number): string {
 }
 
 function placeOf(host: Explanation['host']): string {
-  if (host === undefined) return 'not on the host, which has no part in it: the virtual cluster has nodes of its own'
+  if (host === undefined) return 'not synced to the host: the virtual cluster has its own nodes'
   return host.there ? `on the host: ${pathOf(host)}` : `not on the host; it would be ${pathOf(host)}`
 }
 
@@ -45,13 +45,13 @@ function section(title: string, lines: readonly string[]): string[] {
   return lines.length === 0 ? [] : ['', `${title}:`, ...lines.map((one) => `  ${one}`)]
 }
 
-/** Fields below what changes them. */
+/** Groups the changed fields under the reason for the change. */
 function reasons(changes: readonly Change[]): string[] {
   const groups = Map.groupBy(changes, ({ why }) => why)
   return [...groups].flatMap(([why, of]) => [why, ...together(of).map((one) => `  ${one}`)])
 }
 
-/** One line for a field; items that are new in a list share theirs. */
+/** Returns one line per field. Items that were added to the same list share a line. */
 function together(changes: readonly Change[]): string[] {
   const added = Map.groupBy(changes, (one) => (one.from === undefined ? listOf(one.path) : undefined))
   const done = new Set<string>()
@@ -63,11 +63,11 @@ function together(changes: readonly Change[]): string[] {
     done.add(list!)
     const names = items.map(({ path }) => path.slice(list!.length + 1, -1))
     const more = names.length > NAMED ? ` and ${names.length - NAMED} more` : ''
-    return [`${list!}: has ${names.slice(0, NAMED).join(', ')}${more} besides`]
+    return [`${list!}: ${names.slice(0, NAMED).join(', ')}${more} are added`]
   })
 }
 
-/** `spec.containers[web].env` of `spec.containers[web].env[HOME]` */
+/** Returns `spec.containers[web].env` for `spec.containers[web].env[HOME]`. */
 const listOf = (path: string): string | undefined => /^(.*)\[[\w.-]+\]$/.exec(path)?.[1]
 
 function line({ path, from, to }: Pick<Change, 'path' | 'from' | 'to'>): string {

@@ -1,4 +1,6 @@
-/** Deployments and the like stay in the virtual cluster: who asks for one means its pods, which go to the host. */
+/**
+ * Resolves a workload to one of its pods. Deployments and other workloads are not synced to the host; their pods are.
+ */
 import type { Client, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { controllerOf } from '../../controllers/meta.ts'
@@ -12,7 +14,7 @@ const { deployments, replicasets } = resources
 const { statefulsets, daemonsets, jobs, cronjobs, replicationcontrollers } = workloads
 const ALL = [deployments, statefulsets, daemonsets, jobs, cronjobs, replicasets, replicationcontrollers]
 
-/** What kubectl takes for a kind. */
+/** Returns the names that kubectl accepts for a kind. */
 export function wordsFor({ group, version, resource, kind }: Resource): readonly string[] {
   const short = typeTable.resource(group, version, resource)?.shortNames ?? []
   return [kind.toLowerCase(), resource, `${resource}.${group}`, ...short]

@@ -1,4 +1,4 @@
-/** The audit options of commands that run a cluster: kube-apiserver's, by the same names. */
+/** The audit flags of commands that run a cluster. They have the same names as kube-apiserver's. */
 import { readFileSync } from 'node:fs'
 import type { AuditLog } from '../../apiserver/audit/log.ts'
 import type { AuditPolicy } from '../../apiserver/audit/policy.ts'
@@ -7,19 +7,19 @@ import { integer, text, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
 
 export const auditOptions: Command['options'] = {
-  'audit-policy-file': { type: 'string', value: 'FILE', description: 'which requests are logged (audit.k8s.io/v1)' },
-  'audit-log-path': { type: 'string', value: 'FILE', description: 'where they are logged; - for standard output' },
-  'audit-log-maxsize': { type: 'string', value: 'MIB', description: 'size of a log file', default: '100' },
+  'audit-policy-file': { type: 'string', value: 'FILE', description: 'audit policy that selects the requests to log (audit.k8s.io/v1)' },
+  'audit-log-path': { type: 'string', value: 'FILE', description: 'audit log file, or - for standard output' },
+  'audit-log-maxsize': { type: 'string', value: 'MIB', description: 'size at which the audit log is rotated', default: '100' },
   'audit-log-maxage': {
     type: 'string',
     value: 'DAYS',
-    description: 'how long old files are kept',
-    default: 'for ever',
+    description: 'how long to keep rotated audit logs',
+    default: 'no limit',
   },
-  'audit-log-maxbackup': { type: 'string', value: 'N', description: 'how many old files are kept', default: 'all' },
+  'audit-log-maxbackup': { type: 'string', value: 'N', description: 'number of rotated audit logs to keep', default: 'all' },
 }
 
-/** What the options ask for; undefined: no audit. @throws CliError */
+/** Returns the audit policy and log from the flags, or undefined if auditing is off. @throws CliError */
 export async function auditOf(
   input: Input,
   log: Log,
@@ -28,7 +28,7 @@ export async function auditOf(
   const path = text(input, 'audit-log-path')
   if (file === undefined && path === undefined) return undefined
   if (file === undefined || path === undefined)
-    throw new CliError('--audit-policy-file and --audit-log-path belong together', exitCodes.usage, 'Give both.')
+    throw new CliError('--audit-policy-file and --audit-log-path must be used together', exitCodes.usage, 'Set both flags.')
   const [{ readAuditPolicy, unknownIn, AuditPolicyError }, { AuditLog }, { say }] = await Promise.all([
     import('../../apiserver/audit/policy.ts'),
     import('../../apiserver/audit/log.ts'),
@@ -40,13 +40,13 @@ export async function auditOf(
   try {
     const policy = readAuditPolicy(readFileSync(file))
     const unknown = unknownIn(policy)
-    if (unknown.length > 0) say(`${file}: unknown and without effect: ${unknown.join(', ')}`)
+    if (unknown.length > 0) say(`${file}: ignoring unknown fields: ${unknown.join(', ')}`)
     const output = new AuditLog({
       path,
       ...(maxSize !== undefined && { maxSize }),
       ...(maxAge !== undefined && { maxAge }),
       ...(maxBackup !== undefined && { maxBackup }),
-      onError: (error) => log.error('the audit log cannot be written', { path, error: String(error) }),
+      onError: (error) => log.error('cannot write the audit log', { path, error: String(error) }),
     })
     return { policy, output }
   } catch (error) {

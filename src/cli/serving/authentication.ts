@@ -1,4 +1,4 @@
-/** The authentication options of commands that run a cluster: kube-apiserver's, by the same names. */
+/** The authentication flags of commands that run a cluster. They have the same names as kube-apiserver's. */
 import { readFileSync } from 'node:fs'
 import type { ClusterOptions } from '../../cluster/contract.ts'
 import { textOf } from '../../machinery/codec/text.ts'
@@ -10,12 +10,12 @@ export const authenticationOptions: Command['options'] = {
   'authentication-config': {
     type: 'string',
     value: 'FILE',
-    description: 'issuers of identity tokens (apiserver.config.k8s.io/v1)',
+    description: 'AuthenticationConfiguration with OIDC issuers (apiserver.config.k8s.io/v1)',
   },
-  'token-auth-file': { type: 'string', value: 'FILE', description: 'fixed tokens: lines of token,user,uid,"groups"' },
+  'token-auth-file': { type: 'string', value: 'FILE', description: 'static tokens: lines of token,user,uid,"groups"' },
 }
 
-/** What the options ask for. @throws CliError */
+/** Reads the files that the authentication flags name. @throws CliError */
 export async function authenticationOf(input: Input): Promise<Pick<ClusterOptions, 'authentication' | 'staticTokens'>> {
   const config = text(input, 'authentication-config')
   const tokens = text(input, 'token-auth-file')

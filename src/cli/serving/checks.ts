@@ -1,11 +1,11 @@
-/** What the probes of a manager look at. */
+/** The health checks behind the manager's probes. */
 import type { Client } from '../../client/contract.ts'
 import { StatusError } from '../../machinery/status.ts'
 import type { Store } from '../../store/contract.ts'
 import { StoreError } from '../../store/error.ts'
 import type { Check } from './probes.ts'
 
-/** Whether the host's API server answers, whatever it says. */
+/** Checks that the host's API server responds. Any status below 500 counts. */
 export function hostCheck({ client }: { readonly client: Client }): Check {
   return {
     name: 'host',
@@ -13,14 +13,14 @@ export function hostCheck({ client }: { readonly client: Client }): Check {
       try {
         await client.raw('GET', '/version')
       } catch (error) {
-        if (!(error instanceof StatusError) || error.code >= 500) return 'it does not answer'
+        if (!(error instanceof StatusError) || error.code >= 500) return 'the API server is unavailable'
       }
       return undefined
     },
   }
 }
 
-/** Whether what tenants write is kept. */
+/** Checks that the store can persist writes. */
 export function storeCheck(store: () => Store | undefined): Check {
   return {
     name: 'store',
@@ -28,7 +28,7 @@ export function storeCheck(store: () => Store | undefined): Check {
       try {
         await store()?.check()
       } catch (error) {
-        return error instanceof StoreError && error.code === 'full' ? 'its disk is full' : 'it cannot write'
+        return error instanceof StoreError && error.code === 'full' ? 'the disk is full' : 'writes are failing'
       }
       return undefined
     },

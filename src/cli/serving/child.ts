@@ -1,4 +1,4 @@
-/** A `cluster` that a manager started: what it asks over the channel of who knows the host. */
+/** The child's side of the IPC channel between a dedicated control plane and its manager, which has the host access. */
 import { ENGINE_KEY } from '../../apiserver/authn/engine.ts'
 import type { Address } from '../../apiserver/dial/contract.ts'
 import type { Elsewhere } from '../../apiserver/connect/elsewhere.ts'
@@ -15,23 +15,23 @@ import { passLog, passStream, type Passage } from '../../manager/pod-proxy/forwa
 import { refusalText } from '../../manager/pod-proxy/host-errors.ts'
 import type { Usage } from '../../store/usage.ts'
 
-/** What its manager's syncer shows; nothing that this process starts gets it. */
+/** Returns the key with which the manager's syncer authenticates, and removes it so that no subprocess inherits it. */
 export function engineKey(): string | undefined {
   const key = process.env[ENGINE_KEY]
   delete process.env[ENGINE_KEY]
   return key
 }
 
-/** Lets go of the channel, so that the process can end by itself. */
+/** Disconnects the IPC channel, so that the process can exit. */
 export function letGo(): void {
   if (process.connected) process.disconnect?.()
 }
 
-/** Questions over the channel, and their answers. */
+/** Matches requests on the IPC channel with their responses. */
 class Channel {
   #last = 0
   readonly #waiting = new Map<number, (answer: Answer) => void>()
-  /** What is told without a question. */
+  /** Handlers for messages that the manager initiates. */
   onChange: ((changes: Changes) => void) | undefined
   onSave: ((about: About) => AsyncIterable<Buffer>) | undefined
 
@@ -47,7 +47,7 @@ class Channel {
     })
   }
 
-  /** Sends a backup, as fast as it is taken. */
+  /** Streams a backup, waiting for the manager to acknowledge each chunk. */
   async #save(backup: number, about: About): Promise<void> {
     try {
       for await (const piece of this.onSave!(about))
@@ -62,7 +62,7 @@ class Channel {
     return this.put(question).answer
   }
 
-  /** The same for questions that later ones are about: with its id. */
+  /** Like `request`, but also returns the id, for later messages that refer to this request. */
   put(question: Question): { readonly id: number; readonly answer: Promise<Answer> } {
     if (process.send === undefined || !process.connected) {
       throw errors.serviceUnavailable('the manager is not connected')
@@ -74,19 +74,19 @@ class Channel {
   }
 }
 
-/** Logs of pods, connections into them, where Services answer and what addresses they have: all by way of the manager. */
+/** Returns the host services that the manager provides: pod logs, pod streams, Service endpoints and cluster IPs. */
 export function parent(): {
   readonly logs: LogSource
   readonly connections: Elsewhere
   readonly serviceHost: ServiceHost
-  /** Calls back when its manager wants something of the cluster otherwise. */
+  /** Registers the handler for configuration changes from the manager. */
   onChange(handler: (changes: Changes) => void): void
-  /** The same when it wants a backup. */
+  /** Registers the handler for backup requests from the manager. */
   onSave(handler: (about: About) => AsyncIterable<Buffer>): void
   vacant(address: string): Promise<boolean>
-  /** Its certificates were renewed, and its kubeconfig written. */
+  /** Reports that the certificates were renewed and the kubeconfig was written. */
   renewed(): void
-  /** The size of its state has changed. */
+  /** Reports a change in the size of the stored data. */
   reportUsage(usage: Usage): void
 } {
   const channel = new Channel()
@@ -94,8 +94,8 @@ export function parent(): {
   const passage = async ({ metadata }: KubeObject, rest: string): Promise<Passage> => {
     if (streams === undefined) {
       const { gate, error } = await channel.ask({ gate: true })
-      if (gate === undefined) throw errors.serviceUnavailable(error ?? 'the manager opens no way to pods')
-      // Most processes never need it.
+      if (gate === undefined) throw errors.serviceUnavailable(error ?? 'the manager provides no pod proxy')
+      // Imported lazily, because most processes never open a stream.
       const { Streams: Opened } = await import('../../client/streams/streams.ts')
       streams ??= new Opened(gate)
     }
@@ -106,7 +106,7 @@ export function parent(): {
     onChange: (handler) => void (channel.onChange = handler),
     reportUsage: (stored) => void (process.connected && channel.ask({ stored })),
     renewed() {
-      // The next one gets new certificates there, too.
+      // The next stream requests new credentials for the pod proxy.
       streams = undefined
       if (process.connected) void channel.ask({ renewed: true })
     },
@@ -118,10 +118,10 @@ export function parent(): {
         const { id, answer } = channel.put({ ask: asked })
         const { given, error, status } = await answer
         if (status !== undefined) throw new StatusError(status)
-        if (given === undefined) throw errors.serviceUnavailable(error ?? 'the manager gives Services no addresses')
+        if (given === undefined) throw errors.serviceUnavailable(error ?? 'the manager does not allocate cluster IPs')
         return {
           ...given,
-          // Without a channel there is nobody who would have to know.
+          // A disconnected manager needs no notification.
           end: (revision) => {
             if (process.connected) void channel.ask({ end: id, ...(revision !== undefined && { revision }) })
           },

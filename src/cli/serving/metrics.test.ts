@@ -7,7 +7,7 @@ import { resources } from '../../client/resources.ts'
 import { createCluster, type HostCluster } from '../../index.ts'
 import { serveGuardedMetrics } from './metrics.ts'
 
-/** As Prometheus asks. */
+/** Sends a request as Prometheus does. */
 function scrape(port: number, token?: string): Promise<readonly [number, string]> {
   const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
   return new Promise((resolve, reject) => {
@@ -21,7 +21,7 @@ function scrape(port: number, token?: string): Promise<readonly [number, string]
   })
 }
 
-suite('metrics where tenants reach them', () => {
+suite('serveGuardedMetrics', () => {
   let host: HostCluster
   before(async () => {
     host = await createCluster({ nodes: 0 })
@@ -45,7 +45,7 @@ suite('metrics where tenants reach them', () => {
     return made['status'].token as string
   }
 
-  test('who may get them of the host gets them here', async () => {
+  test('serves users who may get /metrics on the host', async () => {
     using server = await serve()
     const [stranger, prometheus] = [await account('stranger'), await account('prometheus')]
     const rules = [{ nonResourceURLs: ['/metrics'], verbs: ['get'] }]
@@ -62,7 +62,7 @@ suite('metrics where tenants reach them', () => {
     assert.deepEqual([code, why], [403, 'system:serviceaccount:default:stranger may not get the nonResourceURL /metrics in the host cluster\n']) // prettier-ignore
   })
 
-  test('a token of the installation opens them alone', async () => {
+  test('accepts only the configured token if there is one', async () => {
     using server = await serve('secret')
     assert.equal((await scrape(server.port, 'secret'))[0], 200)
     assert.equal((await scrape(server.port, 'other'))[0], 401)

@@ -1,6 +1,6 @@
 /**
- * Metrics for Prometheus. On the loopback interface everybody gets them. In an installation pods of tenants reach the port,
- * too: there they go over TLS to whom the host's API server lets at its own /metrics, or to who knows a token.
+ * Serves Prometheus metrics. The loopback listener needs no authentication. In an installation, tenant pods can reach
+ * the other port, so it uses TLS and requires either the configured token or one that may get /metrics on the host.
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { createServer, type RequestListener, type Server } from 'node:http'
@@ -12,12 +12,11 @@ import { CliError } from '../errors.ts'
 import type { Clock } from '../../client/clock.ts'
 
 const PATH = '/metrics'
-/** Milliseconds for which the host's answer about a token is good. */
+/** How long the result of a token review is cached. */
 const FRESH = 60_000
-/** Tokens that are remembered, and questions to the host at a time: whoever guesses costs no more than that. */
+/** Limits on cached tokens and on concurrent reviews, which bound the cost of requests with guessed tokens. */
 const REMEMBERED = 64
 const ASKING = 4
-/** Connections at a time. */
 const CONNECTIONS = 32
 
 const TOKENS: Resource = {
@@ -35,7 +34,7 @@ const ACCESS: Resource = {
   namespaced: false,
 }
 
-/** What stands before the metrics: undefined lets a request through, else the answer's code and text. */
+/** Authorizes a request. Returns undefined to allow it, else the status code and body of the response. */
 type Guard = (token: string) => Promise<readonly [code: number, text: string] | undefined>
 
 export async function serveLocalMetrics(port: number, render: () => string): Promise<Server> {
@@ -45,7 +44,7 @@ export async function serveLocalMetrics(port: number, render: () => string): Pro
 export interface GuardedOptions {
   readonly port: number
   readonly host: Client
-  /** Who shows it gets the metrics, and nobody else. @default the host is asked about tokens */
+  /** The only bearer token that is accepted. @default the host reviews each token */
   readonly token?: string
   readonly clock: Pick<Clock, 'now' | 'steady'>
   render(): string
@@ -68,10 +67,10 @@ export async function serveGuardedMetrics({ port, host, token, clock, render }: 
 
 async function listening(server: Server, port: number, address: string): Promise<Server> {
   await new Promise<void>((resolve, reject) => {
-    server.once('error', (error) => reject(new CliError(`metrics cannot be served on port ${port}: ${error.message}`)))
+    server.once('error', (error) => reject(new CliError(`cannot serve metrics on port ${port}: ${error.message}`)))
     server.listen(port, address, resolve)
   })
-  // It ends with the manager.
+  // The listener must not keep the process alive after the manager has stopped.
   return server.unref()
 }
 
@@ -85,7 +84,7 @@ function answers(render: () => string, guard?: Guard): RequestListener {
     const [, token = ''] = /^Bearer (\S+)$/i.exec(request.headers.authorization ?? '') ?? []
     Promise.resolve(guard?.(token)).then(
       (refusal) => (refusal === undefined ? end(200, render()) : end(refusal[0], `${refusal[1]}\n`)),
-      () => end(503, 'the host cluster does not say who asks\n'),
+      () => end(503, 'the host cluster could not review the token'),
     )
   }
 }
@@ -94,19 +93,19 @@ const digest = (text: string): Buffer => createHash('sha256').update(text).diges
 
 function known(token: string): Guard {
   const wanted = digest(token)
-  return async (shown) => (timingSafeEqual(digest(shown), wanted) ? undefined : [401, 'another token is wanted'])
+  return async (shown) => (timingSafeEqual(digest(shown), wanted) ? undefined : [401, 'invalid bearer token'])
 }
 
-/** Lets those in who may get /metrics of the host's API server. */
+/** Allows the users who may get /metrics on the host's API server. */
 function reviewed(host: Client, clock: Pick<Clock, 'steady'>): Guard {
   const answered = new Map<string, { readonly until: number; readonly answer: ReturnType<Guard> }>()
   let asking = 0
   return async (token) => {
-    if (token === '') return [401, 'a bearer token of the host cluster is wanted']
+    if (token === '') return [401, 'a bearer token of the host cluster is required']
     const id = digest(token).toString('base64')
     const before = answered.get(id)
     if (before !== undefined && before.until > clock.steady()) return before.answer
-    if (asking >= ASKING) return [429, 'too many ask']
+    if (asking >= ASKING) return [429, 'too many token reviews in progress']
     asking++
     const answer = review(host, token).finally(() => asking--)
     answered.delete(id)
@@ -128,7 +127,7 @@ async function review(host: Client, token: string): ReturnType<Guard> {
   try {
     const { status } = await host.create(TOKENS, { metadata: {}, spec: { token } })
     const { authenticated, user } = status as { readonly authenticated?: boolean; readonly user: User }
-    if (authenticated !== true) return [401, 'the host cluster does not know this token']
+    if (authenticated !== true) return [401, 'the host cluster rejected the token']
     const { username, ...rest } = user
     const spec = { user: username, ...rest, nonResourceAttributes: { path: PATH, verb: 'get' } }
     const access = await host.create(ACCESS, { metadata: {}, spec })
@@ -136,6 +135,6 @@ async function review(host: Client, token: string): ReturnType<Guard> {
     return [403, `${username} may not get the nonResourceURL ${PATH} in the host cluster`]
   } catch (error) {
     if (!isReason(error, 'Forbidden')) throw error
-    return [503, 'the manager has no right to ask the host cluster about tokens; give it one with metrics.tokenSecret']
+    return [503, 'the manager has no permission to review tokens on the host cluster; configure a token with metrics.tokenSecret']
   }
 }

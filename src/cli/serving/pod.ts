@@ -1,24 +1,24 @@
-/** The pod that this process runs in, as `tenantry install` tells it by variables. */
+/** The pod that this process runs in, from the environment variables that `tenantry install` sets. */
 
 export interface Pod {
-  /** One of each family. */
+  /** One address per IP family. */
   readonly ips: readonly string[]
   readonly name: string
   readonly namespace: string
 }
 
-/** Undefined: not in a pod of an installation. */
+/** Returns undefined outside the pod of an installation. */
 export function ownPod(env: NodeJS.ProcessEnv = process.env): Pod | undefined {
   const { KUBERNETES_SERVICE_HOST: host, POD_IPS: ips, POD_NAME: name, POD_NAMESPACE: namespace } = env
   if (!host || !ips || !name || !namespace) return undefined
   return { ips: ips.split(','), name, namespace }
 }
 
-/** Where the volume of an installation is. */
+/** The mount path of the installation's volume. */
 export const POD_DATA_DIR = '/data'
-/** Where the kubelet asks how the manager is. */
+/** The port of the kubelet's probes. */
 export const POD_PROBE_PORT = 8081
-/** Where Prometheus gets metrics. */
+/** The port that Prometheus scrapes. */
 export const POD_METRICS_PORT = 8443
-/** Where who may forward ports to this pod gets them: of its loopback address, which no other pod reaches. */
+/** The metrics port on the pod's loopback address. Other pods cannot reach it; users can with a port-forward. */
 export const POD_LOCAL_METRICS_PORT = 8082

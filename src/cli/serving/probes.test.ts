@@ -3,7 +3,7 @@ import { connect, type AddressInfo, type Socket } from 'node:net'
 import { test } from 'node:test'
 import { serveProbes } from './probes.ts'
 
-test('each path tells its checks', async () => {
+test('serveProbes reports the checks of each path', async () => {
   let wrong: string | undefined = 'it is starting'
   const server = await serveProbes(
     0,
@@ -30,7 +30,7 @@ test('each path tells its checks', async () => {
     wrong = undefined
     assert.deepEqual(await ask('/readyz'), [503, 'ok two\nno three: broken\n'])
     assert.equal((await ask('/secrets'))[0], 404)
-    // Who only holds connections is in nobody's way.
+    // Idle connections must not block a probe.
     const held: Socket[] = []
     for (let i = 0; i < 200; i++) held.push(connect(port, '127.0.0.1').on('error', () => undefined))
     assert.deepEqual(await ask('/livez'), [200, 'ok one\n'])

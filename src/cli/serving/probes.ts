@@ -1,7 +1,6 @@
 /**
- * How this process is, over HTTP: /startupz, /livez and /readyz for the kubelet. Pods of tenants may reach the port, too:
- * nothing is told but names of checks and what is wrong, questions cost nothing, and whoever holds connections is cut off
- * before the kubelet is kept waiting.
+ * Serves /startupz, /livez and /readyz for the kubelet. Tenant pods can reach the port too. Responses therefore contain
+ * only check names and problems, results are cached, and old connections are closed before they can block the kubelet.
  */
 import { createServer, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
@@ -9,15 +8,15 @@ import { CliError } from '../errors.ts'
 
 export interface Check {
   readonly name: string
-  /** What is wrong, in a few words; undefined: nothing. Not called again before it has answered. */
+  /** Returns a short description of the problem, or undefined if healthy. Calls never overlap. */
   problem(): string | undefined | Promise<string | undefined>
 }
 
 export type Probes = Readonly<Record<'/startupz' | '/livez' | '/readyz', readonly Check[]>>
 
-/** Connections at a time; the oldest makes room for the next. */
+/** At this limit, a new connection closes the oldest one. */
 const MOST = 64
-/** Milliseconds in which a check must have answered, and for which its answer is good. */
+/** The timeout of a check, and how long its result is cached. */
 const LIMIT = 3000
 const FRESH = 1000
 
@@ -49,7 +48,7 @@ export async function serveProbes(
     if (open.size > MOST) for (const oldest of open) return void oldest.destroy()
   })
   await new Promise<void>((resolve, reject) => {
-    server.once('error', (error) => reject(new CliError(`probes cannot be served on port ${port}: ${error.message}`)))
+    server.once('error', (error) => reject(new CliError(`cannot serve probes on port ${port}: ${error.message}`)))
     server.listen(port, address, resolve)
   })
   return server
@@ -60,7 +59,7 @@ function end(response: ServerResponse, code: number, text: string): void {
   response.end(text)
 }
 
-/** Answers of checks, shared by all who ask. */
+/** Caches the results of checks and shares them between requests. */
 class Results {
   readonly #steady: () => number
   readonly #known = new Map<Check, { readonly at: number; readonly answer: Promise<string | undefined> }>()
@@ -85,5 +84,5 @@ class Results {
 }
 
 function late(): Promise<string> {
-  return new Promise((resolve) => setTimeout(() => resolve(`no answer in ${LIMIT / 1000} s`), LIMIT).unref())
+  return new Promise((resolve) => setTimeout(() => resolve(`timed out after ${LIMIT / 1000} s`), LIMIT).unref())
 }

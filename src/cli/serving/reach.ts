@@ -1,4 +1,4 @@
-/** Options of commands that run control planes of tenants: which addresses their API servers may call. */
+/** The flags for the egress policy: the addresses that tenants' API servers may connect to. */
 import { reach, SENSITIVE, type ReachOptions } from '../../apiserver/dial/reach.ts'
 import { text, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
@@ -24,7 +24,7 @@ export const reachOptions: Command['options'] = {
   },
 }
 
-/** @throws CliError for what is no range */
+/** @throws CliError if a value is not a CIDR range */
 export function reachOf(input: Input): ReachOptions {
   const list = (name: string) => (text(input, name) ?? '').split(',').filter((range) => range !== '')
   const options: ReachOptions = {
@@ -38,7 +38,7 @@ export function reachOf(input: Input): ReachOptions {
     throw new CliError(
       (error as Error).message,
       exitCodes.usage,
-      'Ranges are written as 10.0.0.0/8 and joined by commas.',
+      'Write ranges in CIDR notation, separated by commas: 10.0.0.0/8,192.168.0.0/16.',
     )
   }
   return options

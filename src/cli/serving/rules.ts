@@ -53,14 +53,14 @@ async function defaultsOf(given = 'shared'): Promise<IsolationDefaults> {
   ])
   const isFile = !PROFILE_NAMES.includes(given) && (existsSync(given) || /^[^:{]*[./][^:]*$/.test(given))
   const check = (value: unknown): IsolationDefaults => checkDefaults(quoteIsolation(value))
-  return readFlag('isolation', given, isFile, check, 'docs/concepts/isolation.md has them all.')
+  return readFlag('isolation', given, isFile, check, 'See docs/concepts/isolation.md for all settings.')
 }
 
 async function hostRules(given: string | undefined): Promise<{ readonly rules?: Partial<HostRules> }> {
   if (given === undefined) return {}
   const { checkRules } = await import('../../syncer/policy/host-rules.ts')
   const isFile = !given.trimStart().startsWith('{')
-  return { rules: await readFlag('rules', given, isFile, checkRules, 'docs/reference/host-rules.md has them all.') }
+  return { rules: await readFlag('rules', given, isFile, checkRules, 'See docs/reference/host-rules.md for all rules.') }
 }
 
 /** Decodes and checks a flag whose value is YAML or the name of a YAML file. @throws CliError */

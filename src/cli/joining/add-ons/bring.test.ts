@@ -79,7 +79,7 @@ test('what tenants have changed stays, and they are told', async () => {
 
   await patch(resources.deployments, 'coredns', { spec: { template: { spec: { containers } } } })
   const [told, ...more] = await bring(one, {})
-  assert.match(told!, /^dns is as it was.*"--add-ons dns".*kubectl-edit/s)
+  assert.match(told!, /^add-on dns was not updated.*"--add-ons dns".*kubectl-edit/s)
   assert.deepEqual(more, [])
   assert.equal(imageOf(await find(one, resources.deployments, 'coredns')), image)
 

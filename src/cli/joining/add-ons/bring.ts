@@ -1,4 +1,4 @@
-/** Puts add-ons into a virtual cluster, or brings them up to its version. What tenants have changed in them stays. */
+/** Installs add-ons in a virtual cluster, or updates them to its version. The tenant's changes are preserved. */
 import type { Client } from '../../../client/contract.ts'
 import { ifThere } from '../../../client/errors.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -13,11 +13,11 @@ export const ADD_ONS: readonly AddOn[] = [network, kubeProxy, dns]
 const MANAGED_BY = 'app.kubernetes.io/managed-by'
 
 export interface Bringing {
-  /** Names of add-ons that are to be there, as they are made here. @default those that were brought before */
+  /** The add-ons to install, overwriting changes to their workloads. @default the add-ons that are already installed */
   readonly asked?: readonly string[]
-  /** Nobody has joined yet: all of them, unless others are asked for. */
+  /** Whether this is the first token. All add-ons are then installed, unless `asked` is set. */
   readonly isNew: boolean
-  /** Told in a sentence what stays as it is. */
+  /** Reports an add-on that was not updated. */
   tell(text: string): void
 }
 
@@ -32,7 +32,7 @@ export async function bringAddOns(tenant: Client, facts: AddOnFacts, { asked, is
     for (const one of objects) {
       const kept = await apply(tenant, one, there, isAsked)
       if (kept !== undefined)
-        tell(`${addOn.name} is as it was, because somebody has changed it; "--add-ons ${addOn.name}" takes that back: ${kept}`) // prettier-ignore
+        tell(`add-on ${addOn.name} was not updated, because it was modified; "--add-ons ${addOn.name}" overwrites the changes: ${kept}`) // prettier-ignore
     }
   }
 }
@@ -43,7 +43,7 @@ const placeOf = ({ object }: Named) =>
 const find = (tenant: Client, one: Named): Promise<KubeObject | undefined> =>
   ifThere(tenant.get(one.resource, one.object.metadata.name!, placeOf(one)))
 
-/** @returns what it would have had to take from others; then it is as it was */
+/** @returns the conflict message if another field manager owns a field; the object is then unchanged */
 async function apply(
   tenant: Client,
   one: Named,
@@ -54,7 +54,7 @@ async function apply(
   const isConfiguration = resource.resource === 'configmaps'
   const labels = { ...object.metadata.labels, [MANAGED_BY]: 'tenantry' }
   const body: KubeObject = { ...object, metadata: { ...object.metadata, labels } }
-  // How many there are is whoever scales them to say.
+  // Keep the replica count, which the tenant or an autoscaler may have set.
   const replicas: unknown = program?.['spec']?.replicas
   if (object['spec']?.replicas !== undefined && replicas !== undefined) body['spec'] = { ...body['spec'], replicas }
   try {
