@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { JumpingClock } from '../client/clock-fixture.ts'
 import { keepShort } from './background.ts'
 
-test('a log that processes have open stays short, and what was last written is kept', (t) => {
+test('rotateLog truncates an open log and keeps its latest content', (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'tenantry-'))
   t.after(() => rmSync(dir, { recursive: true }))
   const log = join(dir, 'up.log')

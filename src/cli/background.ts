@@ -13,28 +13,28 @@ import { CliError } from './errors.ts'
 export async function goOnBehind(words: readonly string[], log: string): Promise<string> {
   mkdirSync(dirname(log), { recursive: true, mode: 0o700 })
   closeSync(openSync(log, 'w', 0o600))
-  // Append mode keeps writes at the end of the file after `keepShort` has truncated it.
+  // Append mode keeps writes at the end of the file after `rotateLog` has truncated it.
   const output = openSync(log, 'a')
   const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...words], {
     detached: true,
     stdio: ['ignore', output, output, 'ipc'],
   })
   closeSync(output)
-  const said = await new Promise<string | number>((resolve, reject) => {
+  const result = await new Promise<string | number>((resolve, reject) => {
     child.once('message', (message) => resolve(message as string))
     child.once('error', reject)
     child.once('exit', (status) => resolve(status ?? 1))
   })
-  if (typeof said === 'number')
+  if (typeof result === 'number')
     throw new CliError(
       readFileSync(log, 'utf8')
         .trim()
         .replace(/^[^]*^tenantry: /m, ''),
-      said,
+      result,
     )
   child.disconnect()
   child.unref()
-  return said
+  return result
 }
 
 /** Sends the readiness message to the process that started this one in the background, if any. */

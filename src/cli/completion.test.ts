@@ -9,17 +9,17 @@ import { completionOf, type Shell } from './completion.ts'
 
 const there = (shell: string) => spawnSync(shell, ['-c', 'true']).status === 0
 
-suite('shells complete', () => {
+suite('completionOf', () => {
   const dir = mkdtempSync(join(tmpdir(), 'tenantry-completion-'))
   after(() => rmSync(dir, { recursive: true }))
   before(() => {
-    // The command, when it is asked for names.
+    // A stub of the CLI that lists virtual clusters.
     writeFileSync(join(dir, 'tenantry'), '#!/bin/sh\n[ "$*" = "list --output name" ] && echo team-a && echo team-b\n', {
       mode: 0o755,
     })
   })
 
-  /** What a shell offers for the last word of a line. */
+  /** Returns the completions that a shell offers for the last word of a line. */
   async function offers(shell: Shell, line: string): Promise<string[]> {
     const file = join(dir, shell)
     writeFileSync(file, completionOf(shell, await everyCommand()))
@@ -38,7 +38,7 @@ suite('shells complete', () => {
     })
     assert.equal(status, 0, stderr)
     const offered = stdout.trim().split('\n').sort()
-    // zsh itself leaves out what does not fit.
+    // zsh filters the candidates by prefix itself.
     return shell === 'zsh' ? offered.filter((word) => word.startsWith(line.split(' ').at(-1)!)) : offered
   }
 

@@ -6,7 +6,7 @@ export const SHELLS = ['bash', 'zsh', 'fish'] as const
 export type Shell = (typeof SHELLS)[number]
 
 const NAMES = 'tenantry list --output name 2>/dev/null'
-/** What options call a value that is a path. */
+/** Whether the option's value is a path. */
 const isPath = ({ value }: Option): boolean => value === 'FILE' || value === 'DIR'
 
 /** Returns a copy of the command for each of its names, with aliases of options added and hidden options removed. */
@@ -27,7 +27,7 @@ export function completionOf(shell: Shell, definitions: readonly Command[]): str
   return shell === 'fish' ? fish(commands) : shell === 'bash' ? bash(commands) : `${ZSH}${bash(commands)}`
 }
 
-/** zsh reads what is written for bash. */
+/** Lets zsh use the bash completion script. */
 const ZSH = `(( $+functions[compdef] )) || { autoload -U +X compinit && compinit }
 autoload -U +X bashcompinit && bashcompinit
 `

@@ -1,7 +1,7 @@
 /**
- * `tenantry cluster`, as a manager starts it for one virtual cluster: without the other commands. In the published program it
- * is one file, which Node loads in two thirds of the time that many take. It may be started before there is a cluster for it
- * (`manager/engines/processes.ts`): its options come over the channel.
+ * The entry point of a dedicated control plane: `tenantry cluster` without the other commands. It is published as one
+ * file, which Node loads in two thirds of the time. A manager may start it before a cluster needs it
+ * (`manager/engines/processes.ts`), so its options arrive over the IPC channel.
  */
 import type { Orders } from '../manager/engines/processes.ts'
 import { read } from './command.ts'
@@ -9,7 +9,7 @@ import { command, optimize } from './commands/cluster.ts'
 import { conclude } from './errors.ts'
 import { grantedMemory } from './serving/granted-memory.ts'
 
-// Without orders, and without a manager, nothing keeps it.
+// Only the IPC channel keeps the process alive, so it exits if the manager disconnects before sending options.
 const ordered = new Promise<Orders>((resolve) => process.once('message', resolve))
 grantedMemory.listen()
 void conclude(async () => {

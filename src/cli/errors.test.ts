@@ -5,7 +5,7 @@ import { invalid } from '../machinery/field.ts'
 import { errors } from '../machinery/status.ts'
 import { explain } from './errors.ts'
 
-test('what a rule about the whole object says is told by itself', () => {
+test('toCliError prints the message of an object-level validation rule without a field path', () => {
   const kind = { group: 'tenantry.dev', kind: 'VirtualCluster' }
   const long = errors.invalid(kind, 'a', [invalid('<nil>', 'object', 'a name has at most 40 characters')])
   const tried = 'cannot create virtual cluster "a"'
@@ -14,7 +14,7 @@ test('what a rule about the whole object says is told by itself', () => {
   assert.match(explain(field, tried).message, /spec\.weight: Invalid value: 0: must be greater than 0$/)
 })
 
-test('a server that takes connections and says nothing is told as such', () => {
+test('toCliError reports a server that accepts connections but never responds', () => {
   const silent = new ConnectionError('https://x', { code: 'UND_ERR_HEADERS_TIMEOUT', message: 'Headers Timeout Error' })
   assert.equal(explain(silent).message, 'https://x does not answer: it takes connections and says nothing')
 })

@@ -94,12 +94,12 @@ async function open(choice: Choice, input: Input): Promise<OpenHost> {
 
 /** Prints each permanent watch error once. */
 function complaints(server: string): (error: unknown) => void {
-  const told = new Set<string>()
+  const printed = new Set<string>()
   return (error) => {
     const why = error instanceof Error ? error.message : String(error)
     // The informer retries while the host is unavailable.
-    if (isAway(error) || told.has(why) || told.size >= MAX_COMPLAINTS) return
-    told.add(why)
+    if (isAway(error) || printed.has(why) || printed.size >= MAX_COMPLAINTS) return
+    printed.add(why)
     say(`${server}: ${why}`)
   }
 }

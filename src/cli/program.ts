@@ -11,10 +11,10 @@ const ONCE = 100
 /** Returns the exit code, or 128 plus the number of the terminating signal, as shells do. @throws CliError */
 export async function runProgram([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
   let child: ChildProcess | undefined
-  const heard = new Map<string, number>()
+  const receivedAt = new Map<string, number>()
   const pass = (signal: NodeJS.Signals): void => {
-    const before = heard.get(signal) ?? Number.NEGATIVE_INFINITY
-    heard.set(signal, performance.now())
+    const before = receivedAt.get(signal) ?? Number.NEGATIVE_INFINITY
+    receivedAt.set(signal, performance.now())
     // A terminal already sends its signals to both processes.
     if (performance.now() - before > ONCE && (signal === 'SIGTERM' || !inForeground())) child?.kill(signal)
   }

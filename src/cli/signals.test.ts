@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { test } from 'node:test'
 
-test('the first signal asks, the second one ends at once what takes its time', async () => {
+test('waitForSignal resolves on the first signal and exits on the second', async () => {
   const program = `import { interrupted } from ${JSON.stringify(new URL('signals.ts', import.meta.url).href)}
     setInterval(() => {}, 1000)
     const ended = interrupted()

@@ -1,14 +1,14 @@
-/** How a command ends that somebody asks to. */
+/** Signal handling for commands. */
 import { constants } from 'node:os'
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
-/** As a shell tells of a process that a signal has ended. */
+/** Returns the exit code that a shell reports for a process that the signal has terminated. */
 const codeOf = (signal: (typeof SIGNALS)[number]): number => 128 + constants.signals[signal]
 
 /**
- * The kernel keeps from process 1 of a container what it does not handle. Until somebody else does, each of these signals
- * ends it, as it ends every other process. To be called before anything that takes time.
+ * Exits on termination signals while no other listener handles them. The kernel does not deliver unhandled signals to
+ * process 1 of a container. Call it before any slow work.
  */
 export function endWhenAsked(): void {
   if (process.pid !== 1) return
@@ -18,7 +18,7 @@ export function endWhenAsked(): void {
     })
 }
 
-/** Says a line before a signal ends this process: what it leaves behind. Returns the way to take that back. */
+/** Prints a line about unfinished work if a signal terminates this process. Returns a function that cancels this. */
 export function lastWords(line: () => string): () => void {
   const stops = SIGNALS.map((signal) => {
     const end = (): void => {
@@ -31,15 +31,15 @@ export function lastWords(line: () => string): () => void {
   return () => stops.forEach((stop) => stop())
 }
 
-/** Resolves when the process that started this one with a channel is gone. */
+/** Resolves when the IPC channel to the parent process closes. */
 export function parentEnded(): Promise<void> {
   if (process.connected === false) return Promise.resolve()
   return new Promise((resolve) => process.once('disconnect', () => resolve()))
 }
 
 /**
- * Resolves at the first signal; a second one ends the process at once. To be called before a command starts what it must
- * stop in order.
+ * Resolves on the first signal. A second signal exits immediately. Call it before starting anything that needs a
+ * graceful shutdown.
  */
 export function interrupted(): Promise<void> {
   return new Promise((resolve) => {

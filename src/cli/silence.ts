@@ -15,12 +15,12 @@ const SKEW = 60_000
 export async function silenceOn(host: Client, now = Date.now()): Promise<string | undefined> {
   const query = { fieldSelector: `metadata.name=${LEASE}` }
   const { items } = await host.list<Lease>(resources.leases, query).catch(() => ({ items: [] }))
-  const heard = items.map(({ spec }) => {
+  const leases = items.map(({ spec }) => {
     const renewed = Date.parse((spec as { renewTime?: string }).renewTime ?? '')
     const good = (spec.holderIdentity ?? '') === '' ? 0 : (spec.leaseDurationSeconds ?? 0) * 1000 + SKEW
     return { renewed, works: now - renewed < good }
   })
-  if (heard.length === 0 || heard.some(({ works }) => works)) return undefined
-  const last = Math.max(...heard.map(({ renewed }) => renewed))
+  if (leases.length === 0 || leases.some(({ works }) => works)) return undefined
+  const last = Math.max(...leases.map(({ renewed }) => renewed))
   return `no manager has been running since ${new Date(last).toISOString()} (${humanDuration(now - last)}): the status is stale, and nothing is created or deleted until a manager runs`
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { similar } from './similar.ts'
 
-test('who mistypes a word is understood, who means another thing is not', () => {
+test('findSimilar suggests a word for a typo, but not for an unrelated word', () => {
   const words = ['create', 'connect', 'disconnect', 'list', 'up', 'delete', 'down']
   const meant = {
     craete: 'create',

@@ -7,7 +7,7 @@ import { parseJson } from '../machinery/codec/json.ts'
 
 export interface UpState {
   readonly pid: number
-  /** Tells the process from a later one with its number; undefined where the system does not say. */
+  /** The start time, which distinguishes the process from a later one with the same id. Absent without /proc. */
   readonly began?: string
   readonly dataDir: string
   /** Admin kubeconfig of the host cluster. */
@@ -15,7 +15,7 @@ export interface UpState {
   readonly endpoint: string
 }
 
-/** The `up` that this user's commands mean, and the directories of those that run beside it, the last started first. */
+/** The default `up` for this user's commands, with the data directories of the other running ones, newest first. */
 interface Pointer extends UpState {
   readonly others?: readonly string[]
 }
@@ -36,7 +36,7 @@ function point(state: UpState, others: readonly UpState[]): void {
   try {
     write(pointerFile(), pointer)
   } catch (error) {
-    // A container's user may have no home that can be written.
+    // A container's user may have no writable home directory.
     say(`other commands need --data-dir ${state.dataDir} to find this cluster: ${(error as Error).message}`)
   }
 }
@@ -48,7 +48,7 @@ function write(file: string, state: UpState): void {
   renameSync(partial, file)
 }
 
-/** Takes the state away. The `up` that was started before is the one that commands mean again. */
+/** Removes the state. The previously started `up` becomes the default again. */
 export function removeState({ dataDir, pid }: Pick<UpState, 'dataDir' | 'pid'>): void {
   rmSync(stateFile(dataDir), { force: true })
   if (parse(pointerFile())?.pid !== pid) return
@@ -57,14 +57,14 @@ export function removeState({ dataDir, pid }: Pick<UpState, 'dataDir' | 'pid'>):
   else point(next, others)
 }
 
-/** The state of a running `up`: of this data directory, or the one last started by this user. */
+/** Returns the state of the running `up` in this data directory, or else of the one that this user started last. */
 export function readState(dataDir: string | undefined): UpState | undefined {
   if (dataDir === undefined) return running()[0]
   const state = parse(stateFile(dataDir))
   return state !== undefined && runs(state) ? state : undefined
 }
 
-/** Those of this user, the last started first. */
+/** Returns this user's running `up` processes, newest first. */
 function running(): UpState[] {
   const pointer = parse(pointerFile())
   if (pointer === undefined) return []
@@ -89,12 +89,12 @@ export function runs({ pid, began }: UpState): boolean {
   return began === undefined || startOf(pid) === began
 }
 
-/** When a process began, since the machine did. */
+/** Returns the start time of a process, in clock ticks since boot. */
 function startOf(pid: number): string | undefined {
   try {
-    // Behind the name, which may hold anything.
+    // The fields follow the process name, which may contain any character.
     const fields = readFileSync(`/proc/${pid}/stat`, 'latin1').split(') ').at(-1)!.split(' ')
-    // Ended, but nobody has asked how.
+    // A zombie has exited, although its parent has not reaped it yet.
     return fields[0] === 'Z' ? undefined : fields[19]
   } catch {
     return undefined

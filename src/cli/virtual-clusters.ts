@@ -101,33 +101,33 @@ export async function waitFor<T>(host: Host, { namespace, name, seconds, doing, 
   const fieldSelector = `metadata.name=${name}`
   const informer = host.client.informer<VirtualCluster>(resources.virtualclusters, { namespace, fieldSelector })
   const why = (): string => reasonOf(informer.get(namespace, name))
-  let told: string | undefined
-  const tell = (): void => {
-    if (told !== why()) say(`waiting for ${doing}: ${(told = why())}`)
+  let lastReason: string | undefined
+  const printReason = (): void => {
+    if (lastReason !== why()) say(`waiting for ${doing}: ${(lastReason = why())}`)
   }
   let stop: (() => void) | undefined
   const timers: NodeJS.Timeout[] = []
   try {
     return await new Promise<T>((resolve, reject) => {
-      timers.push(setTimeout(tell, LONG))
+      timers.push(setTimeout(printReason, LONG))
       const late = (): void => {
         const hint = `See "${host.again(`status ${name}`)}" for details.`
         reject(new CliError(`timed out after ${seconds} s waiting for ${doing}: ${why()}`, exitCodes.timeout, hint))
       }
       timers.push(setTimeout(late, seconds * 1000))
-      const look = (object: VirtualCluster | undefined): void => {
+      const check = (object: VirtualCluster | undefined): void => {
         try {
           const value = done(object)
           if (value !== undefined) resolve(value)
-          else if (told !== undefined) tell()
+          else if (lastReason !== undefined) printReason()
         } catch (error) {
           reject(error as Error)
         }
       }
       informer.ready().then(() => {
-        if (informer.get(namespace, name) === undefined) look(undefined)
+        if (informer.get(namespace, name) === undefined) check(undefined)
       }, reject)
-      stop = informer.onEvent((event) => look(event.type === 'delete' ? undefined : event.object))
+      stop = informer.onEvent((event) => check(event.type === 'delete' ? undefined : event.object))
     })
   } finally {
     timers.forEach(clearTimeout)

@@ -28,8 +28,8 @@ export async function waitForManager(client: Client, options: WaitOptions): Prom
   const all: Informer[] = [sets, pods, ...(claims === undefined ? [] : [claims]), ...events]
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   const aborted = (): void => reject(signal.reason as Error)
-  let said = ''
-  const look = (): void => {
+  let lastReason = ''
+  const check = (): void => {
     if (!all.every((informer) => informer.synced)) return
     const { done, says } = progressOf({
       set: sets.get(namespace, NAME),
@@ -38,14 +38,14 @@ export async function waitForManager(client: Client, options: WaitOptions): Prom
       events: events.flatMap((informer) => informer.list()),
     })
     if (done) return resolve()
-    if (says !== said) onWait(says)
-    said = says
+    if (says !== lastReason) onWait(says)
+    lastReason = says
   }
-  const stops = all.map((informer) => informer.onEvent(look))
+  const stops = all.map((informer) => informer.onEvent(check))
   signal.addEventListener('abort', aborted)
   try {
     signal.throwIfAborted()
-    Promise.all(all.map((informer) => informer.ready())).then(look, reject)
+    Promise.all(all.map((informer) => informer.ready())).then(check, reject)
     await promise
   } finally {
     signal.removeEventListener('abort', aborted)

@@ -1,9 +1,9 @@
 /**
- * What the page shows, as the server sends it. Times are milliseconds since the epoch, memory is bytes, processor time is in
- * thousandths of a core.
+ * The data that the server sends to the dashboard. Times are milliseconds since the epoch, memory is in bytes, and CPU
+ * is in millicores.
  */
 
-/** A row of each table. */
+/** The row type of each table. */
 export interface Rows {
   readonly clusters: ClusterRow
   readonly pods: PodRow
@@ -15,10 +15,10 @@ export interface Rows {
 /** Tables by name, rows by their key. */
 export type Tables = { readonly [table in keyof Rows]: Readonly<Record<string, Rows[table]>> }
 
-/** One message: rows that are new or have changed, `null` for those that have gone. */
+/** One message: new and changed rows, and `null` for removed rows. */
 export type Delta = { readonly [table in keyof Rows]?: Readonly<Record<string, Rows[table] | null>> }
 
-/** Thousandths of a core, and bytes. */
+/** CPU in millicores, and memory in bytes. */
 export interface Used {
   readonly cpu: number
   readonly memory: number
@@ -28,13 +28,13 @@ export interface HostRow {
   readonly label: string
   readonly nodes: number
   readonly nodesReady: number
-  /** What its nodes have for pods. */
+  /** The allocatable resources of all nodes. */
   readonly capacity: Used
   /** Whether the host has a metrics API. */
   readonly metrics: boolean
-  /** It does not answer: all that is shown is what was last known. */
+  /** Whether the host is unreachable. The dashboard then shows the last known state. */
   readonly away: boolean
-  /** By which a `tenantry` command gets to it, such as `--kubeconfig host`. */
+  /** The options that select this host in a `tenantry` command, such as `--kubeconfig host`. */
   readonly options: string
 }
 
@@ -46,20 +46,20 @@ export interface ClusterRow {
   readonly engine: string
   readonly placement: string
   readonly created: number
-  /** Pods on the host, by how they are. */
+  /** The numbers of pods on the host, by phase. */
   readonly running: number
   readonly waiting: number
   readonly failed: number
-  /** By pods that are scheduled and have not terminated. */
+  /** The requests of pods that are scheduled and have not terminated. */
   readonly requested: Used
   readonly used?: Used
-  /** Of Kubernetes, `v1.37.1`. */
+  /** The Kubernetes version, such as `v1.37.1`. */
   readonly version?: string
-  /** Seconds that its last changes waited until the host was told, about. */
+  /** The approximate sync latency of recent changes, in seconds. */
   readonly wait?: number
-  /** A sentence: what keeps it from working. */
+  /** The message of the first condition that is False. */
   readonly problem?: string
-  /** Pods on the host that have a problem, and what one of them has. */
+  /** The number of host pods with a problem, and the problem of the first one. */
   readonly ailing?: { readonly count: number; readonly first: string }
   /** Stored data and its limit, as quantities. */
   readonly store?: { readonly used: string; readonly limit: string }
@@ -80,7 +80,7 @@ export interface QuotaRow {
 export interface PodRow {
   readonly namespace: string
   readonly name: string
-  /** Where it is on the host; absent: nowhere. */
+  /** The host pod. Absent if the pod is not synced. */
   readonly host?: { readonly namespace: string; readonly name: string }
   readonly node?: string
   readonly phase: string
@@ -99,7 +99,7 @@ export interface EventRow {
   readonly time: number
   readonly reason: string
   readonly message: string
-  /** `Pod default/web`, as its tenant calls it. */
+  /** The involved object under the tenant's name for it: `Pod default/web`. */
   readonly about: string
   /** `namespace/name` of the virtual cluster. */
   readonly cluster: string

@@ -1,11 +1,11 @@
-/** What a page does not know yet. */
+/** Computes the changes since the last message to one browser tab. */
 import type { Delta, Tables } from './contract.ts'
 
 export class Deltas {
   /** Rows as they were sent, by table and key. */
   readonly #sent = new Map<string, Map<string, string>>()
 
-  /** What has changed since the last call; undefined: nothing. */
+  /** Returns the changes since the last call, or undefined if there are none. */
   next(tables: Partial<Tables>): Delta | undefined {
     const out: Record<string, Record<string, unknown>> = {}
     for (const [table, rows] of Object.entries(tables)) {

@@ -1,4 +1,4 @@
-/** The page's files: built into the published program, made at each start in a clone. */
+/** The dashboard's files. They are prebuilt in the published package, and built at each start in a clone. */
 import { readFile } from 'node:fs/promises'
 import { ownFile } from '../machinery/own-file.ts'
 import type { PageFile } from './server.ts'
@@ -9,7 +9,7 @@ const TYPES = {
   'page.js': 'text/javascript; charset=utf-8',
 } as const
 
-/** Not by its own type: the program's declarations are made of `src` alone. */
+/** Declared here instead of imported, because the package's declarations are generated from `src` alone. */
 interface Builder {
   buildPage(): Promise<ReadonlyMap<string, Buffer>>
 }
@@ -26,7 +26,7 @@ function fromProgram(name: string): Promise<Buffer> {
   return readFile(new URL(name, ownFile(import.meta.url, 'ui/page')))
 }
 
-/** Where the sources are, what builds the program is, too. */
+/** A clone also has the build scripts. */
 async function fromSources(): Promise<(name: string) => Buffer> {
   const builder = new URL('../scripts/build/page.ts', ownFile(import.meta.url, ''))
   const { buildPage } = (await import(builder.href)) as Builder

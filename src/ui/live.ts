@@ -1,6 +1,6 @@
 /**
- * The state of a host and its virtual clusters as tables, for as long as somebody looks. It reads with the rights of who
- * started it, and writes nothing.
+ * Keeps the state of a host and its virtual clusters as tables for the dashboard. It reads with the user's own
+ * permissions and never writes.
  */
 import type { Client, Informer } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
@@ -19,29 +19,29 @@ export interface LiveOptions {
   readonly label: string
   /** See HostRow. */
   readonly options: string
-  /** A client of a virtual cluster's own API server. @throws Error when it is not reached */
+  /** Opens a client of a virtual cluster's API server. @throws Error if it is unreachable */
   openTenant(cluster: VirtualCluster): Promise<Client>
 }
 
-/** Milliseconds between questions for numbers. */
+/** The interval between queries of the metrics API. */
 const MEASURE = 10_000
-/** Milliseconds that the host has to answer. */
+/** The host counts as unreachable after this time. */
 const PATIENCE = 5000
-/** Events that are shown, the newest. */
+/** Only the newest events are shown. */
 const MOST_EVENTS = 200
 const ENDED: ReadonlySet<unknown> = new Set(['Succeeded', 'Failed'])
-/** By `namespace/name` of the virtual cluster. */
+/** Indexes host pods by `namespace/name` of their virtual cluster. */
 const CLUSTER = 'cluster'
-/** By the uid of what an event is about. */
+/** Indexes events by the uid of their involved object. */
 const ABOUT = 'about'
 
-/** Client and pods are absent until it is reached. */
+/** The connection to a virtual cluster. The client and the informers are absent until it is open. */
 interface Tenant {
-  /** Of the VirtualCluster. */
+  /** The uid of the VirtualCluster. */
   readonly uid: string
   client?: Client
   pods?: Informer
-  /** Warnings. */
+  /** Warning events only. */
   events?: Informer
 }
 
@@ -55,7 +55,7 @@ export class Live {
   readonly #tenants = new Map<string, Tenant>()
   #measured: Measured
   #timer: NodeJS.Timeout | undefined
-  /** The host does not answer. */
+  /** Whether the host is unreachable. */
   #away = false
 
   constructor(options: LiveOptions) {
@@ -78,14 +78,14 @@ export class Live {
 
   #measureAgain(): void {
     const again = async (): Promise<void> => {
-      // Nobody looks: nobody is asked.
+      // Poll the host only while a tab is open.
       if (this.#listeners.size > 0) await this.#measure()
       this.#measureAgain()
     }
     this.#timer = setTimeout(() => void again(), MEASURE)
   }
 
-  /** Calls back after each change. Returns the way to stop. */
+  /** Calls the listener after each change. Returns a function that unsubscribes it. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
@@ -101,7 +101,7 @@ export class Live {
     return { host: { host: this.#hostRow() }, clusters: Object.fromEntries(clusters), events: this.#eventRows() }
   }
 
-  /** Those of one virtual cluster, as its tenant calls them; also those that are not on the host. */
+  /** Returns the pods of one virtual cluster under the tenant's names, including those that are not synced. */
   pods(cluster: string): Tables['pods'] {
     const rows = new Map<string, PodRow>()
     for (const pod of this.#tenantPods(cluster)) {
@@ -115,7 +115,7 @@ export class Live {
       const used = this.#measured?.get(idOf(pod))
       const key = `${identity.namespace}/${identity.name}`
       const own = { namespace: identity.namespace, name: identity.name }
-      // What its tenant's API server says of it comes from here anyway.
+      // The host pod takes precedence, because the tenant pod's status is copied from it.
       rows.set(key, { ...own, ...stateOf(pod), host: namesOf(pod), ...(used !== undefined && { used }) })
     }
     return Object.fromEntries(rows)
@@ -143,7 +143,7 @@ export class Live {
       tenant.events.addIndex(ABOUT, ({ involvedObject }) => [(involvedObject as { uid?: string }).uid ?? ''])
       for (const informer of [tenant.pods, tenant.events]) informer.onEvent(() => this.#changed())
     } catch {
-      // Its pods on the host are shown all the same.
+      // The dashboard still shows the virtual cluster's host pods.
     }
   }
 
@@ -232,7 +232,7 @@ export class Live {
   async #measure(): Promise<void> {
     const { host } = this.#options
     this.#away = !(await answers(host))
-    // What was last known stays.
+    // Keep the last known usage.
     if (this.#away) return this.#changed()
     this.#measured = await podUsage(host, MANAGED_SELECTOR)
     this.#changed()
@@ -244,7 +244,7 @@ export class Live {
 }
 
 function ailingOf(pods: readonly KubeObject[]): ClusterRow['ailing'] {
-  // What is on its way out is no trouble.
+  // A terminating pod is not a problem.
   const ill = pods.filter(({ metadata, status }) => !metadata.deletionTimestamp && problemOf(status) !== undefined)
   const [first] = ill
   if (first === undefined) return undefined
@@ -252,7 +252,7 @@ function ailingOf(pods: readonly KubeObject[]): ClusterRow['ailing'] {
   return { count: ill.length, first: `Pod ${namespace}/${name}: ${problemOf(first['status'])!}` }
 }
 
-/** Also a refusal is an answer. */
+/** An error response also shows that the host is reachable. */
 async function answers(host: Client): Promise<boolean> {
   try {
     await host.raw('GET', '/version', undefined, AbortSignal.timeout(PATIENCE))

@@ -1,4 +1,4 @@
-/** What pods ask for, and what they use. */
+/** The resource requests and usage of pods. */
 import type { Client } from '../client/contract.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { podRequests, type Quantities } from '../machinery/pod-resources.ts'
@@ -6,7 +6,7 @@ import { parseQuantity, quantityMilli } from '../machinery/quantity.ts'
 import type { Used } from './contract.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 
-/** By namespace and name on the host; undefined: the host has no metrics API. */
+/** Usage by `namespace/name` on the host, or undefined if the host has no metrics API. */
 export type Measured = ReadonlyMap<string, Used> | undefined
 
 interface PodMetrics {
@@ -14,7 +14,7 @@ interface PodMetrics {
   readonly containers: readonly { readonly usage: Readonly<Record<string, string>> }[]
 }
 
-/** Pods are shared and never changed. */
+/** Cached by object, because informers share pods and never mutate them. */
 const asked = new WeakMap<KubeObject, Used>()
 
 export function requestsOf(pod: KubeObject): Used {
@@ -31,7 +31,6 @@ export function amountsOf(quantities: Quantities): Used {
   return { cpu: milli('cpu'), memory: milli('memory') / 1000 }
 }
 
-/** All together. */
 export function sumOf(all: readonly (Used | undefined)[]): Used {
   return all.reduce<Used>((sum, one) => ({ cpu: sum.cpu + (one?.cpu ?? 0), memory: sum.memory + (one?.memory ?? 0) }), {
     cpu: 0,
@@ -39,7 +38,7 @@ export function sumOf(all: readonly (Used | undefined)[]): Used {
   })
 }
 
-/** Asks the host, which tells it only then. */
+/** Queries the host's metrics API, which cannot be watched. */
 export async function podUsage(host: Client, selector: string): Promise<Measured> {
   const path = `/apis/metrics.k8s.io/v1beta1/pods?labelSelector=${encodeURIComponent(selector)}`
   let items: readonly PodMetrics[]

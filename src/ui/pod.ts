@@ -1,4 +1,4 @@
-/** How a pod is, in a row. */
+/** Summarizes the status of a pod for a table row. */
 import type { KubeObject } from '../machinery/object.ts'
 import type { PodRow } from './contract.ts'
 import { requestsOf } from './measures.ts'
@@ -13,7 +13,7 @@ interface ContainerStatus {
   }
 }
 
-/** Waiting for these is no trouble. */
+/** Waiting reasons that are part of a normal start. */
 const USUAL = new Set(['ContainerCreating', 'PodInitializing'])
 
 type State = Pick<
@@ -53,7 +53,7 @@ function findContainerReason(status: KubeObject['status']): string | undefined {
   return init === undefined ? find(status?.containerStatuses) : `Init:${init}`
 }
 
-/** What a pod waits for that does not come by itself, or why it ended. */
+/** Returns why a pod is stuck or has failed, or undefined if it is healthy. */
 export function problemOf(status: KubeObject['status']): string | undefined {
   const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])] as ContainerStatus[]
   for (const { name, state } of statuses) {

@@ -1,15 +1,15 @@
-/** What a file of backups holds. */
+/** Summarizes the backups in a file. */
 import { partsOf } from '../../cluster/backup/file.ts'
 import type { Head } from '../../cluster/backup/format.ts'
 
 export interface Summary {
   readonly head: Head
   readonly objects: number
-  /** Claims for volumes among them. */
+  /** The number of PersistentVolumeClaims among the objects. */
   readonly claims: number
 }
 
-/** Reads all of it. @throws BackupError */
+/** Reads the whole file, which also verifies it. @throws BackupError */
 export async function summaries(file: AsyncIterable<Uint8Array>): Promise<Summary[]> {
   const found: Summary[] = []
   let head: Head | undefined

@@ -1,4 +1,4 @@
-/** The way to the door at which a manager gives and takes backups: see manager/transfer. */
+/** The client of the manager's backup server, which sends and receives backups: see manager/backup. */
 import { randomBytes } from 'node:crypto'
 import { request, type IncomingMessage } from 'node:http'
 import { hostname } from 'node:os'
@@ -22,7 +22,7 @@ import { say } from '../output.ts'
 import { waitFor } from '../virtual-clusters.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
-/** Who may come to the door: his token, and the annotation that says so. */
+/** A bearer token for the backup server, and the annotation that announces its hash to the manager. */
 export interface Ticket {
   readonly token: string
   readonly hash: string
@@ -35,7 +35,7 @@ export function ticket(verb: 'backup' | 'restore'): Ticket {
   return { token, hash, annotations: { [TRANSFER]: `${verb}:${hash}` } }
 }
 
-/** Takes the wish back, unless somebody else has one by now. */
+/** Removes the transfer request from the VirtualCluster, unless another request has replaced it. */
 export async function takeBack(host: OpenHost, object: VirtualCluster, { annotations }: Ticket): Promise<void> {
   const { name, namespace } = object.metadata
   const now = await host.client.get(resources.virtualclusters, name!, { namespace: namespace! })
@@ -53,12 +53,12 @@ async function annotate(
 }
 
 export interface Way extends AsyncDisposable {
-  /** The file that it has. */
+  /** Downloads a backup. */
   get(): Promise<IncomingMessage>
   put(file: Readable, newVolumes: boolean): Promise<void>
 }
 
-/** Says on the virtual cluster what is wanted, and waits until its manager has opened. @throws CliError */
+/** Requests a transfer with an annotation, and waits until the manager announces its endpoint. @throws CliError */
 export async function openWay(host: OpenHost, object: VirtualCluster, own: Ticket, seconds: number): Promise<Way> {
   const { namespace, name } = object.metadata as { namespace: string; name: string }
   const asked = own.annotations[TRANSFER]
@@ -75,11 +75,11 @@ export async function openWay(host: OpenHost, object: VirtualCluster, own: Ticke
       seconds,
       doing: `the manager of virtual cluster "${name}"`,
       done(seen) {
-        const { [DOOR]: told, [TRANSFER]: wish } = seen?.metadata.annotations ?? {}
-        const announcement = told === undefined ? undefined : (parseJson(told) as Announcement)
+        const { [DOOR]: announced, [TRANSFER]: requested } = seen?.metadata.annotations ?? {}
+        const announcement = announced === undefined ? undefined : (parseJson(announced) as Announcement)
         if (announcement?.for === own.hash) return announcement
-        // Somebody else wants something, too: then it is said again.
-        return wish === asked ? undefined : 'taken'
+        // A concurrent request has overwritten the annotation, so the loop writes it again.
+        return requested === asked ? undefined : 'taken'
       },
     })
     if (door === 'taken') await delay(Math.random() * 500)
@@ -89,18 +89,18 @@ export async function openWay(host: OpenHost, object: VirtualCluster, own: Ticke
     throw new CliError(`cannot verify the backup endpoint of virtual cluster "${name}": the annotation ${DOOR} failed its integrity check`, exitCodes.failed, 'Try again. If the error persists, something else is editing the VirtualCluster object.') // prettier-ignore
   const headers = { authorization: `Bearer ${own.token}`, 'x-kubeconfig-hash': known }
   const [port, close] = await portTo(host, door)
-  // One that is kept would keep this process, too.
+  // A pooled connection would keep this process alive.
   const at = { host: '127.0.0.1', port, headers, agent: false } as const
   return {
     async get() {
-      const asking = request({ ...at, method: 'GET' }).end()
-      return answered(await answerOf(asking))
+      const outgoing = request({ ...at, method: 'GET' }).end()
+      return answered(await answerOf(outgoing))
     },
     async put(file, newVolumes) {
-      const asking = request({ ...at, method: 'PUT', headers: { ...headers, 'x-new-volumes': String(newVolumes) } })
-      const answer = answerOf(asking)
-      // A refusal may come before all is sent.
-      const sent = pipeline(file, asking).catch((error: unknown) => error)
+      const outgoing = request({ ...at, method: 'PUT', headers: { ...headers, 'x-new-volumes': String(newVolumes) } })
+      const answer = answerOf(outgoing)
+      // The server may reject the request before the upload has finished.
+      const sent = pipeline(file, outgoing).catch((error: unknown) => error)
       const first = await Promise.race([
         answer,
         sent.then((error) => (error === undefined ? answer : Promise.race([answer, late(error)]))),
@@ -111,27 +111,27 @@ export async function openWay(host: OpenHost, object: VirtualCluster, own: Ticke
   }
 }
 
-/** A connection that broke while something was sent may have an answer all the same. */
+/** Delays an upload error, because a response that explains the broken connection may still arrive. */
 async function late(error: unknown): Promise<never> {
   await delay(1000)
   throw error
 }
 
-function answerOf(asking: ReturnType<typeof request>): Promise<IncomingMessage> {
+function answerOf(outgoing: ReturnType<typeof request>): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
-    asking.once('response', resolve)
-    asking.once('error', reject)
+    outgoing.once('response', resolve)
+    outgoing.once('error', reject)
   })
 }
 
-/** @throws CliError what the manager says */
+/** @throws CliError with the manager's message unless the status is 200 */
 async function answered(answer: IncomingMessage): Promise<IncomingMessage> {
   if (answer.statusCode === 200) return answer
   const { message, hint } = (await json(answer)) as { message: string; hint?: string }
   throw new CliError(message, exitCodes.failed, hint)
 }
 
-/** What proves that this user may read the Secret. Empty: there is none yet. */
+/** Returns a hash that proves that this user may read the kubeconfig Secret, or '' if the Secret does not exist yet. */
 async function kubeconfigHash({ client }: OpenHost, { metadata }: VirtualCluster): Promise<string> {
   const name = kubeconfigSecretName(metadata)
   try {
@@ -143,7 +143,7 @@ async function kubeconfigHash({ client }: OpenHost, { metadata }: VirtualCluster
   }
 }
 
-/** A port of this machine that leads there, and how it is closed. */
+/** Returns a local port that reaches the backup server, and a function that closes it. */
 async function portTo(
   host: OpenHost,
   { pod, port, machine }: Announcement,

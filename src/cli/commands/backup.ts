@@ -105,12 +105,12 @@ async function chosen(host: OpenHost, input: Input): Promise<readonly VirtualClu
 }
 
 /** Continues after a virtual cluster fails. Returns the failures, all but the last of which it has printed. */
-async function saveAll(host: OpenHost, objects: readonly VirtualCluster[], out: Writable, patience: number) {
+async function saveAll(host: OpenHost, objects: readonly VirtualCluster[], out: Writable, timeoutSeconds: number) {
   const failed: CliError[] = []
   for (const object of objects) {
     const progress = { begun: false }
     try {
-      await save(host, object, out, patience, progress)
+      await save(host, object, out, timeoutSeconds, progress)
     } catch (error) {
       const failure = explain(error, `cannot save virtual cluster "${object.metadata.name!}"`)
       // A partial backup makes the whole file unreadable.
@@ -131,13 +131,13 @@ async function save(
   host: OpenHost,
   object: VirtualCluster,
   out: Writable,
-  patience: number,
+  timeoutSeconds: number,
   progress: Progress,
 ): Promise<void> {
   const { name, namespace } = object.metadata
   const own = ticket('backup')
   try {
-    await using way = await openWay(host, object, own, patience)
+    await using way = await openWay(host, object, own, timeoutSeconds)
     const { objects, bytes } = await copy(await way.get(), out, progress)
     say(`virtual cluster "${name!}" in namespace "${namespace!}" saved: ${formatCount(objects, 'object')}, ${Math.ceil(bytes / 1000)} kB`) // prettier-ignore
   } finally {

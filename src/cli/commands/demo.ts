@@ -132,7 +132,7 @@ async function running(tenant: Client, name: string, step: (line: string) => voi
   const pods = tenant.informer(resources.pods, { namespace: demoNamespace })
   let stop: (() => void) | undefined
   let timer: NodeJS.Timeout | undefined
-  let told = -1
+  let reported = -1
   try {
     await new Promise<void>((done, fail) => {
       timer = setTimeout(() => {
@@ -146,8 +146,8 @@ async function running(tenant: Client, name: string, step: (line: string) => voi
       }, LIMIT * 1000)
       stop = pods.onEvent(() => {
         const count = pods.list().filter((p) => p['status']?.phase === 'Running').length
-        if (count > told) step(`"${name}": ${count} of ${PODS_EACH} pods running`)
-        told = Math.max(told, count)
+        if (count > reported) step(`"${name}": ${count} of ${PODS_EACH} pods running`)
+        reported = Math.max(reported, count)
         if (count >= PODS_EACH) done()
       })
     })

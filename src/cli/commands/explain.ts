@@ -60,10 +60,10 @@ export const command: Command = {
     const synced = kindOf(workload === undefined ? word : 'pod', kinds, cluster.spec.nodes === 'own')
     const { kind, resource } = kinds.of(synced)
     const namespace = resource.namespaced ? (text(input, 'namespace') ?? 'default') : ''
-    await using ways = new AsyncDisposableStack()
+    await using cleanup = new AsyncDisposableStack()
     try {
-      const tenant = await openTenant(host, cluster, ways)
-      ways.defer(() => tenant.close())
+      const tenant = await openTenant(host, cluster, cleanup)
+      cleanup.defer(() => tenant.close())
       const named = { kind: synced, name, namespace }
       const pod = workload && (await podOf(tenant, workload, { namespace, name }))
       if (workload !== undefined && pod !== undefined) {

@@ -80,9 +80,9 @@ export const command: Command = {
     }
     if (options.get('persistence.enabled') === false)
       say("warning: without persistence every virtual cluster is lost when the manager's pod is deleted")
-    const home: KubeObject = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }
+    const namespaceObject: KubeObject = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }
     if (text(input, 'dry-run') === 'client') {
-      show([home, ...objectsOf(options, { namespace, version, serves: () => false })], format ?? 'yaml')
+      show([namespaceObject, ...objectsOf(options, { namespace, version, serves: () => false })], format ?? 'yaml')
       return exitCodes.ok
     }
     const dryRun = text(input, 'dry-run') === 'server'
@@ -99,9 +99,9 @@ export const command: Command = {
             exitCodes.failed,
             'Install its CRD first, or turn off the option that creates it.',
           )
-      const there = await present(host.client, objects, namespace)
-      await ensureNamespace(host.client, home, dryRun)
-      const made = await applyAll(host.client, objects, there, {
+      const existing = await present(host.client, objects, namespace)
+      await ensureNamespace(host.client, namespaceObject, dryRun)
+      const applied = await applyAll(host.client, objects, existing, {
         dryRun,
         force: input.options['force-conflicts'] === true,
         onDone: (object, what) => say(`${titleOf(object)} ${what}${dryRun ? ' (dry run)' : ''}`),
@@ -117,7 +117,7 @@ export const command: Command = {
       }
       if (!hasPolicy && !dryRun) await removeUnownedPolicy(host.client)
       if (hasPolicy && !objects.some(isEscalationPolicy)) await warnAboutPolicy(host.client, options)
-      if (format !== undefined) show(made, format)
+      if (format !== undefined) show(applied, format)
     } catch (error) {
       throw explained(error, `cannot install into ${host.label}`)
     }
@@ -159,9 +159,9 @@ async function wait(
   { namespace, timeout, claim }: { namespace: string; timeout: number; claim: string | undefined },
 ): Promise<void> {
   let last = ''
-  const onWait = (says: string): void => {
-    last = says
-    say(`waiting: ${says}`)
+  const onWait = (reason: string): void => {
+    last = reason
+    say(`waiting: ${reason}`)
   }
   const signal = AbortSignal.timeout(timeout * 1000)
   try {
@@ -176,8 +176,8 @@ async function wait(
   }
 }
 
-async function ensureNamespace(client: Client, home: KubeObject, dryRun: boolean): Promise<void> {
-  const name = home.metadata.name!
+async function ensureNamespace(client: Client, object: KubeObject, dryRun: boolean): Promise<void> {
+  const name = object.metadata.name!
   try {
     await client.get(resources.namespaces, name)
   } catch (error) {
@@ -188,7 +188,7 @@ async function ensureNamespace(client: Client, home: KubeObject, dryRun: boolean
         exitCodes.failed,
         'Create it first, or use --dry-run=client.',
       )
-    await client.create(resources.namespaces, home)
+    await client.create(resources.namespaces, object)
     say(`Namespace ${name} created`)
   }
 }

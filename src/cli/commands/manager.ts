@@ -100,8 +100,8 @@ export const command: Command = {
     await using host = await openHost({ ...input, options: { kubeconfig: input.options['kubeconfig'] } })
     let ready = false
     const started: Check = { name: 'started', problem: () => (ready ? undefined : 'the manager is starting') }
-    let keeps: Store | undefined
-    const stored = storeCheck(() => keeps)
+    let openedStore: Store | undefined
+    const stored = storeCheck(() => openedStore)
     const probes =
       probePort === undefined
         ? undefined
@@ -118,8 +118,8 @@ export const command: Command = {
     ])
     const log = createStderrLog('info')
     makeDataDir(dataDir)
-    keeps = await openStore({ store, dataDir })
-    const runtime = new Runtime({ log, store: keeps })
+    openedStore = await openStore({ store, dataDir })
+    const runtime = new Runtime({ log, store: openedStore })
     const [first, ...others] = texts(input, 'namespace')
     const lost = Promise.withResolvers<string>()
     const home = first ?? pod?.namespace
@@ -182,9 +182,9 @@ const AGAIN = 2000
 /** Waits until the host responds. Exiting instead would incur the kubelet's growing restart backoff. */
 async function answering(host: OpenHost, log: Log, signal: AbortSignal): Promise<void> {
   const check = hostCheck(host)
-  for (let told = false; (await check.problem()) !== undefined; told = true) {
+  for (let logged = false; (await check.problem()) !== undefined; logged = true) {
     signal.throwIfAborted()
-    if (!told) log.warn('the host is unavailable; waiting for it', { host: host.label })
+    if (!logged) log.warn('the host is unavailable; waiting for it', { host: host.label })
     await delay(AGAIN, undefined, { signal })
   }
 }

@@ -85,10 +85,10 @@ export const command: Command = {
     if (new URL(server).hostname.endsWith('.svc'))
       say(`${server} is reachable only inside the host cluster; set spec.expose so that external nodes can join`)
     const token = { id: word(6), secret: word(16), ends: Date.now() + ttl * 1000 }
-    await using ways = new AsyncDisposableStack()
+    await using cleanup = new AsyncDisposableStack()
     try {
-      const tenant = await openTenant(host, cluster, ways)
-      ways.defer(() => tenant.close())
+      const tenant = await openTenant(host, cluster, cleanup)
+      cleanup.defer(() => tenant.close())
       const known = await ifThere(tenant.get(resources.configmaps, KUBEADM_CONFIG, { namespace: 'kube-system' }))
       const pods = (known && (await toldRange(known))) ?? text(input, 'pod-cidr') ?? '10.244.0.0/16'
       // With mixed nodes, the host allocates the cluster IPs.

@@ -30,14 +30,14 @@ export const command: Command = {
       import('../../ui/server.ts'),
       import('../../ui/files.ts'),
     ])
-    await using ways = new AsyncDisposableStack()
+    await using cleanup = new AsyncDisposableStack()
     const live = new Live({
       host: host.client,
       label: host.label,
       options: host.again('').replace(/^tenantry */, ''),
-      openTenant: (cluster) => openTenant(host, cluster, ways),
+      openTenant: (cluster) => openTenant(host, cluster, cleanup),
     })
-    ways.defer(() => live.close())
+    cleanup.defer(() => live.close())
     try {
       say('reading the host …')
       await live.start()

@@ -16,7 +16,7 @@ const kubeconfig = (server: string, ca?: string) =>
 const leads = (name: string) => ({ cluster: `x/${name}`, uid: name, host: { kubeconfig: '/x', context: 'prod' } })
 const current = (path: string) => (load(readFileSync(path, 'utf8')) as Record<string, unknown>)['current-context']
 
-/** As somebody has it who works with a cluster. */
+/** A kubeconfig that already has a context of the user's own. */
 function theirs(name: string): string {
   const path = join(directory, name)
   const text = `
@@ -32,7 +32,7 @@ contexts: [{name: prod, context: {cluster: main, user: me}}]
   return path
 }
 
-test('a context comes, is replaced, and goes; the rest stays, and the one before is the current one again', async () => {
+test('addContext and removeContext keep other entries and restore the previous current context', async () => {
   const path = theirs('one')
   const before = load(readFileSync(path, 'utf8'))
   assert.equal(await addContext(path, 'a', kubeconfig('https://three'), leads('a')), undefined)
@@ -47,7 +47,7 @@ test('a context comes, is replaced, and goes; the rest stays, and the one before
   assert.equal(await removeContext(path, 'a'), false)
 })
 
-test('what belongs to others is neither replaced nor removed, whatever it is the name of', async () => {
+test('addContext and removeContext never change a context, cluster or user that Tenantry did not create', async () => {
   const path = theirs('two')
   const before = readFileSync(path, 'utf8')
   for (const name of ['prod', 'main', 'me']) {
@@ -58,7 +58,7 @@ test('what belongs to others is neither replaced nor removed, whatever it is the
   assert.equal(readFileSync(path, 'utf8'), before)
 })
 
-test('contexts without a mark, of earlier versions', async () => {
+test('addContext and removeContext recognize the unmarked contexts of earlier versions', async () => {
   const path = join(directory, 'old')
   const authority = (name: string) => createCa({ commonName: `${name}-ca`, now: Date.now() }).certificate
   const of = (name: string, ca: string) => formatKubeconfig(name, { server: 'https://old', token: 't', ca })
@@ -67,18 +67,18 @@ test('contexts without a mark, of earlier versions', async () => {
   writeFileSync(path, of('tenantry-a', a))
   assert.deepEqual(await contextIn(path, 'tenantry-a'), { server: 'https://old', mark: undefined })
   await addContext(path, 'tenantry-a', fresh, leads('a'))
-  // A name that the user chose: the same virtual cluster, by its authority.
+  // With a custom name, the CA identifies the virtual cluster.
   writeFileSync(path, of('mine', a))
   await assert.rejects(addContext(path, 'mine', fresh, leads('a')), ContextTaken)
   await addContext(path, 'mine', kubeconfig('https://new', a), leads('a'))
-  // An embedded host is no virtual cluster, whatever they are called; it is replaced by itself.
+  // An embedded host is not a virtual cluster, whatever its name. Its own context may be replaced.
   writeFileSync(path, of('tenantry-host', authority('tenantry-host')))
   await assert.rejects(addContext(path, 'tenantry-host', fresh, leads('host')), ContextTaken)
   await addContext(path, 'tenantry-host', fresh)
   assert.equal((await loadKubeconfig({ path })).server, 'https://new')
 })
 
-test('who goes back to a context that is gone goes back further', async () => {
+test('removeContext skips previous contexts that have been removed', async () => {
   const path = theirs('three')
   for (const name of ['a', 'b', 'c']) await addContext(path, name, kubeconfig(`https://${name}`), leads(name))
   await removeContext(path, 'b')
@@ -89,7 +89,7 @@ test('who goes back to a context that is gone goes back further', async () => {
   assert.equal(current(path), 'prod')
 })
 
-test('a file that is not there is made, a link stays a link', async () => {
+test('addContext creates a missing file and preserves a symbolic link', async () => {
   const fresh = join(directory, 'new', 'config')
   await addContext(fresh, 'a', kubeconfig('https://a'), leads('a'))
   assert.equal((await loadKubeconfig({ path: fresh })).server, 'https://a')
@@ -101,7 +101,7 @@ test('a file that is not there is made, a link stays a link', async () => {
   assert.equal((await loadKubeconfig({ path: fresh })).server, 'https://b')
 })
 
-test('a program that gives credentials does not come along', async () => {
+test('addContext rejects a kubeconfig with a credential plugin', async () => {
   const path = join(directory, 'exec')
   const exec = kubeconfig('https://a').replace(
     'token: t',
@@ -111,7 +111,7 @@ test('a program that gives credentials does not come along', async () => {
   assert.equal(existsSync(path), false)
 })
 
-test('many at once lose nothing', async () => {
+test('concurrent calls of addContext lose no context', async () => {
   const path = join(directory, 'many')
   const names = Array.from({ length: 8 }, (_, i) => `c${i}`)
   await Promise.all(names.map((name) => addContext(path, name, kubeconfig(`https://${name}`), leads(name))))

@@ -26,13 +26,13 @@ export async function holdContext(
 ): Promise<'ended' | 'taken'> {
   await addContext(file, name, kubeconfig, leads)
   const taken = Promise.withResolvers<'taken'>()
-  const look = (): void =>
+  const check = (): void =>
     void contextIn(file, name).then(
       (now) => now?.server === server || taken.resolve('taken'),
       // The file may be unreadable while the user edits it.
       () => undefined,
     )
-  const timer = setInterval(look, LOOK)
+  const timer = setInterval(check, LOOK)
   try {
     ready()
     return await Promise.race([ended.then(() => 'ended' as const), taken.promise])

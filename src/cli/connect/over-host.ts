@@ -73,14 +73,14 @@ export async function keep(
 function deleted(host: Client, { metadata: { namespace = '', name = '', uid } }: VirtualCluster): Promise<void> {
   const informer = host.informer(resources.virtualclusters, { namespace, fieldSelector: `metadata.name=${name}` })
   return new Promise((resolve) => {
-    const look = (): void => {
+    const check = (): void => {
       if (informer.get(namespace, name)?.metadata.uid === uid) return
       say(`virtual cluster "${name}" was deleted`)
       resolve()
     }
     informer.ready().then(() => {
-      informer.onEvent(look)
-      look()
+      informer.onEvent(check)
+      check()
     }, () => undefined) // prettier-ignore
   })
 }

@@ -14,7 +14,7 @@ const now = Date.now()
 const authority = createCa({ commonName: 'ca', now })
 const ca = authority.certificate
 
-/** A server whose certificate has one name. */
+/** Starts a TLS server whose certificate has one name. */
 async function serve(
   t: TestContext,
   name: { ips: string[] } | { dns: string[] },
@@ -27,7 +27,7 @@ async function serve(
   return `https://${address}:${(server.address() as AddressInfo).port}`
 }
 
-test('an address answers, does so by another name, or is somebody else’s', async (t) => {
+test('probeEndpoint distinguishes a match, another server name and another server', async (t) => {
   const own = await serve(t, { ips: ['127.0.0.1'] })
   const named = await serve(t, { dns: ['kubernetes'] })
   assert.equal(await look({ server: own, ca }), 'yes')
@@ -36,7 +36,7 @@ test('an address answers, does so by another name, or is somebody else’s', asy
   assert.equal(await look({ server: own, ca: createCa({ commonName: 'other', now }).certificate }), 'no')
 })
 
-test('who takes a connection may take some time to say who it is', async (t) => {
+test('probeEndpoint allows more time for the handshake than for the connection', async (t) => {
   const { certificate, key } = issueCertificate(authority, {
     commonName: 'x',
     usage: 'server',
@@ -50,7 +50,7 @@ test('who takes a connection may take some time to say who it is', async (t) => 
   assert.equal(await look({ server: `https://127.0.0.1:${(slow.address() as AddressInfo).port}`, ca }), 'yes')
 })
 
-suite('the way to a virtual cluster', () => {
+suite('chooseRoute', () => {
   let host: HostCluster
   const vc = { metadata: { namespace: 'tenantry', name: 'team-a' } } as VirtualCluster
   const outside = {}
@@ -79,19 +79,19 @@ suite('the way to a virtual cluster', () => {
     await host.client.patch(resources.pods, name, { type: 'merge', body }, { namespace, subresource: 'status' })
   }
 
-  test('an address that answers is taken as it is', async (t) => {
+  test('connects directly to an endpoint that responds', async (t) => {
     const server = await serve(t, { ips: ['127.0.0.1'] })
     assert.equal(await wayTo(host.client, vc, { server, ca }, outside), 'straight')
   })
 
-  test('a name of the host leads over its Service, also one with another name than the virtual cluster', async () => {
+  test('routes a Service name through that Service, even if it is not named after the virtual cluster', async () => {
     const server = 'https://team-a-api.tenantry.svc:443'
     const way = await wayTo(host.client, vc, { server, ca }, outside)
     assert.deepEqual(way, { namespace: 'tenantry', name: 'team-a-api' })
   })
 
-  test('behind an address of another machine there is a Service, or nothing', async (t) => {
-    // Somebody else listens there.
+  test('falls back from an unreachable address to the Service, if it has endpoints', async (t) => {
+    // Another server listens at that address.
     const server = await serve(t, { dns: ['other'] })
     const connection = { server, ca: createCa({ commonName: 'own', now }).certificate }
     assert.equal(await wayTo(host.client, vc, connection, outside), 'nowhere')
@@ -99,12 +99,12 @@ suite('the way to a virtual cluster', () => {
     assert.deepEqual(await wayTo(host.client, vc, connection, outside), { namespace: 'tenantry', name: 'team-a' })
   })
 
-  // No endpoint may be a loopback address.
+  // Kubernetes rejects loopback addresses as endpoints.
   const outer = Object.values(networkInterfaces())
     .flat()
     .find((one) => one?.internal === false && one.family === 'IPv4')?.address
   const skip = outer === undefined && 'this machine has no address but its own'
-  test('a manager in no pod is reached where its Service leads', { skip }, async (t) => {
+  test('reaches a manager outside the cluster at the endpoints of its Service', { skip }, async (t) => {
     const server = await serve(t, { dns: ['beside.tenantry.svc'] }, outer)
     const own = { server: 'https://beside.tenantry.svc:443', ca }
     const service = { namespace: 'tenantry', name: 'beside' }
@@ -114,15 +114,15 @@ suite('the way to a virtual cluster', () => {
       way: 'straight',
       connection: { server, ca, tlsServerName: 'beside.tenantry.svc' },
     })
-    // Somebody else answers there.
+    // Another server responds at that address.
     const other = { ...own, ca: createCa({ commonName: 'own', now }).certificate }
     assert.deepEqual(await reach(host.client, vc, other), { way: service, connection: other })
   })
 
-  test('the pod of an installation that has the address is who answers, in whatever namespace', async () => {
+  test('finds the manager pod with the endpoint address in any namespace', async () => {
     const service = { namespace: 'tenantry', name: 'front' }
     await slice('front', '10.0.0.9')
-    // Of a tenant, who may have had the address before.
+    // A tenant pod, which may have had the address earlier.
     await pod('tenantry', 'stranger', {}, '10.0.0.9')
     await assert.rejects(
       podBehind(host.client, service),

@@ -1,4 +1,4 @@
-/** What is said of objects, from what both clusters have of them. */
+/** Tests the text of `tenantry explain`, given the tenant object and its host object. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -13,7 +13,7 @@ const NOW = Date.parse('2026-01-01T00:05:00Z')
 interface Case extends ViewOptions {
   readonly kind: SyncedKind
   readonly object: KubeObject
-  /** What the host made of what it got; absent: it has nothing. */
+  /** Derives the host's version from the synced object. Absent if the host has no object. */
   readonly host?: (got: KubeObject) => KubeObject
   readonly known?: Partial<Known>
 }
@@ -55,7 +55,7 @@ const labelled = (spec: Record<string, unknown>): KubeObject => {
   return { ...pod, metadata: { ...pod.metadata, labels: { app: 'web' }, annotations: { 'cni.cncf.io/x': 'a' } } }
 }
 
-test('a pod that runs', () => {
+test('formatExplanation describes a running pod', () => {
   const text = said({
     kind: 'Pod',
     mode: 'single',
@@ -110,7 +110,7 @@ Set by the host:
   )
 })
 
-test('a pod that the host does not schedule, and whose Secret is missing', () => {
+test('formatExplanation describes an unschedulable pod with a missing Secret', () => {
   const message = '0/3 nodes are available: 3 Insufficient cpu.'
   const text = said({
     kind: 'Pod',
@@ -157,7 +157,7 @@ Events:
   )
 })
 
-test('a pod that the quota of the host refuses', () => {
+test('formatExplanation describes a pod that exceeds the host quota', () => {
   const message = 'pods "web" is forbidden: exceeded quota: team, requested: pods=1, used: pods=10, limited: pods=10'
   const text = said({
     kind: 'Pod',
@@ -189,7 +189,7 @@ Events:
   )
 })
 
-test('a pod that may not be there', () => {
+test('formatExplanation describes a pod that the sync policy denies', () => {
   assert.equal(
     said({ kind: 'Pod', object: tenantPod({ hostNetwork: true }) }),
     `Pod shop/web of the virtual cluster team/acme
@@ -210,7 +210,7 @@ What holds it up:
   )
 })
 
-test('a Service that waits for its load balancer', () => {
+test('formatExplanation describes a Service that waits for its load balancer', () => {
   const text = said({
     kind: 'Service',
     object: {
@@ -243,7 +243,7 @@ Events:
   )
 })
 
-test('of a Secret only names are shown', () => {
+test('formatExplanation shows the keys of a Secret but not its values', () => {
   const object = {
     metadata: { name: 'keys', namespace: 'shop', uid: 'u', resourceVersion: '1' },
     type: 'Opaque',
@@ -259,14 +259,14 @@ test('of a Secret only names are shown', () => {
   assert.match(said({ kind: 'Secret', object, known: { wanted: false } }), /nothing that is on the host needs it/)
 })
 
-test('explanationText gives the reason of the syncer’s latest event', () => {
+test('formatExplanation gives the reason of the syncer’s latest event', () => {
   const at = (resourceVersion: string) => ({ metadata: { name: `web.${resourceVersion}`, resourceVersion } })
   const tenant = [event('SyncDelayed', 'the host hangs', at('12')), event('SyncError', 'denied', at('9'))]
   const text = said({ kind: 'Pod', object: tenantPod(), known: { events: { tenant, host: [] } } })
   assert.match(text, /What holds it up:\n {2}the host hangs\n\n/)
 })
 
-test('explanationText escapes control characters and line feeds in tenant text', () => {
+test('formatExplanation escapes control characters and line feeds in tenant text', () => {
   const tenant = [event('SyncError', 'a\u001b[2J\u202e\n\nEvents:')]
   const text = said({ kind: 'Pod', object: tenantPod(), known: { events: { tenant, host: [] } } })
   assert.ok(text.includes('  the host refuses it: a\\u001b[2J\\u202e\\n\\nEvents:\n'))

@@ -1,6 +1,6 @@
 /**
- * What a virtual cluster with nodes of its own tells those that join: the objects that kubeadm makes for a new cluster and
- * looks for in one that it joins, by its names.
+ * The objects that let nodes join a virtual cluster. `kubeadm init` creates them in an ordinary cluster, and `kubeadm
+ * join` looks them up by name.
  */
 import { dump, load } from 'js-yaml'
 import { formatKubeconfig } from '../../client/kubeconfig.ts'
@@ -9,27 +9,27 @@ import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
-/** What nodes with a token are members of. */
+/** The group of nodes that authenticate with a bootstrap token. */
 export const JOINING = 'system:bootstrappers:kubeadm:default-node-token'
-/** The ConfigMap by which who has a token finds the cluster. */
+/** The ConfigMap from which a joining node discovers the cluster. */
 export const CLUSTER_INFO = 'cluster-info'
-/** The ConfigMap that tells kubeadm about it. */
+/** The ConfigMap with kubeadm's ClusterConfiguration. */
 export const KUBEADM_CONFIG = 'kubeadm-config'
 const NODES = 'system:nodes'
 const RBAC = 'rbac.authorization.k8s.io'
 
 export interface JoinFacts {
   readonly name: string
-  /** `https://198.51.100.7:30443`, as nodes reach it. */
+  /** The API server's URL for nodes: `https://198.51.100.7:30443`. */
   readonly server: string
-  /** PEM. */
+  /** The CA certificate, as PEM. */
   readonly ca: string
-  /** `v1.37.1` */
+  /** The Kubernetes version, such as `v1.37.1`. */
   readonly version: string
-  /** Of cluster IPs. */
+  /** The CIDR range of cluster IPs. */
   readonly services: string
   readonly pods: string
-  /** The cluster IP of its name server, if it has one. */
+  /** The cluster IP of the DNS server, if there is one. */
   readonly dns: string | undefined
 }
 
@@ -113,7 +113,7 @@ export interface BootstrapToken {
   readonly id: string
   /** Sixteen characters. */
   readonly secret: string
-  /** Milliseconds since the epoch. */
+  /** The expiry time, in milliseconds since the epoch. */
   readonly ends: number
 }
 
@@ -145,7 +145,7 @@ type Subject =
 const group = (name: string): Subject => ({ kind: 'Group', name })
 const groups = (...names: readonly string[]): Subject[] => names.map(group)
 
-/** Lets them read one ConfigMap. */
+/** Grants the subjects read access to one ConfigMap. */
 function readable(name: string, namespace: string, configMap: string, subjects: readonly Subject[]): Named[] {
   const metadata = { name, namespace }
   const rules = [{ apiGroups: [''], resources: ['configmaps'], resourceNames: [configMap], verbs: ['get'] }]
@@ -167,7 +167,7 @@ function readable(name: string, namespace: string, configMap: string, subjects: 
 const subjectOf = (subject: Subject): object =>
   subject.kind === 'ServiceAccount' ? subject : { apiGroup: RBAC, ...subject }
 
-/** Gives somebody a ClusterRole. */
+/** Binds a ClusterRole to a subject. */
 export function allowed(name: string, role: string, subject: Subject): Named {
   return {
     resource: resources.clusterrolebindings,

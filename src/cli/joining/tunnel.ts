@@ -1,4 +1,4 @@
-/** What has nodes of a virtual cluster's own hold a tunnel to its API server: a program on each, and what it may do. */
+/** The DaemonSet and RBAC objects with which a tenant's own nodes keep a reverse tunnel to the API server. */
 import type { Client } from '../../client/contract.ts'
 import { NODE_TUNNELS } from '../../client/node-tunnel/protocol.ts'
 import { resources } from '../../client/resources.ts'
@@ -9,7 +9,7 @@ import type { Named } from './objects.ts'
 const NAME = 'tenantry-node-tunnel'
 const RBAC = 'rbac.authorization.k8s.io'
 
-/** Makes it, or gives it another image. @throws StatusError */
+/** Installs the DaemonSet or updates its image. @throws StatusError */
 export async function addTunnel(tenant: Client, image: string, facts: Pick<AddOnFacts, 'mixed'> = {}): Promise<void> {
   for (const { resource, object } of tunnelObjects(image, joined(facts)))
     await tenant.patch(
@@ -32,7 +32,7 @@ function tunnelObjects(image: string, nodeSelector: object): Named[] {
         apiVersion: `${RBAC}/v1`,
         kind: 'ClusterRole',
         metadata,
-        // Of the node that the pod is on, as its token says.
+        // The API server allows only the tunnel of the node that the pod's token is bound to.
         rules: [{ nonResourceURLs: [`${NODE_TUNNELS}*`], verbs: ['get'] }],
       },
     },
@@ -57,9 +57,9 @@ const podSpec = (image: string): object => ({
   enableServiceLinks: false,
   terminationGracePeriodSeconds: 5,
   priorityClassName: 'system-node-critical',
-  // Nodes that are not ready are looked at most.
+  // Logs and exec are needed most on nodes that are not ready.
   tolerations: [{ operator: 'Exists' }],
-  // There the kubelet is, and a way out before there is a network for pods.
+  // The host network reaches the kubelet, and works before the pod network does.
   hostNetwork: true,
   containers: [
     {

@@ -37,10 +37,10 @@ class Channel {
 
   constructor() {
     process.on('message', (message) => {
-      const told = message as Telling | object
-      if ('grant' in told) return
-      if ('changes' in told) return this.onChange?.(told.changes)
-      if ('save' in told) return void this.#save(told.save.id, told.save.about).catch(() => undefined)
+      const pushed = message as Telling | object
+      if ('grant' in pushed) return
+      if ('changes' in pushed) return this.onChange?.(pushed.changes)
+      if ('save' in pushed) return void this.#save(pushed.save.id, pushed.save.about).catch(() => undefined)
       const { id, ...answer } = message as Answer & { readonly id: number }
       this.#waiting.get(id)?.(answer)
       this.#waiting.delete(id)

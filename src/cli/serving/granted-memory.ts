@@ -15,7 +15,7 @@ class GrantedMemory implements StoreLimits {
   #grant: Grant | undefined
   #usage: Usage | undefined
 
-  /** Accepts grants from the manager's channel. The first one comes with the orders, before the cluster starts. */
+  /** Accepts grants from the manager's channel. The first one arrives with the options, before the cluster starts. */
   listen(): void {
     process.on('message', (message) => {
       const { grant } = message as { readonly grant?: Grant }

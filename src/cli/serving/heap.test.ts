@@ -5,10 +5,10 @@ import { heapFlags, memoryLimit } from './heap.ts'
 const files = (all: Readonly<Record<string, string>>) => (file: string) => all[file]
 const UNLIMITED = '9223372036854771712'
 
-test('the limit of a control group, of version 1', () => {
+test('readMemoryLimit reads the limit of cgroup v1', () => {
   const own = '5:cpu,cpuacct:/pod/x\n4:memory:/pod/x\n0::/\n'
   const stat = (limit: string) => `cache 0\nhierarchical_memory_limit ${limit}\nhierarchical_memsw_limit 7\n`
-  // A container without a namespace for control groups is told a path that it does not see.
+  // A container without a cgroup namespace sees a path that does not exist in its mount.
   const container = { '/proc/self/cgroup': own, '/sys/fs/cgroup/memory/memory.stat': stat('1000') }
   assert.equal(memoryLimit(files(container)), 1000)
   const machine = { ...container, '/sys/fs/cgroup/memory/pod/x/memory.stat': stat('500') }
@@ -17,7 +17,7 @@ test('the limit of a control group, of version 1', () => {
   assert.equal(memoryLimit(files(unlimited)), Number(UNLIMITED))
 })
 
-test('the limit of a control group, of version 2: the least on the way up', () => {
+test('readMemoryLimit takes the lowest limit in the cgroup v2 hierarchy', () => {
   const own = { '/proc/self/cgroup': '0::/a/b\n' }
   assert.equal(memoryLimit(files(own)), undefined)
   assert.equal(memoryLimit(files({ ...own, '/sys/fs/cgroup/a/b/memory.max': 'max\n' })), undefined)
@@ -27,9 +27,9 @@ test('the limit of a control group, of version 2: the least on the way up', () =
   assert.equal(memoryLimit(files(container)), 1000)
 })
 
-test('no control groups', () => assert.equal(memoryLimit(files({})), undefined))
+test('readMemoryLimit returns undefined without cgroups', () => assert.equal(memoryLimit(files({})), undefined))
 
-test('a heap leaves room for what is outside of it', () => {
+test('buildHeapFlags leaves room for memory outside the heap', () => {
   for (const [limit, old, half] of [
     [128, 52, 4],
     [256, 94, 4],

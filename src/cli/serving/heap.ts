@@ -1,17 +1,17 @@
-/** How much JavaScript's heap may take in a container: V8 itself would let it outgrow a small one, and not fill a large one. */
+/** Sizes the JavaScript heap for a container. V8's defaults would exceed a small limit and leave a large one unused. */
 import { readFileSync } from 'node:fs'
 import { getCompileCacheDir } from 'node:module'
 import { totalmem } from 'node:os'
 import { dirname, join } from 'node:path'
 
-/** The text of a file; undefined when there is none. */
+/** Returns the content of a file, or undefined if it does not exist. */
 export type Read = (file: string) => string | undefined
 
 const CONTROL_GROUPS = '/sys/fs/cgroup'
 
 /**
- * Bytes that the control group of this process may take, with those around it; undefined where control groups are not
- * known. A container sees its own group as the root, or not at all the path that it is said to be at.
+ * Returns the memory limit in bytes of this process's cgroup and its ancestors, or undefined without cgroups. A
+ * container sees its own cgroup as the root, so the path in /proc/self/cgroup may not exist in its mount.
  */
 export function memoryLimit(read: Read): number | undefined {
   const groups = (read('/proc/self/cgroup') ?? '').split('\n').map((line) => line.split(':'))
@@ -31,24 +31,24 @@ export function memoryLimit(read: Read): number | undefined {
   }
 }
 
-/** `max` is no number. */
+/** Returns undefined for `max`, which means no limit. */
 const numberIn = (text: string | undefined): number | undefined =>
   text !== undefined && /^\d+\s*$/.test(text) ? Number(text) : undefined
 
 const MIB = 1 << 20
-/** What a process has beside its heap before it holds anything: the program, threads, TLS. Bytes. */
+/** The memory that an idle process uses outside its heap: code, threads and TLS. */
 const FIXED = 96 * MIB
-/** Of the rest: stored entries and what is on its way to clients are outside of the heap. */
+/** The heap's share of the remaining memory. Stored entries and response buffers are outside the heap. */
 const SHARE = 2 / 3
-/** Bytes that a manager does not start without. */
+/** The smallest heap with which a manager starts. */
 const LEAST = 64 * MIB
-/** MiB; V8's own choice for each half of the room for young objects, of which it counts three. */
+/** V8's default semi-space size. V8 counts three semi-spaces towards the heap limit. */
 const LARGEST_HALF = 32
 
 /** With a fixed threshold, glibc returns each large buffer to the system instead of keeping its memory for the next one. */
 const MALLOC_ENV = { MALLOC_MMAP_THRESHOLD_: String(128 << 10) }
 
-/** V8's flags for a process that may take so many bytes. */
+/** Returns V8's heap flags for a memory limit in bytes. */
 export function heapFlags(limit: number): string[] {
   const heap = Math.max(LEAST, (limit - FIXED) * SHARE) / MIB
   const half = Math.min(LARGEST_HALF, 2 ** Math.floor(Math.log2(heap / 16)))
@@ -56,12 +56,12 @@ export function heapFlags(limit: number): string[] {
 }
 
 /**
- * In a container with a memory limit this process starts again, as itself, with a heap that fits; elsewhere, or when it was
- * started with a size, nothing happens. To be called before anything is open.
+ * In a container with a memory limit, replaces this process with one whose heap fits the limit. Does nothing without a
+ * limit or if a heap size was given. Call it before opening any file or socket.
  */
 export function fitHeap(): void {
   const given = [...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].join(' ')
-  // A channel to the process that started this one would be lost.
+  // An IPC channel to the parent process would not survive execve.
   if (process.execve === undefined || process.send !== undefined || /--max[-_](old[-_]space|heap)[-_]size/.test(given))
     return
   const limit = readCgroupLimit()

@@ -93,21 +93,21 @@ const digest = (text: string): Buffer => createHash('sha256').update(text).diges
 
 function known(token: string): Guard {
   const wanted = digest(token)
-  return async (shown) => (timingSafeEqual(digest(shown), wanted) ? undefined : [401, 'invalid bearer token'])
+  return async (presented) => (timingSafeEqual(digest(presented), wanted) ? undefined : [401, 'invalid bearer token'])
 }
 
 /** Allows the users who may get /metrics on the host's API server. */
 function reviewed(host: Client, clock: Pick<Clock, 'steady'>): Guard {
   const answered = new Map<string, { readonly until: number; readonly answer: ReturnType<Guard> }>()
-  let asking = 0
+  let inFlight = 0
   return async (token) => {
     if (token === '') return [401, 'a bearer token of the host cluster is required']
     const id = digest(token).toString('base64')
     const before = answered.get(id)
     if (before !== undefined && before.until > clock.steady()) return before.answer
-    if (asking >= ASKING) return [429, 'too many token reviews in progress']
-    asking++
-    const answer = review(host, token).finally(() => asking--)
+    if (inFlight >= ASKING) return [429, 'too many token reviews in progress']
+    inFlight++
+    const answer = review(host, token).finally(() => inFlight--)
     answered.delete(id)
     for (const oldest of answered.keys()) if (answered.size >= REMEMBERED) answered.delete(oldest)
     answered.set(id, { until: clock.steady() + FRESH, answer })

@@ -1,6 +1,6 @@
 /**
- * What a process does while it waits for its virtual cluster: it serves one that is nobody's, in memory, for a moment. What runs
- * for the first time takes ten times as long as later, and nothing of that depends on the cluster.
+ * Warms up a spare process while it waits for its virtual cluster, by briefly serving a throwaway in-memory cluster.
+ * Code takes ten times as long on its first run, and that cost does not depend on the cluster.
  */
 import { once } from 'node:events'
 import { connect } from 'node:tls'
@@ -15,7 +15,7 @@ import { virtualControllers } from '../../controllers/sets.ts'
 import { memoryStore } from '../../store/memory.ts'
 
 const NAME = 'rehearsal'
-/** What its syncer and its first client ask for. */
+/** The requests that the syncer and the first client send. */
 const PATHS = [
   '/api/v1/namespaces/default',
   '/apis/networking.k8s.io/v1',
@@ -23,7 +23,7 @@ const PATHS = [
   '/api/v1/services?watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true',
 ]
 
-/** Answers the status line of each answer. Nothing of it is left afterwards. */
+/** Returns the status line of each response. Leaves no state behind. */
 export async function rehearse(): Promise<string[]> {
   const runtime = new Runtime({ log: silent, store: memoryStore() })
   try {

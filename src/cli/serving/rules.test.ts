@@ -5,7 +5,7 @@ import { rulesOf } from './rules.ts'
 const isolationOf = async (isolation: string) =>
   (await rulesOf({ options: { isolation }, words: [] } as unknown as Parameters<typeof rulesOf>[0])).isolation
 
-test('defaults of isolation are a profile, or YAML with a quota', async () => {
+test('--isolation accepts a profile name, or YAML with a quota', async () => {
   assert.deepEqual(await isolationOf('shared'), { profile: 'shared' })
   assert.deepEqual(await isolationOf('dedicated'), { profile: 'dedicated' })
   assert.deepEqual(await isolationOf('{profile: trusted, quota: {pods: 50}}'), {

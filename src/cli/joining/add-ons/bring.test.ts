@@ -24,7 +24,7 @@ async function cluster(): Promise<LoopCluster> {
   return made
 }
 
-/** @returns what it said */
+/** @returns the messages that were reported */
 async function bring({ client }: LoopCluster, how: Partial<Bringing>, version = facts.version): Promise<string[]> {
   const told: string[] = []
   await bringAddOns(client, { ...facts, version }, { isNew: false, ...how, tell: (text) => told.push(text) })
@@ -34,7 +34,7 @@ async function bring({ client }: LoopCluster, how: Partial<Bringing>, version = 
 const find = ({ find: ask }: LoopCluster, resource: Resource, name: string) => ask(resource, 'kube-system', name)
 const imageOf = (object: KubeObject | undefined) => String(object?.['spec']?.template.spec.containers[0].image)
 
-test('the first token brings all, a later one what is there', async () => {
+test('installAddOns installs all add-ons for the first token, and later only updates installed ones', async () => {
   await using one = await cluster()
   assert.deepEqual(await bring(one, {}), [])
   assert.equal(await find(one, resources.daemonsets, 'kube-proxy'), undefined)
@@ -49,7 +49,7 @@ test('the first token brings all, a later one what is there', async () => {
   assert.equal(await find(one, resources.daemonsets, 'kube-router'), undefined)
 })
 
-test('only what is asked for comes, and nothing that others have brought is touched', async () => {
+test('installAddOns installs only the requested add-ons and leaves those of other owners alone', async () => {
   await using one = await cluster()
   await bring(one, { isNew: true, asked: ['dns'] })
   assert.ok(await find(one, resources.deployments, 'coredns'))
@@ -63,7 +63,7 @@ test('only what is asked for comes, and nothing that others have brought is touc
   assert.equal(imageOf(await find(one, resources.daemonsets, 'kube-proxy')), 'theirs:1')
 })
 
-test('what tenants have changed stays, and they are told', async () => {
+test('installAddOns keeps and reports changes by the tenant', async () => {
   await using one = await cluster()
   await bring(one, { isNew: true })
   const where = { namespace: 'kube-system', fieldManager: 'kubectl-edit' }
@@ -90,7 +90,7 @@ test('what tenants have changed stays, and they are told', async () => {
 
 const kubeadm = join(kubernetesDir(), 'kubeadm')
 
-test('images are those of kubeadm', { skip: skipWithout(existsSync(kubeadm) ? kubeadm : undefined, 'kubeadm') }, () => {
+test('the add-ons use the same images as kubeadm', { skip: skipWithout(existsSync(kubeadm) ? kubeadm : undefined, 'kubeadm') }, () => {
   const words = ['config', 'images', 'list', `--kubernetes-version=${KUBERNETES_VERSION}`]
   const known = spawnSync(kubeadm, words, { encoding: 'utf8' }).stdout.split('\n')
   const used = ADD_ONS.map((addOn) => imageOf(addOn.objects(facts).at(-1)!.object))

@@ -1,35 +1,35 @@
 /**
- * What nodes of a virtual cluster's own need beside a kubelet: add-ons as kubeadm's users know them, by the names that kubeadm
- * gives them. Configuration is in ConfigMaps, which belong to the tenant once he has changed them.
+ * The add-ons that a tenant's own nodes need in addition to a kubelet, named as kubeadm names them. Their configuration
+ * is in ConfigMaps, which belong to the tenant once the tenant has changed them.
  */
 import { NODES, OWN } from '../../../apiserver/home.ts'
 import type { Named } from '../objects.ts'
 
-/** What add-ons must know of the virtual cluster. */
+/** The properties of the virtual cluster that add-ons depend on. */
 export interface AddOnFacts {
-  /** `https://198.51.100.7:30443`: where it is reached before there is a way to its Services. */
+  /** The API server's URL, which works before Services are routed: `https://198.51.100.7:30443`. */
   readonly server: string
-  /** `v1.37.1` */
+  /** The Kubernetes version, such as `v1.37.1`. */
   readonly version: string
-  /** Ranges of cluster IPs and of pods. */
+  /** The CIDR ranges of Services and of pods. */
   readonly services: string
   readonly pods: string
-  /** The cluster IP of the name server; undefined: a free one. */
+  /** The cluster IP of the DNS server, or undefined to allocate one. */
   readonly dns: string | undefined
-  /** Whether there are nodes of a host beside those that join. @default false */
+  /** Whether the virtual cluster also has host nodes. @default false */
   readonly mixed?: boolean
 }
 
 export interface AddOn {
   readonly name: string
-  /** The last one runs it: where that is missing, the add-on is. */
+  /** The last object is the workload. The add-on counts as installed if that object exists. */
   objects(facts: AddOnFacts): readonly [...Named[], Named]
 }
 
-/** Nodes that have joined, where there are others. Each has a taint, too. */
+/** Returns the node selector for the tenant's own nodes in a mixed cluster. Those nodes also have a taint. */
 export const joined = ({ mixed }: Pick<AddOnFacts, 'mixed'>): object => (mixed === true ? { [NODES]: OWN } : {})
 
-/** For programs in containers that talk to the API server before there are Services. */
+/** Returns environment variables for containers that must reach the API server before Services are routed. */
 export function serverAddress({ server }: AddOnFacts): object[] {
   const { hostname, port } = new URL(server)
   return [

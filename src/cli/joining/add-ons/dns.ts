@@ -1,4 +1,4 @@
-/** Names of Services: CoreDNS. */
+/** The cluster DNS add-on: CoreDNS. */
 import { isIP } from 'node:net'
 import { NODES } from '../../../apiserver/home.ts'
 import { resources } from '../../../client/resources.ts'
@@ -7,7 +7,7 @@ import { joined, serverAddress, type AddOn, type AddOnFacts } from './contract.t
 import { account, configuration, NAMESPACE, watcher } from './objects.ts'
 
 const NAME = 'coredns'
-/** The one that kubeadm has for the Kubernetes version of virtual clusters. */
+/** The image that kubeadm uses for the Kubernetes version of virtual clusters. */
 const IMAGE = 'registry.k8s.io/coredns/coredns:v1.14.6'
 
 const COREFILE = `.:53 {
@@ -83,7 +83,7 @@ function podSpec(labels: object, facts: AddOnFacts): object {
   return {
     serviceAccountName: NAME,
     priorityClassName: 'system-cluster-critical',
-    // The node's name servers, for all other names.
+    // CoreDNS forwards all other names to the node's resolvers.
     dnsPolicy: 'Default',
     nodeSelector: { 'kubernetes.io/os': 'linux', ...joined(facts) },
     tolerations: [

@@ -1,4 +1,4 @@
-/** Leads pods to Services. */
+/** The add-on that routes Service traffic: kube-proxy. */
 import { dump } from 'js-yaml'
 import { serverAddress, type AddOn } from './contract.ts'
 import { account, bound, configuration, kernel, onEachNode } from './objects.ts'
@@ -18,7 +18,7 @@ export const kubeProxy: AddOn = {
       containers: [
         {
           name: NAME,
-          // Of the server's own version: neither may be newer than it, nor much older.
+          // The version skew policy forbids a kube-proxy that is newer, or much older, than the API server.
           image: `registry.k8s.io/kube-proxy:${facts.version}`,
           command: [
             '/usr/local/bin/kube-proxy',
@@ -30,7 +30,7 @@ export const kubeProxy: AddOn = {
             ...serverAddress(facts),
           ],
           resources: { requests: { cpu: '50m', memory: '64Mi' } },
-          // Rules, and settings of the kernel.
+          // kube-proxy writes packet filter rules and sysctls.
           securityContext: { privileged: true },
           volumeMounts: [{ name: 'config', mountPath: '/var/lib/kube-proxy' }, ...kernel.mounts],
         },

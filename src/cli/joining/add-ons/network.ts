@@ -1,6 +1,6 @@
 /**
- * The network of pods, and their NetworkPolicies: kube-router. Between nodes of one network pods are routed, to others they have
- * tunnels.
+ * The add-on for the pod network and NetworkPolicies: kube-router. It routes traffic between nodes of the same subnet,
+ * and tunnels it between subnets.
  */
 import { serverAddress, type AddOn } from './contract.ts'
 import { account, configuration, kernel, onEachNode, watcher } from './objects.ts'
@@ -9,7 +9,7 @@ const NAME = 'kube-router'
 const IMAGE = 'docker.io/cloudnativelabs/kube-router:v2.1.0'
 const FILE = '10-kuberouter.conflist'
 
-/** For the container runtime. Which addresses there are is filled in on each node. */
+/** The CNI configuration. kube-router fills in the pod CIDR on each node. */
 const PLUGINS = {
   cniVersion: '1.0.0',
   name: 'pods',
@@ -26,7 +26,7 @@ const PLUGINS = {
   ],
 }
 
-/** What a node has already stays: it may be in use. */
+/** Installs the CNI plugins and configuration. Existing files are kept, because they may be in use. */
 const INSTALL = `set -e
 for plugin in bridge host-local loopback portmap; do
   [ -x /opt/cni/bin/$plugin ] && continue
@@ -65,10 +65,10 @@ export const network: AddOn = {
             '--run-router=true',
             '--run-firewall=true',
             '--run-service-proxy=false',
-            // Routes stay while it starts anew.
+            // Keeps the routes while kube-router restarts.
             '--bgp-graceful-restart=true',
             `--service-cluster-ip-range=${facts.services}`,
-            // Nodes of the host are no neighbours: those that join are marked when they do.
+            // Host nodes are not BGP peers. The tenant's own nodes are annotated as peers when they join.
             ...(facts.mixed === true ? ['--nodes-full-mesh=false'] : []),
             '--hostname-override=$(NODE_NAME)',
           ],
@@ -84,7 +84,7 @@ export const network: AddOn = {
             timeoutSeconds: 5,
             failureThreshold: 5,
           },
-          // Links, routes and rules of the node.
+          // kube-router manages the node's links, routes and packet filter rules.
           securityContext: { privileged: true },
           volumeMounts: [settings, ...kernel.mounts],
         },

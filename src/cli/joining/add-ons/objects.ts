@@ -1,4 +1,4 @@
-/** What several add-ons are made of. */
+/** Builders for the objects that several add-ons share. */
 import { createHash } from 'node:crypto'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -25,7 +25,7 @@ export interface Rule {
   readonly verbs: readonly string[]
 }
 
-/** Lets an account read these all over the cluster. */
+/** Grants a service account cluster-wide read access to these resources. */
 export function watcher(account: string, role: string, kinds: Readonly<Record<string, readonly string[]>>): Named[] {
   const rules = Object.entries(kinds).map(([group, names]): Rule => {
     return { apiGroups: [group], resources: names, verbs: ['get', 'list', 'watch'] }
@@ -37,7 +37,7 @@ export function watcher(account: string, role: string, kinds: Readonly<Record<st
 export const bound = (name: string, role: string, account: string): Named =>
   allowed(name, role, { kind: 'ServiceAccount', name: account, namespace: NAMESPACE })
 
-/** What programs that write rules of the kernel need of their node. */
+/** The host paths that a container needs to write packet filter rules. */
 export const kernel = {
   mounts: [
     { name: 'xtables-lock', mountPath: '/run/xtables.lock' },
@@ -49,7 +49,7 @@ export const kernel = {
   ],
 }
 
-/** A program of the node's own network on every node that joins. `pod` has its containers and volumes. */
+/** Builds a host-network DaemonSet for the tenant's own nodes. `pod` has its containers and volumes. */
 export function onEachNode(name: string, configuration: Named, pod: object, facts: AddOnFacts): Named {
   const labels = { 'k8s-app': name }
   const spec = {
@@ -73,7 +73,7 @@ export function onEachNode(name: string, configuration: Named, pod: object, fact
   return { resource: resources.daemonsets, object }
 }
 
-/** For a pod template: pods start anew when what they read at their start has changed. */
+/** Returns a checksum annotation for a pod template, which restarts the pods when their configuration changes. */
 function follows(configuration: Named): Record<string, string> {
   const text = JSON.stringify([configuration.object['data']])
   return { [CONFIG]: createHash('sha256').update(text).digest('hex').slice(0, 16) }
