@@ -1,5 +1,6 @@
 /** Prints the templates of src/install as Go templates of YAML. */
 import { dump } from 'js-yaml'
+import type { Scalar } from '../../src/install/json.ts'
 import { OPTIONS, type OptionSpec } from '../../src/install/options.ts'
 import {
   isList,
@@ -8,7 +9,6 @@ import {
   type Each,
   type Members,
   type Merged,
-  type Scalar,
   type Template,
   type Value,
   type When,

@@ -1,6 +1,7 @@
 /** Builds the generated pages of docs/reference from the tables that the program itself uses. */
 import { hostOptions, listVisibleOptions, outputOption, type Command, type Option } from '../../src/cli/command.ts'
-import { everyCommand, listAliases } from '../../src/cli/commands.ts'
+import { listAliases } from '../../src/cli/aliases.ts'
+import { everyCommand } from '../../src/cli/commands.ts'
 import { exitCodes, meanings } from '../../src/cli/errors.ts'
 import { OPTIONS, type OptionSpec } from '../../src/install/options.ts'
 import { CLUSTER_API_RIGHTS, NODE_RIGHTS, OWN_RIGHTS, RIGHTS, type Right } from '../../src/install/rights.ts'

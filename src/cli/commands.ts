@@ -1,4 +1,5 @@
 /** The table of commands. A command's module is loaded only when the command is used. */
+import { aliases } from './aliases.ts'
 import type { Command } from './command.ts'
 
 type Loaders = Readonly<Record<string, () => Promise<{ command: Command }>>>
@@ -42,29 +43,15 @@ export const commandGroups: Readonly<Record<string, Loaders>> = {
     nodes: () => import('./commands/nodes.ts'),
   },
   'Other commands': {
-    completion: () => import('./commands/completion.ts'),
+    completion: async () => ({ command: (await import('./commands/completion.ts')).createCommand(everyCommand) }),
     version: () => import('./commands/version.ts'),
   },
 }
 
 const loaders = new Map(Object.values(commandGroups).flatMap((group) => Object.entries(group)))
 
-/** Maps each alias to the name of its command. */
-const aliases: ReadonlyMap<string, string> = new Map([
-  ['ls', 'list'],
-  ['rm', 'delete'],
-  ['describe', 'status'],
-  ['snapshot', 'backup'],
-  ['node-agent', 'node'],
-  ['simulate-nodes', 'nodes'],
-])
-
 /** Every word that names a command, aliases included. */
 export const commandNames: readonly string[] = [...loaders.keys(), ...aliases.keys()]
-
-export function listAliases(name: string): string[] {
-  return [...aliases].filter(([, target]) => target === name).map(([alias]) => alias)
-}
 
 /** Loads a command by its name or an alias. Returns undefined for an unknown name. */
 export async function loadCommand(name: string): Promise<Command | undefined> {

@@ -1,6 +1,6 @@
 /** Generates shell completion scripts from the table of commands. The scripts list virtual clusters on demand. */
+import { listAliases } from './aliases.ts'
 import { listVisibleOptions, type Command, type Option } from './command.ts'
-import { listAliases } from './commands.ts'
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const
 export type Shell = (typeof SHELLS)[number]

@@ -1,6 +1,7 @@
 /** Formats "tenantry help" and "tenantry help COMMAND". */
 import { listVisibleOptions, type Command, type Option } from './command.ts'
-import { commandGroups, listAliases } from './commands.ts'
+import { listAliases } from './aliases.ts'
+import { commandGroups } from './commands.ts'
 import { exitCodes, meanings } from './errors.ts'
 
 /** Only a manager sees the exit code `outdated`, from the processes that it starts. */

@@ -4,7 +4,7 @@
  */
 import { BYTES_PATTERN, DEFAULT_STORE_LIMIT } from '../manager/api/store-limit.ts'
 import { INSTALLATION } from '../manager/api/virtual-cluster.ts'
-import type { Json } from './template.ts'
+import type { Json } from './json.ts'
 
 export type OptionType =
   /** A string, an integer or a boolean. */

@@ -1,5 +1,5 @@
 /** Parses `--set` as Helm does: `a.b=c,list[0].x=1,names={a,b}`. A backslash escapes the next character. */
-import type { Json } from './template.ts'
+import type { Json } from './json.ts'
 
 /** A mutable tree of values. */
 export type Values = { [key: string]: Json }

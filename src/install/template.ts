@@ -2,10 +2,8 @@
  * Templates of objects that depend on options. `tenantry install` evaluates them here, and scripts/chart.ts prints them
  * as Go templates for the Helm chart. They are therefore plain data, and both consumers must handle every node type.
  */
+import type { Json, Scalar } from './json.ts'
 import type { OptionName } from './options.ts'
-
-export type Scalar = string | number | boolean
-export type Json = Scalar | null | readonly Json[] | { readonly [key: string]: Json }
 
 /** An expression that yields a value. */
 export type Value =

@@ -1,7 +1,7 @@
 /** Merges the user's values as Helm does, and validates them as the options of an installation. */
 import { OPTIONS, optionNames, type OptionName, type OptionSpec } from './options.ts'
 import { setInto, type Values } from './set.ts'
-import type { Json } from './template.ts'
+import type { Json } from './json.ts'
 
 /** An invalid option. The message names the option and the fix. */
 export class OptionError extends Error {}

@@ -1,12 +1,14 @@
 import type { Command } from '../command.ts'
-import { everyCommand } from '../commands.ts'
 import { completionOf, SHELLS, type Shell } from '../completion.ts'
 import { CliError, exitCodes } from '../errors.ts'
 
-export const command: Command = {
+const USAGE = `completion ${SHELLS.join('|')}`
+
+/** @param loadCommands loads all commands; it is a parameter because the table of commands imports this module */
+export const createCommand = (loadCommands: () => Promise<readonly Command[]>): Command => ({
   name: 'completion',
   summary: 'print a shell completion script',
-  usage: `completion ${SHELLS.join('|')}`,
+  usage: USAGE,
   options: {},
   words: [1, 1],
   examples: [
@@ -17,8 +19,8 @@ export const command: Command = {
   async run(input) {
     const shell = input.words[0]!
     if (!SHELLS.includes(shell as Shell))
-      throw new CliError(`usage: tenantry ${command.usage}`, exitCodes.usage, 'See "tenantry help completion".')
-    process.stdout.write(completionOf(shell as Shell, await everyCommand()))
+      throw new CliError(`usage: tenantry ${USAGE}`, exitCodes.usage, 'See "tenantry help completion".')
+    process.stdout.write(completionOf(shell as Shell, await loadCommands()))
     return exitCodes.ok
   },
-}
+})
