@@ -47,8 +47,7 @@ export function ensureInstalled() {
       stdio: ['ignore', 2, 2],
       env: { ...process.env, [BARE]: '1' },
     })
-    if (npm.status !== 0)
-      fail('"npm install" failed; see its output above. Fix the cause and run the command again.')
+    if (npm.status !== 0) fail('"npm install" failed; see its output above. Fix the cause and run the command again.')
     noteInstalled()
   } finally {
     rmSync(guard, { force: true })

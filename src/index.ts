@@ -30,7 +30,7 @@ import { KUBECONFIG_KEY, type VirtualCluster, type VirtualClusterSpec } from './
 export { resources } from './client/resources.ts'
 export { StatusError } from './machinery/status.ts'
 export type { Client, Informer, InformerEvent, Resource, WatchEvent } from './client/contract.ts'
-export type { ReachOptions } from './apiserver/dial/reach.ts'
+export type { ReachOptions as EgressOptions, ReachOptions } from './apiserver/dial/reach.ts'
 export type { KubeObject, KubeList, ObjectMeta } from './machinery/object.ts'
 export { defaultRules, type HostRules } from './syncer/policy/host-rules.ts'
 export type { VirtualCluster, VirtualClusterSpec } from './manager/api/virtual-cluster.ts'
@@ -53,6 +53,8 @@ export interface CreateClusterOptions {
    * The addresses that API servers of virtual clusters may connect to. For webhooks that the test serves, use
    * `{ allowed: ['127.0.0.0/8'] }`. @default this machine's addresses and metadata services are denied
    */
+  readonly egress?: ReachOptions
+  /** Alias of `egress`, which takes precedence if both are set. */
   readonly reach?: ReachOptions
   /** The policy for what virtual clusters may sync to this host. @default {@link defaultRules} */
   readonly rules?: Partial<HostRules>
@@ -78,7 +80,8 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
   const dataDir = options.dataDir ?? mkdtempSync(join(tmpdir(), 'tenantry-'))
   const runtime = new Runtime({ log, store: await openStore({ store, dataDir }) })
   const cluster = await startHost(runtime, options)
-  const { reach, rules, controllers = 'all', nodes = 3 } = options
+  const { rules, controllers = 'all', nodes = 3 } = options
+  const reach = options.egress ?? options.reach
   const host = new HostCluster({
     cluster,
     runtime,

@@ -9,7 +9,12 @@ import { CliError, exitCodes } from './errors.ts'
 import { describeFile, readSettings } from './user-file.ts'
 
 export const clusterOptions: Command['options'] = {
-  kubeconfig: { type: 'string', value: 'FILE', description: 'kubeconfig of the host cluster', default: 'the current kubeconfig' },
+  kubeconfig: {
+    type: 'string',
+    value: 'FILE',
+    description: 'kubeconfig of the host cluster',
+    default: 'the current kubeconfig',
+  },
   context: { type: 'string', value: 'NAME', description: 'context of the kubeconfig', default: 'the current context' },
   namespace: {
     type: 'string',
@@ -23,7 +28,12 @@ export const clusterOptions: Command['options'] = {
 export const valueOptions: Command['options'] = {
   image: { type: 'string', value: 'IMAGE', description: 'the image to run, with its tag or digest' },
   set: { type: 'string', value: 'KEY=VALUE,…', description: 'set a value, as with helm --set', multiple: true },
-  'set-string': { type: 'string', value: 'KEY=VALUE,…', description: 'set a value as a string, as with helm --set-string', multiple: true },
+  'set-string': {
+    type: 'string',
+    value: 'KEY=VALUE,…',
+    description: 'set a value as a string, as with helm --set-string',
+    multiple: true,
+  },
   values: { type: 'string', short: 'f', value: 'FILE', description: 'YAML file with values', multiple: true },
 }
 

@@ -50,7 +50,7 @@ import {
 
 const RBAC = 'rbac.authorization.k8s.io'
 const confined = given('namespaces')
-const rights = given('rights.install')
+const rights = all(given('rbac.create'), given('rights.install'))
 
 const crd = when(given('crd.install'), {
   ...(definition as unknown as Members),

@@ -104,7 +104,8 @@ export const OPTIONS = {
   'persistence.accessMode': {
     type: 'text',
     default: 'ReadWriteOnce',
-    about: 'Access mode of the volume. ReadWriteOncePod restricts it to one pod and requires a CSI driver. Cannot be changed.',
+    about:
+      'Access mode of the volume. ReadWriteOncePod restricts it to one pod and requires a CSI driver. Cannot be changed.',
     choices: ['ReadWriteOnce', 'ReadWriteOncePod'],
   },
   'persistence.existingClaim': {
@@ -182,7 +183,11 @@ export const OPTIONS = {
     about: "Create a NetworkPolicy that allows the manager's traffic, for namespaces that deny traffic by default.",
   },
 
-  'podDisruptionBudget.enabled': { type: 'boolean', default: true, about: 'Create a PodDisruptionBudget for the manager.' },
+  'podDisruptionBudget.enabled': {
+    type: 'boolean',
+    default: true,
+    about: 'Create a PodDisruptionBudget for the manager.',
+  },
   'podDisruptionBudget.maxUnavailable': {
     type: 'integer',
     default: 1,
@@ -221,10 +226,15 @@ export const OPTIONS = {
     about:
       "Install a ValidatingAdmissionPolicy with the CRD: a VirtualCluster that is weaker or larger than the manager's defaults needs the verb escalate on virtualclusters. false: any user who may create a VirtualCluster can run privileged pods on the nodes.",
   },
-  'rights.install': {
+  'rbac.create': {
     type: 'boolean',
     default: true,
     about: 'Create the RBAC roles and bindings. Set to false if you manage them separately.',
+  },
+  'rights.install': {
+    type: 'boolean',
+    default: true,
+    about: 'Alias of rbac.create. If either is false, no roles or bindings are created.',
   },
 } as const satisfies Readonly<Record<string, OptionSpec>>
 

@@ -98,7 +98,12 @@ export const NODE_RIGHTS: readonly Right[] = [
     verbs: ['list', 'watch'],
     why: 'finds the pods on its node and the Services to route for them',
   },
-  { group: 'discovery.k8s.io', resources: ['endpointslices'], verbs: ['list', 'watch'], why: 'finds the endpoints of those Services' },
+  {
+    group: 'discovery.k8s.io',
+    resources: ['endpointslices'],
+    verbs: ['list', 'watch'],
+    why: 'finds the endpoints of those Services',
+  },
 ]
 
 export const RIGHTS: readonly Right[] = [
@@ -108,7 +113,12 @@ export const RIGHTS: readonly Right[] = [
     verbs: ['get', 'list', 'watch', 'patch'],
     why: 'watches VirtualClusters and sets their finalizer',
   },
-  { group: TENANTRY, resources: ['virtualclusters/status'], verbs: ['patch'], why: 'reports the status of VirtualClusters' },
+  {
+    group: TENANTRY,
+    resources: ['virtualclusters/status'],
+    verbs: ['patch'],
+    why: 'reports the status of VirtualClusters',
+  },
   {
     group: TENANTRY,
     resources: ['virtualclusters/finalizers'],
@@ -116,7 +126,13 @@ export const RIGHTS: readonly Right[] = [
     why: 'makes a VirtualCluster the owner of its kubeconfig Secret',
     only: 'OpenShift, and other clusters with the admission plugin OwnerReferencesPermissionEnforcement',
   },
-  { ...LEASES, names: [LEASE], verbs: ['get'], why: 'checks whether a manager in another namespace is running', wide: true },
+  {
+    ...LEASES,
+    names: [LEASE],
+    verbs: ['get'],
+    why: 'checks whether a manager in another namespace is running',
+    wide: true,
+  },
   {
     group: 'apiextensions.k8s.io',
     resources: ['customresourcedefinitions'],
@@ -181,7 +197,13 @@ export const RIGHTS: readonly Right[] = [
     why: 'keeps a host namespace that contains objects of other owners when the tenant deletes its namespace',
     wide: true,
   },
-  { group: 'rbac.authorization.k8s.io', resources: ['rolebindings'], verbs: ['list'], why: 'keeps a host namespace that contains RoleBindings of other owners when the tenant deletes its namespace', wide: true },
+  {
+    group: 'rbac.authorization.k8s.io',
+    resources: ['rolebindings'],
+    verbs: ['list'],
+    why: 'keeps a host namespace that contains RoleBindings of other owners when the tenant deletes its namespace',
+    wide: true,
+  },
   {
     group: '',
     resources: ['nodes'],

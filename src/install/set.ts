@@ -58,7 +58,8 @@ class Reader {
   /** Reads what follows `[index]`. */
   #item(list: Json[], index: number, depth: number): Json[] {
     const { word, end } = this.#until('=[.')
-    if (word !== '' || end === undefined) throw new SetError(`${JSON.stringify(word)} is not allowed after a list index`)
+    if (word !== '' || end === undefined)
+      throw new SetError(`${JSON.stringify(word)} is not allowed after a list index`)
     // Gaps are filled with null, as in Helm.
     while (list.length <= index) list.push(null)
     const there = list[index]

@@ -35,7 +35,7 @@ test('an invalid value is rejected with the name of the option and the fix', () 
     ['image.pullPolicy=Sometimes', 'image.pullPolicy is "Sometimes", it must be one of Always, IfNotPresent, Never'],
     ['terminationGracePeriodSeconds=0', 'it must be a whole number from 1 to 3600'],
     ['nodeSelector.disk=1', 'nodeSelector has 1 for disk, it must be a string'],
-    ['labels.tenantry\\.dev/component=x', "labels has tenantry.dev/component, which is reserved for the installation"],
+    ['labels.tenantry\\.dev/component=x', 'labels has tenantry.dev/component, which is reserved for the installation'],
     ['tolerations=x', 'tolerations is "x", it must be a list of objects'],
   ] as const)
     assert.throws(

@@ -115,6 +115,8 @@ export interface CreateClusterOptions extends Definitions {
    * The addresses that API servers of virtual clusters may connect to. For webhooks that the test serves, use
    * `{ allowed: ['127.0.0.0/8'] }`. @default both external addresses and this machine's addresses are denied
    */
+  readonly egress?: ReachOptions
+  /** Alias of `egress`, which takes precedence if both are set. */
   readonly reach?: ReachOptions
   /** The policy for what virtual clusters may sync to this host. @default `defaultRules` */
   readonly rules?: Partial<HostRules>

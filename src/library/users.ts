@@ -25,7 +25,9 @@ export async function newUser(client: Client, to: Connection, { name, groups = [
       usages: ['client auth'],
     },
   })
-  const conditions = [{ type: 'Approved', status: 'True', reason: 'Asked', message: 'requested by a test through addUser' }]
+  const conditions = [
+    { type: 'Approved', status: 'True', reason: 'Asked', message: 'requested by a test through addUser' },
+  ]
   await client.update(requests, { ...made, status: { conditions } }, { subresource: 'approval' })
   const certificate = await found(client, requests, {}, `the certificate of ${name} is signed`, (all) => {
     const own = all.find(({ metadata }) => metadata.uid === made.metadata.uid)

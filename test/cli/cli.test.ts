@@ -250,7 +250,10 @@ suite('with a running up', () => {
       143,
     )
     const missing = await cli.run('connect team-a -- no-such-program')
-    assert.deepEqual([missing.code, /program "no-such-program" was not found on PATH/.test(missing.stderr)], [127, true])
+    assert.deepEqual(
+      [missing.code, /program "no-such-program" was not found on PATH/.test(missing.stderr)],
+      [127, true],
+    )
   })
 
   test('a dedicated one is a process of its own', async () => {

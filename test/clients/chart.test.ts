@@ -33,6 +33,7 @@ const TAKEN: readonly {
   { set: ['persistence.size=100Gi,persistence.storageClass=fast,persistence.accessMode=ReadWriteOncePod'] },
   { set: ['namespaces={team-a,team-b}'] },
   { set: ['namespaces={team-a}', 'rights.install=false'] },
+  { set: ['nodeServices.enabled=true', 'rbac.create=false'] },
   { set: ['serviceMonitor.enabled=true', 'networkPolicy.enabled=true'] },
   { set: ['serviceMonitor.enabled=true', 'metrics.tokenSecret=prometheus'] },
   { set: ['escalationPolicy.enabled=false'] },

@@ -92,6 +92,9 @@ suite('in a container', { skip: skipWithoutContainers() }, () => {
     using up = new Contained(['manager', '--kubeconfig', kubeconfig], { writable, user: 123_456 })
     const { code, stderr } = await up.ended
     assert.equal(code, 1)
-    assert.match(stderr, /^tenantry: the data directory is not writable: .*\nChoose another directory with --data-dir\. In a/m)
+    assert.match(
+      stderr,
+      /^tenantry: the data directory is not writable: .*\nChoose another directory with --data-dir\. In a/m,
+    )
   })
 })

@@ -33,7 +33,10 @@ suite('an installation', () => {
     await host.client.create(resources.serviceaccounts, other, { namespace: 'default' })
     const { stderr, code } = await run('install --namespace default')
     assert.equal(code, 1)
-    assert.match(stderr, /: ServiceAccount default\/tenantry exists and is not managed by Tenantry\nDelete or rename it/)
+    assert.match(
+      stderr,
+      /: ServiceAccount default\/tenantry exists and is not managed by Tenantry\nDelete or rename it/,
+    )
     assert.deepEqual((await host.client.list(resources.clusterroles, { labelSelector: 'tenantry.dev/component' })).items, []) // prettier-ignore
   })
 

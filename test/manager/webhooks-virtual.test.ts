@@ -5,6 +5,8 @@ import { suite, test } from 'node:test'
 import type { TestContext } from 'node:test'
 import { httpsServer } from '../../src/apiserver/dial/fixture.ts'
 import { createCluster, createVirtualCluster, resources, StatusError } from '../../src/index.ts'
+import * as inProcess from '../../src/index.ts'
+import * as library from '../../src/library/index.ts'
 import type { Client, Resource } from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
 
@@ -173,4 +175,16 @@ suite('webhooks of a virtual cluster', () => {
     await tenant.client.create(configurations, configuration({ url: hook.url, caBundle }))
     assert.match(await refusal(tenant.client), /denied the request/)
   })
+
+  for (const [entryPoint, api] of Object.entries({ tenantry: library, 'tenantry/in-process': inProcess }))
+    test(`the option egress of "${entryPoint}" allows addresses and takes precedence over reach`, async (t) => {
+      const hook = await webhook(t)
+      const egress: library.EgressOptions & inProcess.EgressOptions = { allowed: ['127.0.0.1/32'] }
+      const { createCluster: createHost, createVirtualCluster: createTenant } = api as typeof inProcess
+      await using host = await createHost({ nodes: 1, egress, reach: { allowed: [] } })
+      await using tenant = await createTenant({ host, name: 'team' })
+      const caBundle = Buffer.from(hook.ca).toString('base64')
+      await tenant.client.create(configurations, configuration({ url: hook.url, caBundle }))
+      assert.match(await refusal(tenant.client), /denied the request/)
+    })
 })

@@ -121,7 +121,8 @@ async function clusterIn(host: OpenHost, given = host.cluster): Promise<VirtualC
     const { items } = await host.client.list<VirtualCluster>(resources.virtualclusters)
     if (items.length === 1) return items[0]!
     const names = items.map(({ metadata }) => `${metadata.namespace!}/${metadata.name!}`).join(', ')
-    const what = items.length === 0 ? 'there is no virtual cluster on this host' : `there are several virtual clusters: ${names}`
+    const what =
+      items.length === 0 ? 'there is no virtual cluster on this host' : `there are several virtual clusters: ${names}`
     throw new CliError(what, exitCodes.usage, 'Select one with --cluster.')
   } catch (error) {
     throw explain(error, 'cannot find the virtual cluster')

@@ -48,7 +48,10 @@ export const command: Command = {
       value: 'DIR',
       description: 'write the clusterctl provider files to this directory instead of installing',
     },
-    'force-conflicts': { type: 'boolean', description: 'take ownership of fields that other field managers have changed' },
+    'force-conflicts': {
+      type: 'boolean',
+      description: 'take ownership of fields that other field managers have changed',
+    },
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait until the manager is ready', default: '300' }, // prettier-ignore
     wait: { type: 'boolean', description: 'wait until the manager is ready (the default)' },
     'no-wait': { type: 'boolean', description: 'return once the objects are applied' },
@@ -68,6 +71,7 @@ export const command: Command = {
     const format = text(input, 'output')
     const options = optionsOf(input)
     const version = ownVersion()
+    const createsRbac = options.get('rbac.create') === true && options.get('rights.install') === true
     const hasPolicy = options.get('escalationPolicy.enabled') === true
     if (hasPolicy && readManagerDefaults(options).isolation === undefined)
       say(
@@ -108,7 +112,7 @@ export const command: Command = {
       })
       for (const { object, holds } of await leftovers(host.client, namespace, objects)) {
         // The host administrator manages the RBAC objects.
-        if (options.get('rights.install') === false && object.apiVersion?.startsWith('rbac.') === true) continue
+        if (!createsRbac && object.apiVersion?.startsWith('rbac.') === true) continue
         // The CRD stays when it is managed separately, and so does its policy.
         if (hasPolicy && isEscalationPolicy(object)) continue
         if (holds !== undefined) say(`${titleOf(object)} is no longer used; it is kept, because it holds ${holds}`)

@@ -55,7 +55,8 @@ export const command: Command = {
       type: 'string',
       short: 'n',
       value: 'NAME',
-      description: 'restrict the manager to this host namespace, so that it needs no cluster-wide permissions; can be repeated',
+      description:
+        'restrict the manager to this host namespace, so that it needs no cluster-wide permissions; can be repeated',
       default: 'all namespaces',
       multiple: true,
     },

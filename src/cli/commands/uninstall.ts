@@ -20,9 +20,17 @@ export const command: Command = {
   usage: 'uninstall [OPTIONS]',
   options: {
     ...clusterOptions,
-    'delete-virtual-clusters': { type: 'boolean', description: 'first delete every virtual cluster and all its objects' },
+    'delete-virtual-clusters': {
+      type: 'boolean',
+      description: 'first delete every virtual cluster and all its objects',
+    },
     'delete-data': { type: 'boolean', description: 'also delete the volume with the stored data and audit logs' },
-    timeout: { type: 'string', value: 'TIME', description: 'how long to wait for virtual clusters to be deleted', default: '300' },
+    timeout: {
+      type: 'string',
+      value: 'TIME',
+      description: 'how long to wait for virtual clusters to be deleted',
+      default: '300',
+    },
   },
   words: [0, 0],
   examples: ['tenantry uninstall', 'tenantry uninstall --delete-virtual-clusters --delete-data'],

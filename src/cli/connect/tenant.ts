@@ -9,7 +9,11 @@ import { openPort } from './over-host.ts'
 import { reach } from './way.ts'
 
 /** Connects directly or through a port-forward. @param cleanup the caller disposes of it after closing the client */
-export async function openTenant(host: OpenHost, cluster: VirtualCluster, cleanup: AsyncDisposableStack): Promise<Client> {
+export async function openTenant(
+  host: OpenHost,
+  cluster: VirtualCluster,
+  cleanup: AsyncDisposableStack,
+): Promise<Client> {
   const own = parseKubeconfig(await kubeconfigOf(host, cluster))
   const { way, connection } = await reach(host.client, cluster, own)
   if (way === 'nowhere') throw new Error('the virtual cluster is unreachable from this machine')

@@ -124,10 +124,7 @@ suite('chooseRoute', () => {
     await slice('front', '10.0.0.9')
     // A tenant pod, which may have had the address earlier.
     await pod('tenantry', 'stranger', {}, '10.0.0.9')
-    await assert.rejects(
-      podBehind(host.client, service),
-      /no manager pod is ready behind the Service tenantry\/front/,
-    )
+    await assert.rejects(podBehind(host.client, service), /no manager pod is ready behind the Service tenantry\/front/)
     await pod('managers', 'tenantry-0', { 'app.kubernetes.io/name': 'tenantry' }, '10.0.0.9')
     assert.deepEqual(await podBehind(host.client, service), { namespace: 'managers', pod: 'tenantry-0', port: 40_001 })
   })

@@ -7,16 +7,30 @@ import { integer, text, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
 
 export const auditOptions: Command['options'] = {
-  'audit-policy-file': { type: 'string', value: 'FILE', description: 'audit policy that selects the requests to log (audit.k8s.io/v1)' },
+  'audit-policy-file': {
+    type: 'string',
+    value: 'FILE',
+    description: 'audit policy that selects the requests to log (audit.k8s.io/v1)',
+  },
   'audit-log-path': { type: 'string', value: 'FILE', description: 'audit log file, or - for standard output' },
-  'audit-log-maxsize': { type: 'string', value: 'MIB', description: 'size at which the audit log is rotated', default: '100' },
+  'audit-log-maxsize': {
+    type: 'string',
+    value: 'MIB',
+    description: 'size at which the audit log is rotated',
+    default: '100',
+  },
   'audit-log-maxage': {
     type: 'string',
     value: 'DAYS',
     description: 'how long to keep rotated audit logs',
     default: 'no limit',
   },
-  'audit-log-maxbackup': { type: 'string', value: 'N', description: 'number of rotated audit logs to keep', default: 'all' },
+  'audit-log-maxbackup': {
+    type: 'string',
+    value: 'N',
+    description: 'number of rotated audit logs to keep',
+    default: 'all',
+  },
 }
 
 /** Returns the audit policy and log from the flags, or undefined if auditing is off. @throws CliError */
@@ -28,7 +42,11 @@ export async function auditOf(
   const path = text(input, 'audit-log-path')
   if (file === undefined && path === undefined) return undefined
   if (file === undefined || path === undefined)
-    throw new CliError('--audit-policy-file and --audit-log-path must be used together', exitCodes.usage, 'Set both flags.')
+    throw new CliError(
+      '--audit-policy-file and --audit-log-path must be used together',
+      exitCodes.usage,
+      'Set both flags.',
+    )
   const [{ readAuditPolicy, unknownIn, AuditPolicyError }, { AuditLog }, { say }] = await Promise.all([
     import('../../apiserver/audit/policy.ts'),
     import('../../apiserver/audit/log.ts'),

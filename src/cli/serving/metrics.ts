@@ -135,6 +135,9 @@ async function review(host: Client, token: string): ReturnType<Guard> {
     return [403, `${username} may not get the nonResourceURL ${PATH} in the host cluster`]
   } catch (error) {
     if (!isReason(error, 'Forbidden')) throw error
-    return [503, 'the manager has no permission to review tokens on the host cluster; configure a token with metrics.tokenSecret']
+    return [
+      503,
+      'the manager has no permission to review tokens on the host cluster; configure a token with metrics.tokenSecret',
+    ]
   }
 }

@@ -60,7 +60,9 @@ async function hostRules(given: string | undefined): Promise<{ readonly rules?: 
   if (given === undefined) return {}
   const { checkRules } = await import('../../syncer/policy/host-rules.ts')
   const isFile = !given.trimStart().startsWith('{')
-  return { rules: await readFlag('rules', given, isFile, checkRules, 'See docs/reference/host-rules.md for all rules.') }
+  return {
+    rules: await readFlag('rules', given, isFile, checkRules, 'See docs/reference/host-rules.md for all rules.'),
+  }
 }
 
 /** Decodes and checks a flag whose value is YAML or the name of a YAML file. @throws CliError */

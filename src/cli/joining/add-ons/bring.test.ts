@@ -90,9 +90,14 @@ test('installAddOns keeps and reports changes by the tenant', async () => {
 
 const kubeadm = join(kubernetesDir(), 'kubeadm')
 
-test('the add-ons use the same images as kubeadm', { skip: skipWithout(existsSync(kubeadm) ? kubeadm : undefined, 'kubeadm') }, () => {
-  const words = ['config', 'images', 'list', `--kubernetes-version=${KUBERNETES_VERSION}`]
-  const known = spawnSync(kubeadm, words, { encoding: 'utf8' }).stdout.split('\n')
-  const used = ADD_ONS.map((addOn) => imageOf(addOn.objects(facts).at(-1)!.object))
-  for (const image of used.filter((name) => name.startsWith('registry.k8s.io'))) assert.ok(known.includes(image), image)
-})
+test(
+  'the add-ons use the same images as kubeadm',
+  { skip: skipWithout(existsSync(kubeadm) ? kubeadm : undefined, 'kubeadm') },
+  () => {
+    const words = ['config', 'images', 'list', `--kubernetes-version=${KUBERNETES_VERSION}`]
+    const known = spawnSync(kubeadm, words, { encoding: 'utf8' }).stdout.split('\n')
+    const used = ADD_ONS.map((addOn) => imageOf(addOn.objects(facts).at(-1)!.object))
+    for (const image of used.filter((name) => name.startsWith('registry.k8s.io')))
+      assert.ok(known.includes(image), image)
+  },
+)

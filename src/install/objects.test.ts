@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { objectsOf } from './objects.ts'
+import { checked, gather } from './values.ts'
+
+function listRbacObjects(...set: string[]) {
+  const options = checked(gather({ set: ['nodeServices.enabled=true', ...set] }))
+  const objects = objectsOf(options, { namespace: 'tenantry', version: '0.1.0', serves: () => true })
+  return objects.filter(({ apiVersion }) => apiVersion === 'rbac.authorization.k8s.io/v1')
+}
+
+test('an installation has no roles or bindings if rbac.create or its alias rights.install is false', () => {
+  assert.notDeepEqual(listRbacObjects(), [])
+  assert.deepEqual(listRbacObjects('rbac.create=false'), [])
+  assert.deepEqual(listRbacObjects('rights.install=false'), [])
+  assert.deepEqual(listRbacObjects('rbac.create=false', 'rights.install=true'), [])
+  assert.deepEqual(listRbacObjects('rbac.create=true', 'rights.install=false'), [])
+})
