@@ -69,7 +69,7 @@ suite('objects of tenants', () => {
       test(what, async () => {
         await world.tenant.client.create(resources.endpointslices, slice('out-1', await address(world)), at)
         const { message } = (await world.told('out-1', says)) as KubeObject & { message: string }
-        assert.match(message, /is not carried to the host/)
+        assert.match(message, /is not synced to the host/)
         const twin = await world.twin(resources.endpointslices, 'out-1').catch(() => undefined)
         assert.deepEqual(twin?.['endpoints'] ?? [], [])
         await world.tenant.client.delete(resources.endpointslices, 'out-1', at)

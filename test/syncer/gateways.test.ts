@@ -110,7 +110,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       const rules = [{ backendRefs: [{ name: 'web', namespace: 'default', port: 80 }] }]
       const parentRefs = [{ name: 'door', namespace: 'default' }]
       await create('HTTPRoute', 'guest', { parentRefs, hostnames: ['guest.example'], rules }, 'team')
-      await told('guest', 'no ReferenceGrant in namespace default lets a HTTPRoute of team name Service web')
+      await told('guest', 'no ReferenceGrant in namespace default allows a HTTPRoute in team to refer to Service web')
       const before = await twin(of('HTTPRoute'), 'guest')
       assert.equal(before['spec'].parentRefs[0].sectionName, 'all')
       const service = await twin(resources.services, 'web')
@@ -149,10 +149,10 @@ for (const placement of ['namespaces', 'single'] as const) {
       await create('HTTPRoute', 'guarded', { parentRefs: [{ name: 'door' }], rules: [{ filters: [filter] }] })
       await told(
         'guarded',
-        'spec.rules[0].filters[0].extensionRef names an object of the host: use the other types of filters',
+        'spec.rules[0].filters[0].extensionRef would refer to an object on the host: use another filter type',
       )
       await create('HTTPRoute', 'later', { parentRefs: [{ name: 'door' }], rules: [{ quota: 5 }] })
-      await told('later', 'spec.rules[0].quota is not known to mean the same on the host: leave it out')
+      await told('later', 'spec.rules[0].quota is not supported for syncing to the host: remove the field')
       assert.equal((await find(of('HTTPRoute'), 'guarded')) ?? (await find(of('HTTPRoute'), 'later')), undefined)
     })
 
@@ -164,7 +164,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await create('Gateway', 'inner', { gatewayClassName: 'mine', listeners: [] })
       await create('HTTPRoute', 'inner', { parentRefs: [{ name: 'inner' }] })
       await create('Gateway', 'wrong', { gatewayClassName: 'none', listeners: [] })
-      await told('wrong', "spec.gatewayClassName is none, which the host's operator does not offer; offered: shared")
+      await told('wrong', "spec.gatewayClassName is none, which the host administrator does not offer; offered: shared")
       const { items } = await tenant.client.list(resources.events, at)
       assert.ok(items.every((event) => event['involvedObject'].name !== 'inner'))
     })

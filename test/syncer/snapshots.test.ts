@@ -136,7 +136,7 @@ for (const placement of ['namespaces', 'single'] as const) {
     test('nobody names what is the host’s', async () => {
       const secret = { volumeSnapshotContentName: 'snapcontent-of-others' }
       await tenant.client.create(volumeSnapshots, snapshot('thief', secret), at)
-      await told('thief', 'spec.source.volumeSnapshotContentName would name a snapshot of the host')
+      await told('thief', 'spec.source.volumeSnapshotContentName would refer to a snapshot on the host')
       const source = { persistentVolumeClaimName: 'data' }
       await tenant.client.create(volumeSnapshots, snapshot('curious', source, { volumeSnapshotClassName: 'internal' }), at) // prettier-ignore
       await told('curious', 'spec.volumeSnapshotClassName is "internal", which the host does not offer; offered: daily, other') // prettier-ignore
@@ -146,12 +146,12 @@ for (const placement of ['namespaces', 'single'] as const) {
     test('one that the host has lost is not taken again', async () => {
       const { metadata } = await twin(volumeSnapshots, 'monday')
       await host.client.delete(volumeSnapshots, metadata.name!, { namespace: metadata.namespace! })
-      await told('monday', 'this snapshot is not on the host any more')
+      await told('monday', 'this snapshot no longer exists on the host')
       const now = await eventually('it says so', async () => {
         const known = (await one(volumeSnapshots, 'monday'))!
         return known['status'].readyToUse === false && known
       })
-      assert.match(now['status'].error.message as string, /not on the host any more/)
+      assert.match(now['status'].error.message as string, /no longer exists on the host/)
       assert.equal(await find(volumeSnapshots, 'monday'), undefined)
     })
 

@@ -137,7 +137,7 @@ for (const placement of ['namespaces', 'single'] as const) {
         claim('thief', { storageClassName: 'fast', volumeName: secret }),
         at,
       )
-      await told('thief', 'spec.volumeName would name a volume of the host')
+      await told('thief', 'spec.volumeName would refer to a volume on the host')
       await tenant.client.create(persistentvolumeclaims, claim('curious', { storageClassName: 'internal' }), at)
       await told(
         'curious',
@@ -147,7 +147,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await told('free', 'spec.storageClassName is ""')
       const dataSourceRef = { kind: 'PersistentVolumeClaim', name: 'data', namespace: 'shop' }
       await tenant.client.create(persistentvolumeclaims, claim('far', { storageClassName: 'fast', dataSourceRef }), at)
-      await told('far', 'spec.dataSourceRef.namespace is shop, and the host makes volumes only out of')
+      await told('far', 'spec.dataSourceRef.namespace is shop, but the host supports data sources only in')
       const spec = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path: '/etc' } }
       await tenant.client.create(persistentvolumes, { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'etc' }, spec }) // prettier-ignore
       await told('etc', 'no pod can use this volume: spec.hostPath of the volume etc names storage')

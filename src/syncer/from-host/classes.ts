@@ -1,6 +1,6 @@
 /**
- * Classes of the host that its operator offers: they appear in each virtual cluster, and what names one of them goes to the
- * host. A class that a tenant makes itself is served by the tenant's own controller.
+ * Mirrors the classes that the host administrator offers into each virtual cluster. Objects that use such a class are
+ * synced to the host. A class that a tenant creates is served by the tenant's own controller.
  */
 import type { Client, Informer, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -17,19 +17,19 @@ import { matches, type HostRules } from '../policy/host-rules.ts'
 
 interface Kind {
   readonly resource: Resource
-  /** Patterns of names. */
+  /** Name patterns of the offered classes. */
   offered(rules: HostRules): readonly string[]
-  /** Annotations that say something to tenants' API servers. */
+  /** Annotations that are mirrored, because the tenant's API server acts on them. */
   readonly annotations: readonly string[]
-  /** What tenants see beside metadata. Never parameters: these name objects of the host. */
+  /** The mirrored fields other than metadata. Parameters are never mirrored, because they name host objects. */
   shown(host: KubeObject): Record<string, unknown>
-  /** Whether one of an offered name is offered in truth. @default all are */
+  /** A further condition for a class whose name matches. @default every such class is offered */
   fits?(host: KubeObject, rules: HostRules): boolean
-  /** Whether a virtual cluster may be offered some by its own walls. @default false */
+  /** Whether a virtual cluster's isolation settings can offer further classes of this kind. @default false */
   readonly byWalls?: boolean
 }
 
-/** Some fields of an object, those that are there. */
+/** Returns those of the given fields that are set. */
 const pick = (object: KubeObject, ...fields: readonly string[]): Record<string, unknown> =>
   Object.fromEntries(fields.filter((field) => object[field] !== undefined).map((field) => [field, object[field]]))
 
@@ -54,7 +54,7 @@ const KINDS = {
     resource: resources.volumeattributesclasses,
     offered: (rules) => rules.volumeAttributesClasses,
     annotations: [],
-    // The API wants some.
+    // The API requires at least one parameter.
     shown: (host) => ({ ...pick(host, 'driverName'), parameters: { of: 'the host' } }),
   },
   VolumeSnapshotClass: {
@@ -67,14 +67,14 @@ const KINDS = {
     resource: resources.deviceclasses,
     offered: (rules) => rules.deviceClasses,
     annotations: [],
-    // By what it chooses devices, and what it says to their driver, is the host's.
+    // The device selectors and the driver configuration stay private to the host.
     shown: ({ spec }) => ({ spec: pick((spec ?? {}) as KubeObject, 'extendedResourceName') }),
   },
   RuntimeClass: {
     resource: resources.runtimeclasses,
     offered: (rules) => rules.runtimeClasses,
     annotations: [],
-    // Where its pods may run is for the host to say.
+    // The host applies the scheduling constraints.
     shown: (host) => pick(host, 'handler', 'overhead'),
     byWalls: true,
   },
@@ -83,14 +83,14 @@ const KINDS = {
     offered: (rules) => rules.priorityClasses,
     annotations: [],
     shown: (host) => pick(host, 'value', 'preemptionPolicy', 'description'),
-    // Those above are the host's own components'.
+    // Higher values are reserved for the host's system components.
     fits: (host, { preemption }) => host['value'] <= HIGHEST_OF_USERS && (preemption || !preempts(host)),
   },
   GatewayClass: {
     resource: { group: GROUP, version: 'v1', resource: 'gatewayclasses', kind: 'GatewayClass', namespaced: false },
     offered: (rules) => rules.gatewayClasses,
     annotations: [],
-    // Clients wait until it is accepted.
+    // Clients wait for the Accepted condition.
     shown: (host) => ({
       ...pick(host, 'status'),
       spec: pick(host['spec'] as KubeObject, 'controllerName', 'description'),
@@ -104,7 +104,7 @@ export const CLASS_KINDS = Object.keys(KINDS) as readonly ClassKind[]
 export const classResource = (kind: ClassKind): Resource => KINDS[kind].resource
 export const classAnnotations = (kind: ClassKind): readonly string[] => KINDS[kind].annotations
 
-/** Says that an object names no class that the host offers. @param field of its spec */
+/** Returns the message for an object whose class the host does not offer. @param field a field of the spec */
 export function notOffered(
   view: { offered(kind: ClassKind): readonly string[] },
   kind: ClassKind,
@@ -112,7 +112,7 @@ export function notOffered(
   name: string | undefined,
 ): string {
   const names = view.offered(kind)
-  const offered = names.length === 0 ? "the host's operator offers none" : `offered: ${names.join(', ')}`
+  const offered = names.length === 0 ? "the host administrator offers none" : `offered: ${names.join(', ')}`
   const asked =
     name === undefined
       ? 'is not set, and no class is the default'
@@ -122,7 +122,7 @@ export function notOffered(
 
 const VIEW = 'host'
 
-/** Whether a tenant's class shows one of the host. */
+/** Whether a tenant's object mirrors a host object. */
 export const isView = ({ metadata }: KubeObject): boolean => metadata.annotations?.[annotations.view] === VIEW
 
 export class Classes {
@@ -140,12 +140,12 @@ export class Classes {
     for (const kind of this.#asked()) await this.#informers[kind].ready()
   }
 
-  /** Looks again whether the host has such classes. */
+  /** Checks again which class kinds the host serves. */
   async look(): Promise<void> {
     for (const kind of this.#asked()) await this.#informers[kind].look()
   }
 
-  /** Kinds of which anything is offered; the host is asked for no others. */
+  /** The kinds of which a class may be offered. The other kinds are not watched. */
   #asked(): readonly ClassKind[] {
     const all: Readonly<Record<ClassKind, Kind>> = KINDS
     return CLASS_KINDS.filter((kind) => all[kind].byWalls === true || all[kind].offered(this.#rules).length > 0)
@@ -178,7 +178,7 @@ export class Classes {
       .filter((host) => matches(patterns, host.metadata.name!) && (fits?.(host, rules) ?? true))
   }
 
-  /** What pods take beside their containers, by runtime class. */
+  /** The pod overhead of each RuntimeClass. */
   get overheads(): Readonly<Record<string, StringMap>> {
     const classes = this.#informers.RuntimeClass.list()
     return Object.fromEntries(
@@ -186,13 +186,13 @@ export class Classes {
     )
   }
 
-  /** Calls back when the host's classes change. Returns the way to stop. */
+  /** Calls `handler` when a host class changes. Returns a function that unsubscribes. */
   onChange(handler: () => void): () => void {
     const stops = CLASS_KINDS.map((kind) => this.#informers[kind].onEvent(handler))
     return () => stops.forEach((stop) => stop())
   }
 
-  /** Makes a tenant's views what the host offers. */
+  /** Reconciles a tenant's mirrored classes with the offered classes. */
   async sync(client: Client, classes: Readonly<Record<ClassKind, Informer>>, rules: HostRules): Promise<void> {
     for (const kind of CLASS_KINDS) await this.#syncKind(client, kind, classes[kind].list(), rules)
   }
@@ -212,7 +212,7 @@ export class Classes {
         // Other annotations are the tenant's.
         classAnnotations(kind).every((key) => view.metadata.annotations![key] === object.metadata.annotations![key])
       if (same) continue
-      // A class does not change its controller.
+      // Most fields of a class are immutable, so the class is recreated.
       await client.delete(resource, name, { preconditions: { uid: object.metadata.uid! } }).catch(ignoreGone)
       known.delete(name)
     }

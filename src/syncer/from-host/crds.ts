@@ -1,6 +1,7 @@
 /**
- * Definitions that virtual clusters get from the host: those of the Gateway API where its operator offers classes or Gateways, of
- * volume snapshots where it has classes for them, and of custom resources that its operator has chosen. One that a tenant has made itself stays.
+ * Copies CRDs from the host into virtual clusters: the Gateway API if classes or Gateways are offered, the snapshot API
+ * if snapshot classes are offered, and the custom resources in the host rules. A CRD that the tenant created is left
+ * unchanged.
  */
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -23,7 +24,7 @@ import {
 /** Plurals of the kinds that tenants can use. */
 const DEFINED = ['gatewayclasses', 'gateways', 'httproutes', 'grpcroutes', 'tlsroutes', 'tcproutes', 'referencegrants']
 const SNAPSHOT_KINDS = [volumeSnapshots, volumeSnapshotClasses, volumeSnapshotContents]
-/** Milliseconds after which the host is asked again. */
+/** How long the host's CRDs are cached. */
 const FRESH = 60_000
 const VIEW = 'host'
 
@@ -31,7 +32,7 @@ export class Definitions {
   readonly #host: Client
   readonly #rules: HostRules
   readonly #steady: () => number
-  /** Whether tenants have snapshots of volumes. */
+  /** Whether tenants can use volume snapshots. */
   readonly #snapshots: () => boolean
   #known:
     | { readonly at: number; readonly snapshots: boolean; readonly found: Promise<readonly KubeObject[]> }
@@ -44,12 +45,12 @@ export class Definitions {
     this.#steady = steady
   }
 
-  /** Whether virtual clusters get any, now. */
+  /** Whether any CRD is currently copied to virtual clusters. */
   get given(): boolean {
     return givesDefinitions(this.#rules) || this.#snapshots()
   }
 
-  /** Makes a tenant's definitions what the host has. Answers whether one was made or changed. */
+  /** Reconciles a tenant's CRDs with the host's. Returns whether a CRD was created or updated. */
   async sync(tenant: Tenant): Promise<boolean> {
     const { client } = tenant
     let changed = false
@@ -70,7 +71,7 @@ export class Definitions {
     return changed
   }
 
-  /** Whether a virtual cluster has any use for a definition. */
+  /** Whether a CRD applies to a virtual cluster. */
   #isFor(tenant: Tenant, name: string): boolean {
     const { customResources, fromHost } = this.#rules
     const rule = Object.hasOwn(customResources, name) ? customResources[name] : undefined
@@ -106,7 +107,7 @@ export class Definitions {
   }
 }
 
-/** @param version the one that stays where versions differ in more than their names */
+/** @param version the only version that is kept if the CRD needs a conversion webhook */
 function copyOf({ metadata, spec }: KubeObject, version?: string): KubeObject {
   const notes: StringMap = { [annotations.view]: VIEW }
   for (const [key, value] of Object.entries(metadata.annotations ?? {}))
@@ -118,7 +119,7 @@ function copyOf({ metadata, spec }: KubeObject, version?: string): KubeObject {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
     metadata: { name: metadata.name!, annotations: notes },
-    // Conversion by a webhook would be one of the host's.
+    // `conversion` is omitted, because its webhook runs on the host.
     spec: { group, names, scope, versions },
   }
 }

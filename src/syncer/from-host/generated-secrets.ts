@@ -1,6 +1,6 @@
 /**
- * Secrets that a program of the host makes for a tenant's object: the tenant gets copies, which follow them. Both go with the
- * object.
+ * Copies the Secrets that a host controller generates for a tenant's object into the virtual cluster, and keeps the
+ * copies up to date. The Secret and its copy are garbage-collected with the object.
  */
 import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
@@ -17,7 +17,7 @@ import { labelKey } from '../translate/metadata.ts'
 import type { Session } from '../tenant/session.ts'
 
 const VIEW = 'host'
-/** On the host's Secret: for which object of the tenant it was made, as `kind/namespace/name`. */
+/** On the host's Secret: the tenant object that it was generated for, as `kind/namespace/name`. */
 const MADE = `${DOMAIN}/made-for`
 /** On the copy: the resourceVersion of the host's Secret. */
 export const SOURCE = `${DOMAIN}/source-version`
@@ -26,7 +26,7 @@ export const COPIED_KEYS_ANNOTATION = `${DOMAIN}/copied-keys`
 /** Keys that describe the host's Secret to the syncer or to kubectl. The second would expose the manifest on the host. */
 const HOST_ONLY_KEY = /^([^/]+\.)?tenantry\.dev\/|^kubectl\.kubernetes\.io\/last-applied-configuration$/
 
-/** One object of a tenant on both sides. */
+/** A tenant's object and its host object. */
 export interface Pair {
   readonly session: Session
   readonly kind: SyncedKind
@@ -34,7 +34,7 @@ export interface Pair {
   readonly twin: KubeObject
 }
 
-/** The tenant's object for which a program of the host has made a Secret; undefined: it is another one. */
+/** Returns the tenant object that a host Secret was generated for, or undefined for any other Secret. */
 export function madeFor({ metadata }: KubeObject) {
   const [kind, namespace, name] = metadata.annotations?.[MADE]?.split('/') ?? []
   return name === undefined ? undefined : { kind: kind as SyncedKind, namespace: namespace!, name }
@@ -60,7 +60,7 @@ export async function copyMade(host: Host, pair: Pair, made: readonly Made[], co
         session,
         object,
         'NotCarried',
-        `the host has made the Secret ${name}, but there is one of yours: delete it to get the other`,
+        `the Secret ${name} that the host generated is not copied, because a Secret with that name already exists: delete the existing Secret to get the copy`,
       )
       continue
     }
@@ -114,10 +114,10 @@ function removeCopied({ metadata }: KubeObject, section: 'labels' | 'annotations
   }
 }
 
-/** From now on it is among the objects that the syncer watches. */
+/** Labels a generated Secret so that the syncer's informer receives its changes. */
 function adopt(host: Host, { session, kind, object }: Pair, secret: KubeObject, owner: OwnerReference) {
   const { name, namespace, uid } = object.metadata
-  // No Kubernetes name has a space: this identity is no tenant object's.
+  // No Kubernetes name contains a space, so no tenant object has this identity.
   const source = { metadata: { name: `made ${secret.metadata.name!}`, namespace: namespace!, uid: uid! } }
   const own = marks(source, session.tenant)
   const ownerReferences = (secret.metadata.ownerReferences ?? []).length === 0 ? { ownerReferences: [owner] } : {}

@@ -1,6 +1,6 @@
 /**
- * Objects of the host that its operator shows in virtual clusters. Admission rejects changes to the mirrored parts
- * (apiserver/admission/mirrored). An object of the tenant's own under the same name stays.
+ * Mirrors the host objects that the `fromHost` rules select into virtual clusters. Admission rejects changes to the
+ * mirrored parts (apiserver/admission/mirrored). A tenant's own object with the same name is left unchanged.
  */
 import type { Client, Informer, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -44,18 +44,18 @@ export class Shown {
     await Promise.all(this.#entries.map(({ informer }) => informer.ready()))
   }
 
-  /** Looks again which kinds the host has. */
+  /** Checks again which kinds the host serves. */
   async look(): Promise<void> {
     for (const { informer } of this.#entries) if (informer instanceof OptionalInformer) await informer.look()
   }
 
-  /** Calls back when something else is to be shown. Returns the way to stop. */
+  /** Calls `handler` when a selected host object changes. Returns a function that unsubscribes. */
   onChange(handler: () => void): () => void {
     const stops = this.#entries.map(({ informer }) => informer.onEvent(handler))
     return () => stops.forEach((stop) => stop())
   }
 
-  /** Makes what a virtual cluster shows what the host has. */
+  /** Reconciles a virtual cluster's mirrored objects with the host's. */
   async sync(tenant: Tenant, hasNamespace: (name: string) => boolean): Promise<void> {
     const { client } = tenant
     for (const entries of Map.groupBy(this.#entries, ({ rule }) => rule.resource).values()) {
@@ -73,7 +73,7 @@ export class Shown {
   }
 }
 
-/** @param idle whether nothing is to be shown: the virtual cluster may not have the kind then */
+/** @param idle whether there is nothing to mirror, in which case the virtual cluster need not serve the kind */
 async function shownIn(client: Client, resource: Resource, idle: boolean): Promise<readonly KubeObject[]> {
   try {
     return (await client.list(resource, { labelSelector: `${LABEL}=${SHOWN}` })).items
@@ -96,7 +96,7 @@ function viewsOf({ rule, resource, informer }: Entry): KubeObject[] {
   return (
     informer
       .list(namespace)
-      // Every cluster has these of its own.
+      // Every cluster has its own root CA and service account tokens.
       .filter(({ metadata, type }) => metadata.name !== ROOT_CA && type !== 'kubernetes.io/service-account-token')
       .map(({ metadata, ...body }) => ({
         ...body,
@@ -140,7 +140,7 @@ async function show(
     const body = { metadata: { uid: now.metadata.uid }, status: change }
     await client.patch(resource, view.metadata.name!, { type: 'merge', body }, { ...where, subresource: 'status' })
   } catch (error) {
-    // What cannot be changed is made anew.
+    // An immutable field has changed, so the object is recreated.
     if (isReason(error, 'Invalid') && there !== undefined) {
       await remove(client, resource, there)
       return show(client, resource, view, undefined)
@@ -149,7 +149,7 @@ async function show(
   }
 }
 
-/** All that is shown of an object, its labels included. */
+/** Returns the mirrored fields of an object, including its labels. */
 function bodyOf({ metadata, ...object }: KubeObject): Record<string, unknown> {
   const body = Object.entries(object).filter(([field]) => !['apiVersion', 'kind', 'status'].includes(field))
   return { ...Object.fromEntries(body), labels: metadata.labels }

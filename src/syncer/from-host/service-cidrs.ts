@@ -1,4 +1,4 @@
-/** What a tenant sees of the host's ranges of cluster IPs: ServiceCIDRs. Others that it makes itself stay, without effect. */
+/** Mirrors the host's cluster IP ranges as ServiceCIDRs. Other ServiceCIDRs of the tenant stay, but have no effect. */
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
@@ -7,11 +7,11 @@ import { isReason } from '../../machinery/status.ts'
 import { annotations } from '../identity.ts'
 import type { Cidrs } from './service-ranges.ts'
 
-/** Every cluster has one of this name. */
+/** The name of the default ServiceCIDR, which every cluster has. */
 const DEFAULT = 'kubernetes'
 const VIEW = 'host'
 
-/** Makes the tenant's views what the host has. */
+/** Reconciles a tenant's mirrored ServiceCIDRs with the host's ranges. */
 export async function syncRanges(client: Client, ranges: readonly Cidrs[]): Promise<void> {
   const { items } = await client.list(resources.servicecidrs)
   const known = new Map(items.map((object) => [object.metadata.name!, object]))
@@ -20,7 +20,7 @@ export async function syncRanges(client: Client, ranges: readonly Cidrs[]): Prom
     const shown = wanted.get(name)
     if (shown === undefined ? !isView(object) : equalJson(object['spec'].cidrs, shown)) continue
     if (name !== DEFAULT && !isView(object)) continue
-    // A ServiceCIDR does not change.
+    // The ranges of a ServiceCIDR are immutable, so it is recreated.
     await client.delete(resources.servicecidrs, name, { preconditions: { uid: object.metadata.uid! } })
     known.delete(name)
   }
@@ -43,7 +43,7 @@ async function show(client: Client, name: string, cidrs: Cidrs): Promise<void> {
       status: 'True',
       lastTransitionTime: metadata.creationTimestamp,
       reason: '',
-      message: 'the host cluster gives addresses of it',
+      message: 'the host cluster allocates cluster IPs from this range',
     }
     const body = { metadata: { uid: metadata.uid }, status: { conditions: [ready] } }
     await client.patch(resources.servicecidrs, name, { type: 'merge', body }, { subresource: 'status' })

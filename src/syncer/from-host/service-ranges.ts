@@ -1,9 +1,9 @@
 /**
- * The ranges from which the host gives cluster IPs. Found out once for all virtual clusters and followed: by the host's
- * ServiceCIDRs where it serves and allows them, else by asking for an impossible address without effect, because the refusal
- * names a range.
+ * Discovers and tracks the host's cluster IP ranges, once for all virtual clusters. If the host serves ServiceCIDRs and
+ * the manager may list them, they are watched. Otherwise a dry run requests an invalid address, and the error names a
+ * range.
  *
- * Tenants see them as ServiceCIDRs. Node ports need no range: the host gives them.
+ * Tenants see the ranges as ServiceCIDRs. The node port range is not needed, because the host allocates node ports.
  */
 import type { Client, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -15,13 +15,13 @@ import { StatusError } from '../../machinery/status.ts'
 export type Cidrs = readonly string[]
 
 const RESOURCES: readonly Resource[] = [resources.servicecidrs, { ...resources.servicecidrs, version: 'v1beta1' }]
-/** The name of the one that the host was started with. */
+/** The name of the ServiceCIDR that the host was started with. */
 const DEFAULT = 'kubernetes'
 
-/** Addresses that no range has. */
+/** Addresses that are in no Service range. */
 const IMPOSSIBLE = { IPv4: '127.0.0.1', IPv6: '::1' } as const
 const NAMED = /The range of valid IPs is ([0-9a-fA-F.:]+\/\d+)/
-/** Refusals that name nothing new before there is taken to be nothing more: each names any of the host's ranges. */
+/** Each error names an arbitrary one of the host's ranges. Probing stops after this many errors without a new range. */
 const REPEATS = 4
 
 export class Ranges {
@@ -36,12 +36,12 @@ export class Ranges {
     this.#onChange = onChange
   }
 
-  /** The default ones first; empty when the host tells nobody. */
+  /** The default ranges come first. Empty if the host does not reveal its ranges. */
   get known(): readonly Cidrs[] {
     return this.#known
   }
 
-  /** Resolves when they are known, or cannot be. @throws Error when the host does not answer */
+  /** Resolves when discovery has finished, with or without a result. @throws Error if the host is unavailable */
   async start(): Promise<void> {
     for (const resource of this.#host.namespaces === undefined ? RESOURCES : []) {
       if (!(await this.#serves(resource))) continue
@@ -58,7 +58,7 @@ export class Ranges {
     this.#stop?.()
   }
 
-  /** The host has given an address: one of an unknown range says that there is a new one. */
+  /** Notes an address that the host has allocated. An address outside the known ranges starts a new probe. */
   gave(ip: string): void {
     if (this.#stop !== undefined || this.#known.flat().some((range) => isInRange(ip, range))) return
     this.#asking ??= this.#ask().finally(() => (this.#asking = undefined))
@@ -84,7 +84,7 @@ export class Ranges {
     this.#set(Array.from({ length: count }, (_, i) => order.flatMap((family) => found[family].slice(i, i + 1))))
   }
 
-  /** The ranges of a family that refusals name. */
+  /** Returns the ranges of an IP family that the host's errors name. */
   async #named(family: keyof typeof IMPOSSIBLE): Promise<readonly string[]> {
     const found = new Set<string>()
     for (let same = 0; same < REPEATS; same++) {
@@ -102,7 +102,7 @@ export class Ranges {
     return typeof made === 'string' ? undefined : made['spec'].ipFamilies?.[0]
   }
 
-  /** What a Service would become, or why it would not. */
+  /** Creates a Service as a dry run. Returns the Service, or the message of the host's rejection. */
   async #try(spec: object): Promise<KubeObject | string> {
     const namespace = this.#host.namespaces?.[0] ?? 'default'
     const metadata = { generateName: 'tenantry-range-', namespace }
@@ -122,7 +122,7 @@ export class Ranges {
   }
 }
 
-/** Of ServiceCIDRs that give addresses: the default one first, the others by age and name. */
+/** Returns the ranges of the active ServiceCIDRs: the default first, then by age and name. */
 function fromObjects(objects: readonly KubeObject[]): readonly Cidrs[] {
   const rank = ({ metadata }: KubeObject): string =>
     metadata.name === DEFAULT ? '' : `${metadata.creationTimestamp ?? ''}/${metadata.name!}`
@@ -132,7 +132,7 @@ function fromObjects(objects: readonly KubeObject[]): readonly Cidrs[] {
     .map((object) => object['spec'].cidrs as Cidrs)
 }
 
-/** One that nobody has looked at yet counts, as upstream has it. */
+/** As in Kubernetes, a ServiceCIDR without a Ready condition counts as ready. */
 function isReady({ status }: KubeObject): boolean {
   const conditions: readonly { type: string; status: string }[] =
     (status as KubeObject | undefined)?.['conditions'] ?? []

@@ -14,7 +14,7 @@ const data = fc.option(
   { nil: undefined },
 )
 
-test('the change makes the host’s data the tenant’s, and then there is none', () => {
+test("change patches the host's data to the tenant's and converges", () => {
   fc.assert(
     fc.property(data, data, (from, to) => {
       const host = object({ data: from })
@@ -28,7 +28,7 @@ test('the change makes the host’s data the tenant’s, and then there is none'
   )
 })
 
-test('only changed keys are written', () => {
+test('change writes only the changed keys', () => {
   const change = configMaps.change(
     object({ data: { a: '1', b: '2' } }),
     object({ data: { a: '1', b: '1', c: '1' }, binaryData: { x: '' } }),
@@ -39,6 +39,6 @@ test('only changed keys are written', () => {
   })
 })
 
-test('a Secret’s type is never changed', () => {
+test('change never patches the type of a Secret', () => {
   assert.equal(secrets.change(object({ type: 'Opaque', data: {} }), object({ type: 'other', data: {} })), undefined)
 })

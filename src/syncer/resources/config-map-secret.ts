@@ -1,4 +1,4 @@
-/** ConfigMaps and Secrets that pods refer to: data down. */
+/** Syncs the data of the ConfigMaps and Secrets that synced objects refer to. */
 import { resources } from '../../client/resources.ts'
 import type { Resource } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -20,7 +20,7 @@ function dataKind(kind: 'ConfigMap' | 'Secret', resource: Resource, fields: read
         },
       }
       for (const field of fields) if (object[field] !== undefined) desired[field] = object[field]
-      // The host must not take a tenant's token Secret for one of its own service accounts.
+      // The host must not treat a tenant's token Secret as the token of a host ServiceAccount.
       if (kind === 'Secret')
         desired['type'] =
           object['type'] === 'kubernetes.io/service-account-token' ? 'Opaque' : (object['type'] ?? 'Opaque')
@@ -37,7 +37,7 @@ function dataKind(kind: 'ConfigMap' | 'Secret', resource: Resource, fields: read
   }
 }
 
-/** A merge patch from `actual` to `desired` of a flat map (or a plain value). */
+/** Returns the merge patch from `actual` to `desired` for a flat map or a scalar. */
 function keysChange(desired: unknown, actual: unknown): unknown {
   if (equalJson(desired, actual)) return undefined
   if (typeof desired !== 'object' || desired === null || typeof actual !== 'object' || actual === null)

@@ -31,7 +31,7 @@ const carried = (spec: object): KubeObject['spec'] => {
   return 'object' in answer ? answer.object['spec'] : answer
 }
 
-test('names that the rule knows are translated, all else stays', () => {
+test('toHost translates the references in the rule and copies all other fields', () => {
   const spec = {
     hosts: ['a'],
     secretName: 'tls',
@@ -53,30 +53,30 @@ test('names that the rule knows are translated, all else stays', () => {
   assert.deepEqual(certificates.uses!(certificate(spec), view), ['Secret/shop/k1', 'Secret/other/k2'])
 })
 
-test('what has no namespace cannot name what has one without saying in which', () => {
+test('toHost rejects a cluster-scoped object whose reference lacks a namespace', () => {
   const rules = {
     'stores.example.com': { kind: 'Store', version: 'v1', scope: 'Cluster', reads: { 'spec.name': 'Secret' } },
   } as const
   const stores = kindsOf({ customResources: rules }).of('stores.example.com' as SyncedKind)
   const store = { metadata: { name: 's', uid: 'u', resourceVersion: '1' }, spec: { name: 'k' } }
   assert.deepEqual(stores.toHost(store, tenantView({ rules: { customResources: rules } })), {
-    absent: 'spec.name k is a Secret without a namespace: say in which it is',
+    absent: 'spec.name k is a Secret without a namespace: set the namespace in the reference',
   })
   assert.deepEqual(stores.uses!(store, view), [])
 })
 
-test('objects of the host are named only where they are shared', () => {
+test('toHost allows references to host objects only if the rule shares them', () => {
   const issuerRef = (name: string, kind = 'ClusterIssuer') => ({ issuerRef: { name, kind } })
   assert.deepEqual(carried(issuerRef('letsencrypt-prod')), issuerRef('letsencrypt-prod'))
   assert.deepEqual(carried(issuerRef('corporate')), {
-    absent: "spec.issuerRef.name corporate is no ClusterIssuer that the host's operator shares",
+    absent: "spec.issuerRef.name corporate is not a ClusterIssuer that the host administrator shares: refer to a shared object, or to a kind that is synced",
   })
   const key = (name: string, namespace: string) => ({ keys: [{ ref: { name, namespace } }] })
   assert.deepEqual(carried(key('root', 'platform')), key('root', 'platform'))
   assert.notDeepEqual(carried(key('letsencrypt', 'another-tenant')), key('letsencrypt', 'another-tenant'))
 })
 
-test('a kind can be for some virtual clusters only', () => {
+test('a rule can offer a kind to selected virtual clusters only', () => {
   const only = (virtualClusters: string[]) => {
     const rules = { customResources: { 'issuers.example.com': { kind: 'Issuer', version: 'v1', virtualClusters } } }
     return kindsOf(rules)
@@ -85,17 +85,17 @@ test('a kind can be for some virtual clusters only', () => {
   }
   assert.ok('object' in only(['team/*']))
   assert.deepEqual(only(['team/other']), {
-    absent: "the host's operator does not offer Issuer of example.com to this virtual cluster",
+    absent: "the host administrator does not offer Issuer of example.com to this virtual cluster",
   })
 })
 
-test('events find the kind by its group', () => {
+test("the kind of an event's object is resolved by its API group", () => {
   assert.equal(kinds.named({ apiVersion: 'example.com/v1', kind: 'Certificate' }), 'certificates.example.com')
   assert.equal(kinds.named({ apiVersion: 'other.com/v1', kind: 'Certificate' }), undefined)
   assert.equal(kinds.named({ apiVersion: 'v1', kind: 'Pod' }), 'Pod')
 })
 
-test('rules that somebody wrote are checked', () => {
+test('custom resource rules are validated', () => {
   assert.ok(checkRules({ customResources, fromHost: [{ resource: 'configmaps', namespace: 'platform' }] }))
   const one = (rule: object) => ({ customResources: { 'a.example.com': { kind: 'A', version: 'v1', ...rule } } })
   for (const [wrong, why] of [

@@ -1,10 +1,10 @@
 /**
- * Custom resources that the host's operator has tenants use: its program works on them once for all. Names of other objects are
- * translated where the rule says that there are some; all else reaches the host as it is written.
+ * Syncs the custom resources that the host administrator offers, so that one controller on the host serves all tenants.
+ * References to other objects are translated at the paths that the rule lists. All other fields are copied unchanged.
  *
- * A kind that the operator has chosen is a descriptor like any other, made of its rule (`kindsOf`). Secrets that the
- * host's program makes have names of their own there, and are copied when the status changes (`syncer/from-host/generated-secrets.ts`). From then on
- * they have the syncer's labels, by which it hears of their changes: no watch on all of the host's Secrets is needed.
+ * Each rule yields an ordinary descriptor (see ./registry.ts). Secrets that the host controller generates get their own
+ * host names and are copied to the tenant when the status changes (../from-host/generated-secrets.ts). The syncer then
+ * labels them and receives their changes through its label selector, so it does not watch all Secrets of the host.
  */
 import { copyJson } from '../../apiserver/registry/json.ts'
 import { equalJson } from '../../machinery/equality.ts'
@@ -19,13 +19,13 @@ import { tenantText } from './event.ts'
 
 type Json = Record<string, unknown>
 
-/** Where an object names another one. */
+/** A field that refers to another object by name. */
 interface Reference {
-  /** The object that has the name. */
+  /** The JSON object that contains the field. */
   readonly holder: Json
   readonly field: string
   readonly path: string
-  /** What is named: `Secret`, `ConfigMap`, `Service`, or a definition. */
+  /** The kind referred to: `Secret`, `ConfigMap`, `Service`, or the name of a CRD. */
   readonly target: string
   readonly namespace: string
   readonly name: string
@@ -39,7 +39,7 @@ export const isOffered = (
   { namespace, name }: Pick<Tenant, 'namespace' | 'name'>,
 ): boolean => virtualClusters === undefined || matches(virtualClusters, `${namespace}/${name}`)
 
-/** @param definition `certificates.cert-manager.io` */
+/** @param definition the name of the CRD, such as `certificates.cert-manager.io` */
 export function customKind(definition: string, rule: CustomRule): Descriptor {
   const dot = definition.indexOf('.')
   const { kind, version, scope, reads = {}, makes = {}, shared = [] } = rule
@@ -53,7 +53,7 @@ export function customKind(definition: string, rule: CustomRule): Descriptor {
     kind,
     resource: { group, version, resource, kind, namespaced: scope !== 'Cluster' },
 
-    // What shows one of the host is there already.
+    // A mirrored object already exists on the host.
     wanted: (object) => !isShown(object),
 
     uses: (object) =>
@@ -65,7 +65,7 @@ export function customKind(definition: string, rule: CustomRule): Descriptor {
 
     toHost(object, view): Translation {
       if (!isOffered(rule, view.tenant))
-        return { absent: `the host's operator does not offer ${kind} of ${group} to this virtual cluster` }
+        return { absent: `the host administrator does not offer ${kind} of ${group} to this virtual cluster` }
       const { placement } = view.tenant
       const { namespace = '' } = object.metadata
       const body = copyJson(Object.fromEntries(Object.entries(object).filter(([key]) => !METADATA.has(key))))
@@ -84,12 +84,12 @@ export function customKind(definition: string, rule: CustomRule): Descriptor {
         const { holder, field, name, path } = reference
         const named = holder['kind']
         const target = targetOf(reference, view.rules.customResources)
-        // Another kind under the same name may be the host's own.
+        // The same name with another kind could refer to an object of the host.
         if (target === undefined)
-          return { absent: `${path} ${name} is no ${String(named)} that the host's operator shares` }
+          return { absent: `${path} ${name} is not a ${String(named)} that the host administrator shares: refer to a shared object, or to a kind that is synced` }
         const of = view.rules.customResources[target]?.scope === 'Cluster' ? '' : reference.namespace
         if (of === '' && !target.includes('.'))
-          return { absent: `${path} ${name} is a ${target} without a namespace: say in which it is` }
+          return { absent: `${path} ${name} is a ${target} without a namespace: set the namespace in the reference` }
         holder[field] = hostNameOf(view, target, of, name)
         if (holder['namespace'] !== undefined) holder['namespace'] = placement.namespace(of)
       }
@@ -102,7 +102,7 @@ export function customKind(definition: string, rule: CustomRule): Descriptor {
 
     parts: (desired) => ({ body: Object.fromEntries(Object.entries(desired).filter(([key]) => !METADATA.has(key))) }),
 
-    // What the host's webhooks and programs have added stays until the tenant changes something.
+    // Additions by the host's webhooks and controllers stay until the tenant changes the body.
     change(desired, host, touched) {
       if (touched?.('body') === false) return undefined
       const body: Json = {}
@@ -126,7 +126,10 @@ export function customKind(definition: string, rule: CustomRule): Descriptor {
   }
 }
 
-/** What is meant where a kind stands beside the name: one of the same group that is offered, too; undefined: none is. */
+/**
+ * Returns the kind that a reference targets. A sibling `kind` field selects another offered CRD of the same group.
+ * Returns undefined if that kind is not offered.
+ */
 function targetOf({ target, holder }: Reference, rules: CustomRules): string | undefined {
   const { kind } = holder
   if (!target.includes('.') || typeof kind !== 'string' || rules[target]?.kind === kind) return target
@@ -140,7 +143,7 @@ function hostNameOf(view: TenantView, target: string, namespace: string, name: s
   return target.includes('.') ? placement.name(namespace, name) : placement.sealed(namespace, name)
 }
 
-/** Lists on the way are gone through. A namespace beside a name counts. */
+/** Finds the references at the given paths, descending into lists. A sibling `namespace` field sets the namespace. */
 function referencesIn(object: KubeObject, paths: Readonly<Record<string, string>>): Reference[] {
   const out: Reference[] = []
   for (const [path, target] of Object.entries(paths)) {

@@ -1,6 +1,7 @@
 /**
- * Disruption budgets: drains and autoscalers of the host keep to them. The host's pods have no controllers there whose scale
- * a percentage could be of, so that the host gets the number that the tenant's cluster has worked out.
+ * Syncs PodDisruptionBudgets, so that node drains and autoscalers on the host respect them. Host pods have no
+ * controller whose scale a percentage could refer to, so the host gets the absolute number that the virtual cluster has
+ * computed.
  */
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -9,7 +10,7 @@ import { mergeDiff } from '../translate/merge-patch.ts'
 import { labels } from '../identity.ts'
 import { hostSelector } from '../translate/metadata.ts'
 
-/** More pods than there can be: no disruption is allowed. */
+/** A `minAvailable` above any possible number of pods, which allows no disruption. */
 const ALL = 2 ** 31 - 1
 
 export const budgets: Descriptor = {
@@ -29,7 +30,7 @@ export const budgets: Descriptor = {
         metadata: { name: placement.name(namespace, budget.metadata.name!), namespace: placement.namespace(namespace) },
         spec: {
           minAvailable: fails(budget) ? ALL : budget['status'].desiredHealthy,
-          // An empty selector means the tenant's pods, whoever else has some there.
+          // Even an empty selector must match only this tenant's pods.
           selector: {
             ...own,
             matchLabels: { ...own.matchLabels, ...placement.labels(namespace), [labels.cluster]: uid },
@@ -46,13 +47,13 @@ export const budgets: Descriptor = {
   },
 }
 
-/** Whether a budget holds for any pod, as far as the tenant's cluster has worked it out. */
+/** Whether a budget covers any pod, according to the status that the virtual cluster has computed. */
 export function isInForce(budget: KubeObject): boolean {
   const { observedGeneration, expectedPods } = budget['status'] ?? {}
   return observedGeneration !== undefined && (expectedPods > 0 || fails(budget))
 }
 
-/** Nobody knows how many pods there should be: upstream allows no disruption then. */
+/** Whether the expected number of pods could not be computed. Kubernetes allows no disruption in that case. */
 function fails(budget: KubeObject): boolean {
   const conditions: readonly KubeObject[] = budget['status']?.conditions ?? []
   return conditions.some((c) => c['type'] === 'DisruptionAllowed' && c['reason'] === 'SyncFailed')

@@ -23,7 +23,7 @@ fieldsSuite({
   },
 })
 
-test('those that the host makes itself, or that belong to nothing, are not for it', () => {
+test('slices that are controller-managed or have no Service are not synced', () => {
   const wanted = endpointSlices.wanted!
   assert.equal(wanted(slice()), true)
   const mirrored = { 'endpointslice.kubernetes.io/managed-by': 'endpointslicemirroring-controller.k8s.io' }
@@ -35,20 +35,20 @@ test('those that the host makes itself, or that belong to nothing, are not for i
   assert.equal(wanted(slice({}, { 'kubernetes.io/service-name': '' })), false)
 })
 
-test('without its Service on the host nothing is there: another’s could have the name', () => {
+test('a slice is not synced until its Service is on the host', () => {
   assert.deepEqual(endpointSlices.toHost(slice(), tenantView({ missing: ['shop/db'] })), { absent: undefined })
 })
 
-test('endpoints that may not be where they are stay behind, each reason told once', () => {
+test('endpoints with forbidden addresses are dropped, with one warning per reason', () => {
   const at = (...addresses: string[]) => ({ addresses })
   const endpoints = [at('192.0.2.1'), at('192.0.2.66'), at('192.0.2.2', '192.0.2.67'), at('192.0.2.3')]
   const view = tenantView({ refused: ['192.0.2.66', '192.0.2.67'] })
   const made = endpointSlices.toHost(slice({ endpoints }), view) as { object: KubeObject; told: string[] }
   assert.deepEqual(made.object['endpoints'], [at('192.0.2.1'), at('192.0.2.3')])
-  assert.deepEqual(made.told, ['endpoints[1] (192.0.2.66) is not carried to the host: it is refused; 1 more like it'])
+  assert.deepEqual(made.told, ['endpoints[1] (192.0.2.66) is not synced to the host: it is refused; 1 more for the same reason'])
 })
 
-test('a change writes what differs', () => {
+test('change writes only the fields that differ', () => {
   const { object } = endpointSlices.toHost(slice({ ports: [{ port: 5432 }] }), tenantView()) as { object: KubeObject }
   assert.equal(endpointSlices.change(object, object), undefined)
   const { ports, ...rest } = object

@@ -1,6 +1,6 @@
 /**
- * EndpointSlices that tenants write themselves, and those that come of Endpoints that they write. Those of Services with a
- * selector the host makes by itself.
+ * Syncs the EndpointSlices that tenants create, directly or through Endpoints. The host creates the slices of Services
+ * with a selector itself.
  */
 import { resources } from '../../client/resources.ts'
 import { MANAGED_BY, MANAGER as SELECTING, SERVICE_NAME } from '../../controllers/endpoints/slices.ts'
@@ -10,14 +10,14 @@ import type { Descriptor, Translation } from '../types.ts'
 import { servicesLabel } from './pod/node-agent.ts'
 import type { Fields } from '../policy/fields.ts'
 
-/** Who keeps them on the host: its own controllers leave others' alone. */
+/** The value of the managed-by label on the host. The host's controllers ignore the slices of other managers. */
 const KEEPER = 'tenantry'
 
 export const ENDPOINT_SLICE_FIELDS = {
   EndpointSlice: { carried: 'addressType endpoints ports', served: 'kind apiVersion metadata' },
   Endpoint: {
     carried: 'addresses conditions hostname nodeName zone hints deprecatedTopology',
-    // One of the tenant's own objects.
+    // The field refers to an object in the virtual cluster.
     served: 'targetRef',
   },
   EndpointConditions: { carried: 'ready serving terminating' },
@@ -40,7 +40,7 @@ export function serviceOf({ metadata }: KubeObject): string | undefined {
   return name === undefined || name === '' ? undefined : `${metadata.namespace!}/${name}`
 }
 
-/** The addresses of a slice that somebody wrote. */
+/** Returns the addresses of a slice that is synced, and none for a slice of a Service with a selector. */
 export function writtenAddresses(slice: KubeObject): readonly string[] {
   return endpointSlices.wanted!(slice) ? endpointsOf(slice).flatMap(({ addresses }) => addresses) : []
 }
@@ -48,7 +48,7 @@ export function writtenAddresses(slice: KubeObject): readonly string[] {
 export const endpointSlices: Descriptor = {
   kind: 'EndpointSlice',
   resource: resources.endpointslices,
-  // The host's own slices have the labels of their Services, ours among them.
+  // The host's own slices inherit the labels of their Service, including the syncer's labels.
   selector: `${MANAGED_BY}=${KEEPER}`,
 
   wanted(slice) {
@@ -66,12 +66,12 @@ export const endpointSlices: Descriptor = {
     const { placement } = view.tenant
     const namespace = slice.metadata.namespace!
     const service = view.hostName('Service', namespace, slice.metadata.labels![SERVICE_NAME]!)
-    // Another's Service there could have the name.
+    // Until the Service is synced, a foreign Service on the host could have its name.
     if (service === undefined) return { absent: undefined }
     if (slice['addressType'] === 'FQDN')
-      return { absent: 'addressType FQDN: only IP addresses are carried to the host' }
+      return { absent: 'addressType FQDN: only IP addresses are synced to the host; use IPv4 or IPv6' }
     const endpoints: Record<string, unknown>[] = []
-    /** By reason: the first one, and how many more. */
+    /** Rejected endpoints by reason: the first endpoint, and the number of further ones. */
     const refused = new Map<string, { readonly first: string; more: number }>()
     for (const [i, endpoint] of endpointsOf(slice).entries()) {
       const address = endpoint.addresses.find((one) => view.addressRefusal(one) !== undefined)
@@ -100,7 +100,7 @@ export const endpointSlices: Descriptor = {
       },
       told: [...refused].map(
         ([why, { first, more }]) =>
-          `${first} is not carried to the host: ${why}${more === 0 ? '' : `; ${more} more like it`}`,
+          `${first} is not synced to the host: ${why}${more === 0 ? '' : `; ${more} more for the same reason`}`,
       ),
     }
   },

@@ -27,7 +27,7 @@ for (const mode of ['namespaces', 'single'] as const) {
   }
   const { name, namespace } = host.metadata
 
-  test(`${mode}: an event speaks of the tenant's object`, () => {
+  test(`${mode}: toTenantEvent refers to the tenant's object`, () => {
     const got = toTenantEvent(event(host, `pod ${namespace}/${name} and ${name} of a team`), host, pod, tenant)
     assert.deepEqual(got, {
       apiVersion: 'v1',
@@ -51,7 +51,7 @@ for (const mode of ['namespaces', 'single'] as const) {
   })
 }
 
-test('a name with signs that replacing knows stays as it is', () => {
+test('a name with special replacement characters is kept unchanged', () => {
   const { tenant } = tenantView()
   const host: KubeObject = { metadata: { name: 'web', namespace: tenant.placement.namespace('shop'), uid: 'h' } }
   const pod = tenantPod()
@@ -59,7 +59,7 @@ test('a name with signs that replacing knows stays as it is', () => {
 })
 
 for (const mode of ['namespaces', 'single'] as const)
-  test(`${mode}: a message names what the pod refers to as the tenant does`, () => {
+  test(`${mode}: messages use the tenant's names for the objects that a pod refers to`, () => {
     const { tenant } = tenantView({ mode })
     const { placement } = tenant
     const host: KubeObject = {

@@ -1,10 +1,10 @@
-/** Events of the host about a tenant's objects, in the tenant's terms. */
+/** Translates host events about a tenant's objects to the tenant's names. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Tenant } from '../types.ts'
 
 /**
- * The tenant's event for a host event about `host`, which is the host object of `object`. The name is the host event's,
- * so that a repeated event updates its twin.
+ * Translates an event about `host`, the host object of `object`. The name derives from the host event's name, so a
+ * repeated event updates its earlier copy.
  */
 export function toTenantEvent(event: KubeObject, host: KubeObject, object: KubeObject, tenant: Tenant): KubeObject {
   const { namespace } = object.metadata
@@ -13,7 +13,7 @@ export function toTenantEvent(event: KubeObject, host: KubeObject, object: KubeO
     kind: 'Event',
     metadata: {
       name: event.metadata.name!.replace(host.metadata.name!, object.metadata.name!),
-      // Of what has no namespace it is told in this one.
+      // Events about cluster-scoped objects are stored in the default namespace.
       namespace: namespace ?? 'default',
     },
     involvedObject: {
@@ -43,21 +43,23 @@ export function toTenantEvent(event: KubeObject, host: KubeObject, object: KubeO
   return out
 }
 
-/** What may be a name that only the syncer makes. */
+/** Matches text that may be a sealed name (../translate/placement.ts). */
 const SEALED = /[a-z0-9][-a-z0-9.]*-[0-9a-f]{10}(?![-a-z0-9])/g
 
-/** Host names in a message become the tenant's: known strings, longest first, then names of what the object refers to. */
+/**
+ * Replaces host names in a message with the tenant's: first the object's own, longest first, then those it refers to.
+ */
 export function tenantText(text: string, host: KubeObject, object: KubeObject, tenant: Tenant): string {
   const { placement } = tenant
   const { namespace = '' } = object.metadata
   const hostNamespace = placement.namespace(namespace)
   const named = text
-    // Provisioners call volumes and snapshots by the uid of what asks for them.
+    // Provisioners name volumes and snapshot contents after the uid of the claim or snapshot.
     .replaceAll(`pvc-${host.metadata.uid}`, `pvc-${object.metadata.uid}`)
     .replaceAll(`snapcontent-${host.metadata.uid}`, `snapcontent-${object.metadata.uid}`)
     .replaceAll(`${hostNamespace}/${host.metadata.name!}`, `${namespace}/${object.metadata.name!}`)
     .replaceAll(host.metadata.name!, object.metadata.name!)
     .replace(SEALED, (name) => placement.unsealed(namespace, name) ?? name)
-  // A shared namespace's name may be any word of the text; one of a tenant's own is no word at all.
+  // The name of a shared namespace may be an ordinary word of the message. A generated name cannot be one.
   return placement.mode === 'single' || namespace === '' ? named : named.replaceAll(hostNamespace, namespace)
 }

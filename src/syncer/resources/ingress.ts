@@ -1,8 +1,8 @@
 /**
- * Ingresses of classes that the host offers: rules down, load balancer up.
+ * Syncs the Ingresses of offered classes to the host, and their load balancer status back.
  *
- * Offered classes appear in each virtual cluster (`from-host/classes.ts`); one that a tenant makes itself is its own
- * controller's matter. Services and Secrets that an Ingress names, in annotations too, are named as the host has them.
+ * Offered classes are mirrored into each virtual cluster (../from-host/classes.ts). A class that the tenant creates is
+ * left to the tenant's own controller. The names of Services and Secrets are translated, in annotations too.
  */
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
@@ -41,7 +41,7 @@ export const INGRESS_FIELDS: Fields = {
   IngressSpec: { carried: 'defaultBackend tls rules', offered: 'ingressClassName' },
   IngressBackend: {
     carried: 'service',
-    refused: { resource: 'would name an object of the host: name a Service' },
+    refused: { resource: 'would refer to an object on the host: use a Service as the backend' },
   },
   IngressServiceBackend: { carried: 'name port' },
   ServiceBackendPort: { carried: 'name number' },
@@ -100,7 +100,7 @@ function translateBackendAnnotations(
     const { name } = backend.service!
     if (isAction(backend) && own[ACTIONS_PREFIX + name] === undefined) {
       return {
-        absent: `the backend ${name} with the port ${ACTION_PORT} needs the annotation ${ACTIONS_PREFIX}${name}: add it, and ask the host's operator to allow it (rule annotations)`,
+        absent: `the backend ${name} with the port ${ACTION_PORT} needs the annotation ${ACTIONS_PREFIX}${name}: add it, and ask the host administrator to allow it (rule annotations)`,
       }
     }
     const conditions = own[CONDITIONS_PREFIX + name]
@@ -141,9 +141,9 @@ export const ingresses: Descriptor = {
     if (whose === 'own') return { absent: undefined }
     if (whose === undefined) {
       const offered = view.offered('IngressClass')
-      const asked = className === undefined ? 'is not set' : `is ${className}, which the host's operator does not offer`
+      const asked = className === undefined ? 'is not set' : `is ${className}, which the host administrator does not offer`
       return {
-        absent: `spec.ingressClassName ${asked}; ${offered.length === 0 ? "the host's operator offers none" : `offered: ${offered.join(', ')}`}`,
+        absent: `spec.ingressClassName ${asked}; ${offered.length === 0 ? "the host administrator offers none" : `offered: ${offered.join(', ')}`}`,
       }
     }
     const wrong = refused(specOf(ingress), 'spec')

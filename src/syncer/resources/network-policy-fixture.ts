@@ -1,4 +1,4 @@
-/** What NetworkPolicies let through, as Kubernetes says: for tests that compare two clusters. */
+/** A model of NetworkPolicy semantics, for tests that compare a virtual cluster with its host. */
 import type { StringMap } from '../../machinery/object.ts'
 import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
 import { isIn, type Peer, type PolicySpec, type Port } from './network-policy.ts'
@@ -10,7 +10,7 @@ export interface ModelPod {
   readonly ports: readonly { readonly name: string; readonly protocol: string; readonly port: number }[]
 }
 
-/** Somebody outside the cluster. */
+/** A peer outside the cluster. */
 export interface Outside {
   readonly ip: string
 }
@@ -28,7 +28,7 @@ export interface Connection {
   readonly port: number
 }
 
-/** Whether a connection comes about: its sender may send, and its receiver may receive. */
+/** Whether a connection is allowed by both the sender's egress rules and the receiver's ingress rules. */
 export function allows(cluster: ModelCluster, connection: Connection): boolean {
   return passes(cluster, connection, 'Egress') && passes(cluster, connection, 'Ingress')
 }
@@ -70,7 +70,7 @@ function isPort({ protocol = 'TCP', port, endPort }: Port, connection: Connectio
   return ports.some((one) => one.name === port && one.protocol === protocol && one.port === connection.port)
 }
 
-/** Each is asked about many pods. */
+/** Parsed selectors are cached, because each is matched against many pods. */
 const read = new WeakMap<object, ReturnType<typeof labelSelectorOf>>()
 
 function selects(selector: PolicySpec['podSelector'], labels: StringMap): boolean {

@@ -34,7 +34,7 @@ fieldsSuite({
   },
 })
 
-/** Deterministic, so that a failure comes again. */
+/** Deterministic, so that failures are reproducible. */
 function dice(seed: number) {
   let state = seed
   const next = (): number => {
@@ -48,7 +48,7 @@ function dice(seed: number) {
 }
 type Dice = ReturnType<typeof dice>
 
-// Keys that mean something on hosts, and those that the syncer itself writes, are tenants' labels, too.
+// Tenants may also use keys that have a meaning on the host or that the syncer writes.
 const KEYS = [
   'app',
   'tier',
@@ -63,7 +63,7 @@ const PROTOCOLS = ['TCP', 'UDP']
 const PORTS = [80, 443, 53, 8080]
 const BLOCKS = ['0.0.0.0/0', '10.1.0.0/16', '10.1.0.0/30', '198.51.100.0/24']
 
-/** Within a wall a block has all of the host's pods or none of them. */
+/** With network isolation, a block contains either all of the host's pods or none. */
 const WHOLE_BLOCKS = BLOCKS.filter((cidr) => cidr !== '10.1.0.0/30')
 
 const randomLabels = (d: Dice): StringMap => Object.fromEntries(d.some(3, () => [d.one(KEYS), d.one(VALUES)]))
@@ -111,7 +111,7 @@ const randomSpec = (d: Dice, blocks: readonly string[]): PolicySpec => ({
 
 const ports = [{ name: 'web', protocol: 'TCP', port: 8080 }]
 
-/** The same pod as the host has it. */
+/** The host pod of a tenant's pod. */
 function onHost(pod: ModelPod, index: number, view: TenantView): ModelPod {
   const metadata = { name: `p-${index}`, namespace: pod.namespace, uid: `u-${index}`, labels: pod.labels }
   const source = tenantPod({}, { metadata })
@@ -120,7 +120,7 @@ function onHost(pod: ModelPod, index: number, view: TenantView): ModelPod {
   return { ...pod, namespace: object.metadata.namespace!, labels: object.metadata.labels! }
 }
 
-/** The wall's policies for a namespace. */
+/** The isolation policies of a namespace. */
 function wallsOn(namespace: string, view: TenantView): ModelCluster['policies'] {
   return (Object.keys(WALL_POLICIES) as (keyof typeof WALL_POLICIES)[]).map((name) => {
     const made = networkPolicies.toHost(wallPolicy(namespace, name, 'u'), view) as { object: KubeObject }
@@ -161,7 +161,7 @@ for (const mode of ['namespaces', 'single'] as const) {
     }
 
     for (const wall of [undefined, {}])
-      test(`for everybody, the host lets through what the tenant’s cluster would${wall === undefined ? '' : ', and a wall around it'}`, () => {
+      test(`the host allows the same connections as the virtual cluster${wall === undefined ? '' : ', within network isolation'}`, () => {
         let [yes, no] = [0, 0]
         for (let seed = 1; seed <= (wall === undefined ? 100 : 40); seed++) {
           const d = dice(seed)
@@ -201,7 +201,8 @@ for (const mode of ['namespaces', 'single'] as const) {
           const walls = wall === undefined ? [] : inhabited.flatMap((namespace) => wallsOn(namespace, view))
           const host: ModelCluster = { ...carried, policies: [...carried.policies, ...walls] }
           const strangers = new Set<object>()
-          // Pods of others, with the same labels as the tenant's, beside them and elsewhere: to the tenant they are addresses.
+          // Foreign pods with the tenant's labels, in the same and in other namespaces. The tenant sees only their
+          // addresses.
           const foreign = own.map((pod, i): ModelPod => {
             const labelled = d.chance(0.5) ? onHost(pod, i, other).labels : pod.labels
             const made = {
@@ -210,7 +211,7 @@ for (const mode of ['namespaces', 'single'] as const) {
               ip: `10.1.1.${i + 1}`,
               ports,
             }
-            // Whose label says that he is a tenant's, is one.
+            // A pod that has the tenant's label counts as the tenant's pod.
             if (labels.cluster in labelled) strangers.add(made)
             return made
           })
@@ -222,13 +223,13 @@ for (const mode of ['namespaces', 'single'] as const) {
           ]
           for (const [from, hostFrom] of pairs)
             for (const [to, hostTo] of pairs) {
-              // What others may do among themselves is no tenant's matter.
+              // Traffic between foreign pods does not concern the tenant.
               if (!('labels' in from) && !('labels' in to)) continue
               for (const protocol of PROTOCOLS)
                 for (const port of PORTS) {
                   const walled = wall !== undefined && (strangers.has(hostFrom) || hostTo.ip.startsWith('10.1.1.'))
                   const wanted = !walled && allows(tenant, { from, to, protocol, port })
-                  // The name of a port is the receiving pod's; an address outside has none.
+                  // A named port belongs to the receiving pod. An external address has no named ports.
                   const receiver = 'labels' in to ? hostTo : { ...hostTo, ports: [] }
                   const connection: Connection = { from: hostFrom, to: receiver, protocol, port }
                   if (wanted) yes++
@@ -241,7 +242,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         assert.ok(yes > 1000 && no > 1000, `${yes} and ${no}`)
       })
 
-    test('the host’s own pods beside a tenant’s are free of its policies', () => {
+    test("a tenant's policies do not select foreign pods in the same namespace", () => {
       const view = tenantView({ mode })
       const namespace = view.tenant.placement.namespace('shop')
       const spec = translate({ podSelector: {}, policyTypes: ['Ingress'] }, view)
@@ -250,7 +251,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       assert.equal(allows(host, { from: { ip: '198.51.100.7' }, to, protocol: 'TCP', port: 80 }), true)
     })
 
-    /** Whether a pod with one rule gets to a server where it really is. */
+    /** Whether a pod with one egress rule reaches a server at its real address. */
     const reaches = (answers: 'api' | 'dns', rule: object, namespace = 'shop'): boolean => {
       const namespaces = { shop: {}, 'kube-system': { [METADATA_NAME]: 'kube-system' } }
       const view = tenantView({ mode, servers, namespaces })
@@ -263,7 +264,7 @@ for (const mode of ['namespaces', 'single'] as const) {
     const toPort = (port: number | string, protocol = 'TCP') => ({ ports: [{ protocol, port }] })
     const kubeSystem = { namespaceSelector: { matchLabels: { [METADATA_NAME]: 'kube-system' } } }
 
-    test('rules for DNS lead to the virtual cluster’s', () => {
+    test("rules that allow DNS also allow the virtual cluster's DNS server", () => {
       const dnsPods = { podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } } }
       for (const rule of [
         toPort(53, 'UDP'),
@@ -285,7 +286,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         assert.equal(reaches('dns', rule), false, JSON.stringify(rule))
     })
 
-    test('rules for the API server lead to the virtual cluster’s', () => {
+    test("rules that allow the API server also allow the virtual cluster's API server", () => {
       for (const rule of [
         toPort(443),
         toPort(6443),
@@ -301,7 +302,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         assert.equal(reaches('api', rule), false, JSON.stringify(rule))
     })
 
-    test('a selector that selects too many namespaces lets nothing through, and is told', () => {
+    test('a selector that matches too many namespaces is dropped with a warning', () => {
       const namespaces = Object.fromEntries(Array.from({ length: 5001 }, (_, i) => [`n-${i}`, { team: 'a' }]))
       const view = tenantView({ mode, namespaces })
       const from = [{ namespaceSelector: { matchLabels: { team: 'a' } } }]

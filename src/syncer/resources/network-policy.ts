@@ -1,13 +1,15 @@
 /**
- * NetworkPolicies: for the same pods of the tenant they let the same through on the host. To a tenant, pods of others are what
- * is outside its cluster: selectors never mean them, ranges of addresses and rules for everybody do.
+ * Translates NetworkPolicies so that they allow the same traffic for the tenant's pods on the host. Other tenants' pods
+ * count as outside the cluster: selectors never match them, but IP blocks and rules without peers do. The tests compare
+ * both clusters with a model of the semantics, for random policies and pods.
  *
- * A model of their semantics compares both clusters for random policies and pods. Namespaces that a selector selects
- * are named one by one, again when their labels change. A rule that lets pods ask for DNS or the API server leads to
- * where the manager answers for the virtual cluster. What the host's network plug-in does not enforce, nobody does.
+ * A namespace selector becomes a list of names, which is updated when namespace labels change. A rule that allows DNS
+ * or the API server is extended to the addresses where the manager serves them. Only the host's network plugin enforces
+ * policies.
  *
- * A wall around the tenant's network (`spec.isolation.networkPolicy`) is made of policies, too. Policies only add up: so each
- * of the tenant's lets through no more than the wall does, and those of the wall select the pods that none of them selects.
+ * Network isolation (`spec.isolation.networkPolicy`) also consists of policies. Policies are additive, so each tenant
+ * policy is narrowed to what isolation allows, and the isolation policies that allow traffic select only the pods that
+ * no tenant policy selects.
  */
 import { resources } from '../../client/resources.ts'
 import { isInRange } from '../../machinery/ip.ts'
@@ -53,15 +55,15 @@ export const NETWORK_POLICY_FIELDS: Fields = {
   LabelSelectorRequirement: { carried: 'key operator values' },
 }
 
-/** Names of namespaces that one policy can hold: an object of the host has a largest size. */
+/** The maximum number of namespace names in one policy, because the host limits the size of an object. */
 export const MAX_NAMES = 5000
-/** How charts and manuals name the pods behind a cluster's DNS. */
+/** The namespace and labels by which charts and manuals select the cluster DNS pods. */
 const DNS_PODS = { namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } } as const
-/** What clients and policies take for the port of an API server. */
+/** The ports that clients and policies assume for an API server. */
 const API_PORTS: readonly number[] = [443, 6443]
 /** Ports of the DNS server and the API server at their cluster IPs. */
 const SERVICE_PORTS = { dns: 53, api: 443 } as const
-/** The manager's own pods, wherever it is installed. Tenants' pods have no such label. */
+/** Selects the manager's pods in any namespace. A tenant's pod cannot have this label. */
 const MANAGER_PODS: Peer = {
   namespaceSelector: {},
   podSelector: { matchLabels: { [`${DOMAIN}/component`]: 'manager' } },
@@ -71,9 +73,9 @@ const NAMESPACE_NAME = 'kubernetes.io/metadata.name'
 const NAMESPACE_LABEL = 'vcluster.loft.sh/namespace'
 
 /**
- * The policies of the wall in each namespace, with the directions in which they let through what the wall does. The first one
- * selects all pods and opens nothing: so none is outside of the wall for want of a policy, whatever becomes of the tenant's.
- * No object of a tenant has such a name.
+ * The isolation policies of each namespace, with the direction in which each allows traffic. The first selects all pods
+ * and allows nothing, so every pod stays isolated whatever happens to the tenant's policies. The names are invalid in
+ * Kubernetes, so no tenant object has them.
  */
 export const WALL_POLICIES = {
   'isolation:closed': [],
@@ -94,7 +96,7 @@ export function wallPolicy(namespace: string, name: keyof typeof WALL_POLICIES, 
   return { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec }
 }
 
-/** For which directions policies of its tenant select a pod, as the value of a label. */
+/** Returns the directions in which the tenant's policies select a pod, as a label value. */
 export function policed(pod: KubeObject, policies: readonly KubeObject[]): string {
   const own = policies.map(({ spec }) => spec as PolicySpec)
   const selecting = own.filter(({ podSelector = {} }) =>
@@ -104,7 +106,7 @@ export function policed(pod: KubeObject, policies: readonly KubeObject[]): strin
   return by('Ingress') ? (by('Egress') ? 'both' : 'ingress') : by('Egress') ? 'egress' : 'none'
 }
 
-/** Pods that no policy of the tenant's selects for a direction. */
+/** Selects the pods that no tenant policy selects for a direction. */
 function unpoliced(type: 'Ingress' | 'Egress'): NonNullable<LabelSelector['matchExpressions']>[number] {
   return { key: POLICED, operator: 'NotIn', values: ['both', type.toLowerCase()] }
 }
@@ -135,7 +137,7 @@ export const networkPolicies: Descriptor = {
         spec: {
           podSelector: others.length === 0 ? selected : { ...selected, matchExpressions: others },
           policyTypes,
-          // API servers do not keep empty lists.
+          // API servers drop empty lists.
           ...(ingress.length > 0 && { ingress }),
           ...(egress.length > 0 && { egress }),
         },
@@ -143,11 +145,11 @@ export const networkPolicies: Descriptor = {
       told: [
         ...peers.left.map(
           (selector) =>
-            `a namespaceSelector is left out, so that it lets nothing through: the policy would name more than ${MAX_NAMES} namespaces on the host: ${JSON.stringify(selector).slice(0, 200)}`,
+            `a namespaceSelector is ignored and allows no traffic, because the policy would list more than ${MAX_NAMES} namespaces on the host; narrow the selector: ${JSON.stringify(selector).slice(0, 200)}`,
         ),
         ...peers.closed.map(
           (cidr) =>
-            `the ipBlock ${cidr} lets nothing through: the host's operator keeps this virtual cluster from these addresses; pods of your own are let through by selectors`,
+            `the ipBlock ${cidr} allows no traffic: network isolation blocks these addresses for this virtual cluster; use a podSelector or namespaceSelector to allow your own pods`,
         ),
       ],
     }
@@ -159,14 +161,14 @@ export const networkPolicies: Descriptor = {
   },
 }
 
-/** Whether namespaces decide what a policy means on the host. */
+/** Whether the translation of a policy depends on the tenant's namespaces and their labels. */
 export function choosesNamespaces({ spec }: KubeObject): boolean {
   const { ingress = [], egress = [] } = (spec ?? {}) as PolicySpec
   const all = [...ingress.flatMap(({ from = [] }) => from), ...egress.flatMap(({ to = [] }) => to)]
   return all.some(({ namespaceSelector }) => namespaceSelector !== undefined && !isEmpty(namespaceSelector))
 }
 
-/** Selects pods of the tenant that a selector of its own selects, and never others that are beside them. */
+/** Translates a pod selector and restricts it to this tenant's pods. */
 function ownPods(view: TenantView, selector: LabelSelector, more: StringMap): LabelSelector {
   const own = hostSelector(view, selector)
   return { ...own, matchLabels: { ...own.matchLabels, ...more, [labels.cluster]: view.tenant.uid } }
@@ -177,9 +179,9 @@ class Peers {
   readonly #view: TenantView
   readonly #namespace: string
   #names = 0
-  /** Namespace selectors that select too many. */
+  /** Namespace selectors that were dropped because they match too many namespaces. */
   readonly left: LabelSelector[] = []
-  /** Blocks of which the wall lets nothing through. */
+  /** IP blocks that network isolation blocks entirely. */
   readonly closed: string[] = []
   readonly #openings: Readonly<Record<'from' | 'to', readonly Opening[]>> | undefined
 
@@ -195,7 +197,9 @@ class Peers {
     }
   }
 
-  /** Host rules for those peers, perhaps none: a list of peers that is empty would mean everybody. */
+  /**
+   * Returns the host rules for these peers. Returns no rule if no peer remains, because an empty list allows all peers.
+   */
   rules(side: 'from' | 'to', peers: readonly Peer[] = [], ports?: readonly Port[]): readonly object[] {
     const withPorts = ports === undefined ? {} : { ports }
     const openings = this.#openings?.[side]
@@ -258,9 +262,11 @@ function isEmpty({ matchLabels = {}, matchExpressions = [] }: LabelSelector): bo
 
 type EgressRule = NonNullable<PolicySpec['egress']>[number]
 
-/** Where a rule lets pods ask the virtual cluster's API server or DNS, it does so at the places where these are. */
+/**
+ * Returns the extra rules that let pods reach the virtual cluster's API server or DNS server, if `rule` allows them.
+ */
 function serverRules(rule: EgressRule, namespace: string, view: TenantView): readonly object[] {
-  // It lets everything through as it is.
+  // The rule already allows all traffic.
   if (view.walls.networkPolicy === undefined && (rule.to ?? []).length + (rule.ports ?? []).length === 0) return []
   const allowsEverywhere = (protocol: string, port: number): boolean =>
     view.walls.networkPolicy === undefined &&

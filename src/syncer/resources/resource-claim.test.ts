@@ -21,7 +21,7 @@ fieldsSuite({
   },
 })
 
-test('classes that are not offered, in any of the alternatives', () => {
+test('toHost rejects a DeviceClass that is not offered, in any alternative', () => {
   const asking = (deviceClassName: string) => ({
     devices: {
       requests: [
@@ -42,7 +42,7 @@ test('classes that are not offered, in any of the alternatives', () => {
   })
 })
 
-test('what was allocated, for whom, and nothing of what the class says to the driver', () => {
+test('toTenant copies the allocation and consumers, without the configuration of the class', () => {
   const devices = { results: [{ request: 'a', driver: 'd', pool: 'p', device: 'one' }] }
   const of = (source: string) => ({ source, opaque: { driver: 'd', parameters: { of: source } } })
   const status = {

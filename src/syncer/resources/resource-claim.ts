@@ -1,8 +1,8 @@
 /**
- * Claims of devices: what is asked for down, what was allocated up. Which devices there are is the host's matter: tenants name
- * the classes that its operator offers.
+ * Syncs ResourceClaims to the host, and their allocation back. The host owns the devices, and tenants request them
+ * through the DeviceClasses that the host administrator offers.
  *
- * Claims that a pod has by a template are made in the virtual cluster, as those of ephemeral volumes are.
+ * Claims from a pod's ResourceClaimTemplate are created in the virtual cluster, like the claims of ephemeral volumes.
  */
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
@@ -20,7 +20,7 @@ export const DEVICE_CLAIM_FIELDS = {
   ExactDeviceRequest: {
     carried: REQUEST,
     offered: 'deviceClassName',
-    refused: { adminAccess: 'would open devices that others use: leave it out' },
+    refused: { adminAccess: 'would give access to devices that other tenants use: remove the field' },
   },
   DeviceSubRequest: { carried: `name ${REQUEST}`, offered: 'deviceClassName' },
   DeviceSelector: { carried: 'cel' },
@@ -63,7 +63,7 @@ export const deviceClaims: Descriptor = {
     }
   },
 
-  // It never changes.
+  // The spec is immutable.
   change: () => undefined,
 
   toTenant(claim, host, view) {
@@ -92,7 +92,7 @@ function unoffered(claim: KubeObject, view: TenantView): string | undefined {
   return undefined
 }
 
-/** Without what the host's class says to its driver. */
+/** Removes the driver configuration that comes from the host's DeviceClass. */
 function tenantAllocation(allocation: KubeObject): object {
   const { config, ...devices } = allocation['devices'] as { config?: readonly { source?: string }[] }
   const own = (config ?? []).filter(({ source }) => source !== 'FromClass')

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { dropped } from './dropped-fields.ts'
 
-test('what a host leaves out is found, and nothing else', () => {
+test('findDroppedFields reports exactly the fields that the host dropped', () => {
   const asked = {
     hostUsers: false,
     resources: { limits: { cpu: '1' } },

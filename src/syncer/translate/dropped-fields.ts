@@ -1,21 +1,23 @@
-/** Fields that a host does not keep: servers leave out in silence what their version does not know, or has switched off. */
+/**
+ * Finds the fields that the host dropped. An API server silently drops fields that it does not know or has disabled.
+ */
 
-/** Paths of what was asked for and is not there, as `spec.hostUsers`; empty values are as good as none. */
+/** Returns the paths of requested fields that are missing, such as `spec.hostUsers`. Empty values are ignored. */
 export function dropped(asked: unknown, got: unknown, path: string): string[] {
   const out: string[] = []
-  // Every pod comes this way, and nearly always nothing is missing.
+  // Fast path: every pod is checked, and fields are rarely missing.
   if (!isSame(asked, got)) collect(asked, got, path, out)
   return out
 }
 
-/** Whether all that was asked for is there, in the same places. */
+/** Whether every requested field is present at the same position. */
 function isSame(asked: unknown, got: unknown): boolean {
   if (typeof asked !== 'object' || asked === null) return true
   if (typeof got !== 'object' || got === null || Array.isArray(asked) !== Array.isArray(got)) return false
   for (const key in asked) {
     const [value, there] = [(asked as Record<string, unknown>)[key], (got as Record<string, unknown>)[key]]
     if (there === undefined || there === null || !isSame(value, there)) return false
-    // Items of lists are known by it.
+    // List items are identified by name.
     if (key === 'name' && value !== there) return false
   }
   return true
@@ -43,7 +45,7 @@ function items(asked: readonly unknown[], got: readonly unknown[], path: string,
   for (const [index, item] of asked.entries()) {
     const name = nameOf(item)
     if (name !== undefined) collect(item, got.find((one) => nameOf(one) === name) ?? item, `${path}[${name}]`, out)
-    // Items without a name are known by their place, unless the host has put some of its own there.
+    // Unnamed items are matched by position, unless the host has changed the length of the list.
     else if (got.length === asked.length) collect(item, got[index], `${path}[${index}]`, out)
   }
 }

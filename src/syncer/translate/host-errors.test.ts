@@ -12,7 +12,7 @@ const service = named('web', 'shop')
 const desired = named('web-x-shop-x-acme', 'team')
 const told = (error: unknown, host = desired) => hostRefusal(error, host, service, tenant)
 
-test('a refusal names what the tenant knows', () => {
+test("translateHostError replaces host names with the tenant's names", () => {
   const why = invalid(
     'spec.clusterIPs',
     ['10.0.0.1'],
@@ -26,7 +26,7 @@ test('a refusal names what the tenant knows', () => {
   assert.equal(told(generated, { kind: 'Service', metadata: { namespace: 'team' } }).message, told(quota).message)
 })
 
-test('who the manager is on the host is none of the tenant’s', () => {
+test("translateHostError hides the manager's identity on the host", () => {
   const { message } = errors.forbidden(
     { group: '', resource: 'services' },
     '',
@@ -38,7 +38,7 @@ test('who the manager is on the host is none of the tenant’s', () => {
   ])
     assert.equal(
       told(error).message,
-      'Internal error occurred: the host cluster does not let its manager write a Service',
+      'Internal error occurred: the manager has no permission to write a Service on the host cluster: ask the host administrator to check its RBAC permissions',
     )
   assert.deepEqual(
     [told(new Error('https://10.0.0.1 does not answer')).code, told(errors.serviceUnavailable('x')).code],

@@ -1,28 +1,30 @@
-/** What the host says against a write that a tenant waits for, as the tenant's API server says it. */
+/** Translates the host's error for a write that a tenant waits for into an error of the tenant's API server. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors, StatusError, type Status } from '../../machinery/status.ts'
 import type { Tenant } from '../types.ts'
 import { tenantText } from '../resources/event.ts'
 
-/** A refusal of this process by the host's authorizer, which names it: `… is forbidden: User "x" cannot create …`. */
+/** Matches an RBAC denial, which names the manager's user on the host: `… is forbidden: User "x" cannot create …`. */
 const OURS = /is forbidden: User "/
 
 /**
- * @param desired what was written there
+ * Returns the error for the tenant, with the tenant's names and without the manager's identity.
+ *
+ * @param desired the object that was sent to the host
  * @param object the tenant's object
  */
 export function hostRefusal(error: unknown, desired: KubeObject, object: KubeObject, tenant: Tenant): StatusError {
   if (!(error instanceof StatusError))
-    return errors.serviceUnavailable('the host cluster does not answer, please try again later')
+    return errors.serviceUnavailable('the host cluster is not responding, please try again later')
   const { code, status } = error
   if (code === 401 || (code === 403 && OURS.test(error.message)))
-    return errors.internal(`the host cluster does not let its manager write a ${object.kind}`)
+    return errors.internal(`the manager has no permission to write a ${object.kind} on the host cluster: ask the host administrator to check its RBAC permissions`)
   if (code === 429 || code > 500)
     return errors.tooManyRequests(
       'the host cluster is busy, please try again later',
       status.details?.retryAfterSeconds ?? 1,
     )
-  // Where the host chose the name, only the refusal has it.
+  // If the host generated the name, only the error contains it.
   const name = desired.metadata.name ?? status.details?.name ?? ''
   const host = { ...desired, metadata: { ...desired.metadata, name } }
   const told = (text: string): string => (name === '' ? text : tenantText(text, host, object, tenant))

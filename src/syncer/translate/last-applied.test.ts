@@ -47,7 +47,7 @@ const map = fc
   .array(fc.tuple(hostile, fc.constantFrom('', 'v', 'w,x')), { maxLength: 6 })
   .map((pairs) => JSON.parse(`{${pairs.map(([k, v]) => `${JSON.stringify(k)}:${JSON.stringify(v)}`).join(',')}}`) as StringMap) // prettier-ignore
 
-test('no choice of labels and annotations changes whose an object is', () => {
+test("a tenant's labels and annotations cannot change the identity of a host object", () => {
   fc.assert(
     fc.property(map, map, (l, a) => {
       const host = hostOf({ labels: l, annotations: a })
@@ -65,7 +65,7 @@ test('no choice of labels and annotations changes whose an object is', () => {
 
 const sorted = (of: StringMap) => Object.entries(of).sort(([a], [b]) => (a < b ? -1 : 1))
 
-test('a patch brings the host to what is desired, keeps what others added, and then there is nothing to do', () => {
+test('the metadata patch applies the desired keys, keeps foreign keys and converges', () => {
   fc.assert(
     fc.property(map, map, map, map, (l1, a1, l2, a2) => {
       const host = hostOf({ labels: l1, annotations: a1 })
@@ -81,7 +81,7 @@ test('a patch brings the host to what is desired, keeps what others added, and t
   )
 })
 
-test('what the host has changed or taken away stays so until the tenant changes it', () => {
+test('the metadata patch keeps a change by the host until the tenant changes the key', () => {
   const first = { labels: { app: 'a', tier: 'x', old: '1' } }
   const host = hostOf(first)
   host.metadata.labels = { ...host.metadata.labels, app: 'host', old: 'host' }
@@ -95,7 +95,7 @@ test('what the host has changed or taken away stays so until the tenant changes 
   )
 })
 
-test('marks of identity are put right, whoever changed them', () => {
+test('the metadata patch restores modified identity keys', () => {
   const host = hostOf({})
   host.metadata.annotations![annotations.namespace] = 'other'
   assert.deepEqual(
@@ -104,7 +104,7 @@ test('marks of identity are put right, whoever changed them', () => {
   )
 })
 
-test('parts of the spec count as touched when the tenant changed them since', () => {
+test('touchedSince reports the parts of the spec that the tenant changed since the last write', () => {
   const host = hostOf({ image: 'a' })
   assert.equal(touchedSince(hostOf({ image: 'a' }), host)('image'), false)
   assert.equal(touchedSince(hostOf({ image: 'b' }), host)('image'), true)
@@ -114,7 +114,7 @@ test('parts of the spec count as touched when the tenant changed them since', ()
   assert.equal(touchedSince(hostOf({ image: 'a' }), host)('image'), undefined)
 })
 
-/** As release 0.1.0 made it. */
+/** A host object in the legacy format. */
 const former = (l: StringMap, a: StringMap): KubeObject => ({
   metadata: {
     name: 'web',
@@ -134,7 +134,7 @@ const former = (l: StringMap, a: StringMap): KubeObject => ({
   spec: { image: 'a' },
 })
 
-test('an object of release 0.1.0 is left as it is, and keeps the keys that it has', () => {
+test('a host object in the legacy format is not rewritten and keeps its keys', () => {
   const own = { labels: { app: 'web', 'istio.io/rev': 'a' }, annotations: { 'linkerd.io/inject': 'enabled' } }
   const host = former({ app: 'web' }, own.annotations)
   assert.equal(metadataChange(hostOf({ ...own, labels: { app: 'web' } }, host), host), undefined)
@@ -147,7 +147,7 @@ test('an object of release 0.1.0 is left as it is, and keeps the keys that it ha
   assert.equal(metadataChange(hostOf({ labels: { ...own.labels, app: 'b' } }, now), now), undefined)
 })
 
-test('an object without every mark is nobody’s', () => {
+test('a host object has no identity if an identity key is missing', () => {
   const host = hostOf({})
   for (const key of [labels.managedBy, labels.cluster]) {
     const less = structuredClone(host)
@@ -162,7 +162,7 @@ test('an object without every mark is nobody’s', () => {
   assert.equal(identityOf({ metadata: { name: 'x' } }), undefined)
 })
 
-test('maps of many keys', () => {
+test('the metadata patch handles maps with many keys', () => {
   const many = Object.fromEntries(Array.from({ length: 20_000 }, (_, i) => [`example.com/k${i}`, 'v']))
   const change = metadataChange(hostOf({}), hostOf({ labels: many })) as { labels: Record<string, null> }
   assert.equal(Object.keys(change.labels).length, 20_000)

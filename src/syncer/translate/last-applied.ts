@@ -1,9 +1,9 @@
 /**
- * What the syncer last wrote into a host object. The host may change all of it: rewritten images, labels that its
- * controllers keep. Only what the tenant has changed since is written again.
+ * Tracks what the syncer last wrote to a host object. The host may change any of it: webhooks rewrite images, and
+ * controllers manage labels. The syncer rewrites only the parts that the tenant has changed since the last write.
  *
- * A comparison has three sides: what is desired, what the host has, and hashes of what was applied last, which the host
- * object carries. Objects of the first form (release 0.1.0) have no such hashes: there a difference is written once.
+ * The comparison is three-way: the desired object, the host object, and the last-applied hashes in an annotation of the
+ * host object. Objects in the legacy format have no such hashes, so any difference in them is written once.
  */
 import { hash } from 'node:crypto'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
@@ -19,7 +19,7 @@ const FORM = '2'
 /** A fingerprint of the body that was written last: see merge/host-additions.ts. */
 export const FIELDS_ANNOTATION = `${DOMAIN}/fields`
 
-/** Whether a host object was made by release 0.1.0, and is kept as it is. */
+/** Whether a host object is in the legacy format. The syncer does not convert such objects. */
 export function isFormer(host: KubeObject): boolean {
   return host.metadata.annotations?.[annotations.form] === undefined
 }
@@ -29,7 +29,7 @@ type Parts = Readonly<Record<string, string>>
 
 function partsOf(host: KubeObject): Parts | undefined {
   const text = host.metadata.annotations?.[annotations.parts]
-  // Somebody on the host may have written into it.
+  // The annotation may have been edited on the host.
   try {
     const parts = text === undefined ? undefined : (parseJson(text) as unknown)
     return typeof parts === 'object' && parts !== null ? (parts as Parts) : undefined
@@ -41,21 +41,21 @@ function partsOf(host: KubeObject): Parts | undefined {
 const digest = (value: unknown, length: number): string =>
   hash('sha256', JSON.stringify(value) ?? '', 'base64url').slice(0, length)
 
-/** What a host object has to be beside its body, and what of the tenant's stays behind. */
+/** A host object with its metadata, and the tenant's keys that were not synced. */
 export interface Stamped {
   readonly object: KubeObject
-  /** Annotations and labels to which somebody on the host would have listened. */
+  /** Dropped annotations and labels that a host controller would have acted on. */
   readonly missed: readonly string[]
   /** Labels and annotations that the host added first, with another value than the tenant's. */
   readonly overruled: readonly string[]
 }
 
 /**
- * Gives a translated object its metadata.
+ * Adds labels, annotations, the tenant object's identity and the last-applied hashes to a translated object.
  *
  * @param source the tenant's object
- * @param extra annotations of the syncer's own
- * @param host what the host has now
+ * @param extra additional annotations that the syncer sets
+ * @param host the host object, if it exists
  */
 export function stamp(
   descriptor: Pick<Descriptor, 'kind' | 'parts'>,
@@ -123,7 +123,7 @@ export function stamp(
   return { object, missed: former ? [] : [...carried.missed, ...unheard], overruled }
 }
 
-/** The tenant's keys that an object of the first form has as they are: somebody may count on them. */
+/** Returns the tenant's keys that a host object in the legacy format has untranslated. Host tools may rely on them. */
 function keptKeys(own: StringMap | undefined, host: KubeObject, list: string): StringMap {
   const out = Object.create(null) as StringMap
   for (const key of host.metadata.annotations?.[list]?.split(',') ?? [])
@@ -132,7 +132,7 @@ function keptKeys(own: StringMap | undefined, host: KubeObject, list: string): S
   return out
 }
 
-/** Tells which parts of the spec the tenant has changed since they were last written. */
+/** Returns a function that reports whether the tenant has changed a part of the spec since it was last written. */
 export function touchedSince(desired: KubeObject, host: KubeObject): Touched {
   const [now, last] = [partsOf(desired)!, partsOf(host) ?? {}]
   return (part) => {
@@ -141,16 +141,16 @@ export function touchedSince(desired: KubeObject, host: KubeObject): Touched {
   }
 }
 
-/** Whether the tenant's object is as it was when the host object was last written. */
+/** Whether the tenant's object is unchanged since the host object was last written. */
 export function isApplied(desired: KubeObject, host: KubeObject): boolean {
   return desired.metadata.annotations![annotations.applied] === host.metadata.annotations?.[annotations.applied]
 }
 
 /**
- * The metadata part of a merge patch: what the tenant changed, and marks that are not as they should be. `undefined`:
- * nothing to write.
+ * Returns the metadata part of a merge patch: the tenant's changes, and corrections to the syncer's own keys. Returns
+ * undefined if there is nothing to write.
  *
- * @param written whether other parts are written anyway
+ * @param written whether other parts of the object are written anyway
  */
 export function metadataChange(
   desired: KubeObject,
@@ -165,17 +165,17 @@ export function metadataChange(
   const notes = desired.metadata.annotations!
   const differs = (key: string): boolean => notes[key] !== undefined && host.metadata.annotations?.[key] !== notes[key]
   const other = Object.keys(change.labels).length + Object.keys(change.annotations).length > 0
-  // What was made by an earlier release is not written for the sake of the notes alone.
+  // An object without last-applied hashes is not written only to add them.
   if (!other && !written && (last === undefined || !(differs(annotations.parts) || differs(FIELDS_ANNOTATION))))
     return undefined
   for (const key of NOTES) if (differs(key)) change.annotations[key] = notes[key]!
   return change
 }
 
-/** Annotations that say what was written. */
+/** The annotations that record the last write. */
 const NOTES: readonly string[] = [annotations.applied, annotations.parts, FIELDS_ANNOTATION]
 
-/** Returns the same change for a write that leaves the spec behind: only labels and annotations are recorded as written. */
+/** Adapts a metadata patch for a write that omits the spec, so that only labels and annotations count as applied. */
 export function withoutNotes(
   change: Record<string, unknown> | undefined,
   desired: KubeObject,
@@ -207,7 +207,7 @@ function keysChange(
   for (const key of Object.keys(want)) {
     if (NOTES.includes(key) || (Object.hasOwn(have, key) && have[key] === want[key])) continue
     const part = `${section}/${key}`
-    // The tenant's, unchanged since it was written: the host has decided otherwise.
+    // The tenant has not changed this key since the last write, so the host's change stays.
     if (now[part] !== undefined && last?.[part] === now[part]) continue
     out[key] = want[key]!
   }

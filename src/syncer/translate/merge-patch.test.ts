@@ -6,7 +6,7 @@ import { equalJson } from '../../machinery/equality.ts'
 import { mergeDiff } from './merge-patch.ts'
 
 const key = fc.constantFrom('a', 'b', 'c', 'toString', '__proto__')
-/** JSON without null members, which no merge patch can make. */
+/** JSON without null members, which a merge patch cannot produce. */
 const json = fc.letrec<{ value: unknown; object: unknown }>((tie) => ({
   value: fc.oneof(
     { maxDepth: 3 },
@@ -19,7 +19,7 @@ const json = fc.letrec<{ value: unknown; object: unknown }>((tie) => ({
     .map((pairs) => JSON.parse(`{${pairs.map(([k, v]) => `${JSON.stringify(k)}:${JSON.stringify(v)}`).join(',')}}`) as object),
 })) // prettier-ignore
 
-test('the patch makes one value the other', () => {
+test('mergeDiff returns a patch that turns one value into the other', () => {
   fc.assert(
     fc.property(json.object, json.object, (from, to) => {
       const patch = mergeDiff(from, to)
@@ -31,11 +31,11 @@ test('the patch makes one value the other', () => {
   )
 })
 
-test('nothing to write for equal values', () => {
+test('mergeDiff returns undefined for equal values', () => {
   fc.assert(fc.property(json.value, (value) => assert.equal(mergeDiff(value, structuredClone(value)), undefined)))
 })
 
-test('a patch has the changed fields only', () => {
+test('mergeDiff includes only the changed fields', () => {
   const from = { phase: 'Pending', podIP: '1', nested: { a: 1, b: 2 }, list: [1] }
   const to = { phase: 'Running', nested: { a: 1, b: 3 }, list: [1] }
   assert.deepEqual(

@@ -1,4 +1,4 @@
-/** The JSON merge patch (RFC 7386) that turns one value into another; `undefined` when they are the same. */
+/** Computes the JSON merge patch (RFC 7386) between two values, or undefined if they are equal. */
 import { equalJson } from '../../machinery/equality.ts'
 
 export function mergeDiff(from: unknown, to: unknown): unknown {
@@ -13,7 +13,7 @@ export function mergeDiff(from: unknown, to: unknown): unknown {
   return out
 }
 
-/** Names such as `toString` are data. */
+/** Reads own properties only, because a key such as `toString` is ordinary data. */
 function own(of: Record<string, unknown>, key: string): unknown {
   return Object.hasOwn(of, key) ? of[key] : undefined
 }

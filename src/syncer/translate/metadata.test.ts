@@ -12,7 +12,7 @@ const KEYS = [
 for (const mode of ['namespaces', 'single'] as const) {
   const view = tenantView({ mode })
 
-  test(`${mode}: keys stay different and valid, and none of the tenant's is the host's or the syncer's`, () => {
+  test(`${mode}: translated label keys are distinct and valid, and never a key of the host or the syncer`, () => {
     const hostKeys = KEYS.map((key) => labelKey(view, key))
     assert.equal(new Set(hostKeys).size, KEYS.length)
     for (const key of hostKeys) {
@@ -23,7 +23,7 @@ for (const mode of ['namespaces', 'single'] as const) {
     if (mode === 'single') for (const key of hostKeys) assert.match(key, /label\.tenantry\.dev\//)
   })
 
-  test(`${mode}: a selector finds on the host the pods that it finds in the tenant`, () => {
+  test(`${mode}: a translated selector matches the same pods as in the virtual cluster`, () => {
     const label = fc.constantFrom(...KEYS)
     fc.assert(
       fc.property(fc.uniqueArray(label, { maxLength: 5 }), label, (own, wanted) => {
@@ -42,7 +42,7 @@ for (const mode of ['namespaces', 'single'] as const) {
   })
 }
 
-test('single: tools that group by the usual labels find a pod, under a name of its own', () => {
+test('single: a pod has the recommended grouping labels with tenant-specific values', () => {
   const pod = tenantPod()
   const names = (labels: Record<string, string>) => {
     pod.metadata.labels = labels
@@ -58,7 +58,7 @@ test('single: tools that group by the usual labels find a pod, under a name of i
   assert.ok(names({ app: 'a'.repeat(63) })[0]!.length <= 63)
 })
 
-test('programs that read ConfigMaps and Secrets of all namespaces by labels get none of a tenant', () => {
+test('ConfigMaps and Secrets lose the labels by which host controllers discover them', () => {
   const object = { ...tenantPod(), kind: 'Secret' }
   object.metadata = {
     ...object.metadata,

@@ -1,8 +1,8 @@
 /**
- * Labels and annotations of tenants on the host. What could mean something to the host's own objects and programs goes
- * there under a name that only the syncer makes, or not at all; selectors are translated alike.
+ * Translates a tenant's labels, annotations and selectors. A key that host controllers could act on is either renamed
+ * into the syncer's domain or dropped. Selectors use the same renaming.
  *
- * Invariant: two keys of a tenant never become one.
+ * Invariant: two different keys of a tenant never map to the same host key.
  */
 import { createHash } from 'node:crypto'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
@@ -11,15 +11,15 @@ import { annotations as markKeys, DOMAIN } from '../identity.ts'
 import { isAllowedAnnotation, isOwnershipKey } from '../policy/host-keys.ts'
 import { matches } from '../policy/host-rules.ts'
 
-/** Labels by which people and tools group what belongs together, on any kind. */
+/** Labels that people and tools use to group related objects of any kind. */
 const GROUPING = ['app', 'k8s-app', 'app.kubernetes.io/*', 'helm.sh/chart']
 const NAME = 'app.kubernetes.io/name'
 const INSTANCE = 'app.kubernetes.io/instance'
 /** The older form of `spec.loadBalancerSourceRanges`; the host gets it as that field, unless the field is set. */
 export const SOURCE_RANGES_ANNOTATION = 'service.beta.kubernetes.io/load-balancer-source-ranges'
-/** Characters of a label's value. */
+/** The maximum length of a label value. */
 const MAX_VALUE = 63
-/** Annotations to which programs on hosts listen: one that stays behind is worth a word. */
+/** Annotations that common host controllers and runtimes act on. The tenant gets a warning when one is dropped. */
 const HEARD = [
   '*.cni.cncf.io/*', '*.cilium.io/*', 'cni.projectcalico.org/*', '*.istio.io/*', 'linkerd.io/*', '*.linkerd.io/*', 'karpenter.sh/*',
   'cluster-autoscaler.kubernetes.io/*', 'service.beta.kubernetes.io/*', 'metallb.*/*', 'external-dns.alpha.kubernetes.io/*',
@@ -29,14 +29,16 @@ const HEARD = [
   '*.ingress.kubernetes.io/*', 'haproxy.org/*', 'cert-manager.io/*', 'replicator.v1.mittwald.de/*', 'reflector.v1.k8s.emberstack.com/*',
 ] // prettier-ignore
 
-/** Domains whose keys say something about host objects: a tenant's own of that kind mean nothing there. */
+/**
+ * Whether a key is in a domain that describes host objects. A tenant's key in such a domain must have no effect there.
+ */
 function reserved(key: string): boolean {
   const slash = key.indexOf('/')
   const domain = slash < 0 ? '' : key.slice(0, slash)
   return domain === DOMAIN || domain.endsWith(`.${DOMAIN}`) || domain === 'vcluster.loft.sh'
 }
 
-/** The key under which the host has a tenant's label. */
+/** Returns the host key of a tenant's label. */
 export function labelKey({ tenant, rules }: TenantView, key: string): string {
   const plain =
     tenant.placement.mode === 'namespaces' &&
@@ -46,7 +48,7 @@ export function labelKey({ tenant, rules }: TenantView, key: string): string {
   return plain ? key : prefixed('label', key)
 }
 
-/** The key under which a host pod has an annotation that the pod itself reads. */
+/** Returns the host key of an annotation that the pod reads through the downward API. */
 export function annotationKey(key: string): string {
   return prefixed('annotation', key)
 }
@@ -55,12 +57,12 @@ function prefixed(what: string, key: string): string {
   const slash = key.indexOf('/')
   if (slash < 0) return `${what}.${DOMAIN}/${key}`
   const domain = key.slice(0, slash)
-  // A domain has at most 253 characters; a hash with a dot before it is no tenant's domain and more of ours.
+  // A domain has at most 253 characters, so a long one is replaced by its hash.
   const own = domain.length > 200 ? `hash.${createHash('sha256').update(domain).digest('hex').slice(0, 32)}` : domain
   return `${own}.${what}.${DOMAIN}/${key.slice(slash + 1)}`
 }
 
-/** A map of labels, or a Service's selector, as the host has it. */
+/** Translates a label map or a Service's selector to host keys. */
 export function hostLabels(view: TenantView, labels: StringMap | undefined): StringMap {
   const out = Object.create(null) as StringMap
   for (const key of Object.keys(labels ?? {})) out[labelKey(view, key)] = labels![key]!
@@ -76,7 +78,7 @@ export interface LabelSelector {
   }[]
 }
 
-/** A selector of the tenant's pods as the host has them. */
+/** Translates a selector of the tenant's pods to host keys. */
 export function hostSelector(view: TenantView, selector: LabelSelector): LabelSelector {
   const { matchLabels, matchExpressions } = selector
   return {
@@ -107,7 +109,7 @@ export function lacksRenamedLabels(pod: KubeObject): boolean {
 }
 
 /**
- * The labels of a tenant's object on the host.
+ * Returns the labels that a tenant's object has on the host.
  *
  * @param host the host object, if it exists
  */
@@ -115,7 +117,7 @@ export function carriedLabels(view: TenantView, kind: string, { metadata }: Kube
   const { placement } = view.tenant
   const own = metadata.labels ?? {}
   if (kind === 'ConfigMap' || kind === 'Secret') {
-    // Programs of the host read such objects of all namespaces by labels: dashboards, clusters, certificates.
+    // Host controllers discover dashboards, clusters and certificates by label in all namespaces.
     const out = Object.create(null) as StringMap
     if (placement.mode === 'namespaces')
       for (const key of Object.keys(own)) if (matches(GROUPING, key) && !isOwnershipKey(key)) out[key] = own[key]!
@@ -130,7 +132,7 @@ export function carriedLabels(view: TenantView, kind: string, { metadata }: Kube
       for (const key of Object.keys(own)) if (hasOriginalLabel(host, key)) out[key] = own[key]!
     return out
   }
-  // Tools that group by the usual labels find them, with values that no selector of others has.
+  // Tools that group by the recommended labels still find them, with values that no other selector matches.
   const owner = metadata.ownerReferences?.find((o) => o.controller === true)
   const name = own[NAME] || own['app'] || own['k8s-app'] || owner?.name || metadata.name!
   const { namespace = '' } = metadata
@@ -141,7 +143,9 @@ export function carriedLabels(view: TenantView, kind: string, { metadata }: Kube
   return out
 }
 
-/** The annotations that the host gets as they are, and those that somebody there would have listened to. */
+/**
+ * Returns the annotations that are synced unchanged, and the dropped keys that a host controller would have acted on.
+ */
 export function carriedAnnotations(
   { rules }: TenantView,
   { metadata }: KubeObject,

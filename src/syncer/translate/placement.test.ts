@@ -49,25 +49,25 @@ for (const mode of ['namespaces', 'single'] as const) {
   })
 }
 
-test('single: the plain form is vcluster’s', () => {
+test('single: readable names follow the vcluster format', () => {
   const place = placement({ mode: 'single', uid: 'u', namespace: 'team', name: 'a' })
   assert.equal(place.name('default', 'web'), 'web-x-default-x-a')
 })
 
-test('single: what could be read two ways gets a hash', () => {
+test('single: an ambiguous name gets a hash suffix', () => {
   const place = placement({ mode: 'single', uid: 'u', namespace: 'team', name: 'c' })
   assert.notEqual(place.name('b', 'a-x'), place.name('x-b', 'a'))
   assert.match(place.name('b', 'a-x'), /^a-x-x-b-x-c-[0-9a-f]{16}$/)
 })
 
-test('namespaces: what the host makes itself is never overwritten', () => {
+test('namespaces: the names of objects that the host creates itself are avoided', () => {
   const place = placement({ mode: 'namespaces', uid: 'u', namespace: 'team', name: 'c' })
   assert.match(place.name('default', 'kube-root-ca.crt'), /^tenantry-kube-root-ca.crt-[0-9a-f]{8}$/)
   assert.equal(place.name('default', 'web'), 'web')
 })
 
 for (const mode of ['namespaces', 'single'] as const)
-  test(`${mode}: a sealed name is one object's, and nobody else finds it`, () => {
+  test(`${mode}: a sealed name is unique to one object of one tenant`, () => {
     const places = clusters.map((c) => placement({ mode, ...c }))
     fc.assert(
       fc.property(fc.nat(2), tricky, subdomain, fc.nat(2), tricky, subdomain, (c1, ns1, n1, c2, ns2, n2) => {

@@ -1,25 +1,26 @@
 /**
- * Where a tenant's namespaced objects live on the host, and under which names.
+ * Maps a tenant's objects to host namespaces and host names.
  *
- * What has no namespace (`''`) has none there either, and is known by a name that only the syncer makes.
+ * A cluster-scoped object (namespace `''`) is cluster-scoped on the host too, and gets a sealed name: a name that ends
+ * in a hash of the state id, namespace and name.
  *
- * Names are one-way: nobody takes them apart. They are unique per (cluster uid, namespace,
- * name); ownership is decided by the annotations (syncer/identity.ts).
+ * Host names are unique per (state id, namespace, name) and are never parsed to find an owner. Annotations decide
+ * ownership (syncer/identity.ts).
  *
- * Pods and Services have readable names: in placement `single` they are vcluster's (`web-x-default-x-team-a`) unless
- * they could be read in two ways; then a hash tells them apart. What a pod refers to (ConfigMaps, Secrets, claims, its
- * account) carries a suffix that only the syncer makes: what others put into a namespace is neither read nor replaced
- * nor in the way. Events say the tenant's names.
+ * Pods and Services have readable names. In placement `single` these follow vcluster (`web-x-default-x-team-a`), with a
+ * hash if the result would be ambiguous. The objects that a pod refers to (ConfigMaps, Secrets, claims, its
+ * ServiceAccount) have sealed names, so foreign objects in the namespace are never read or replaced and cause no name
+ * conflict. Events show the tenant's names.
  */
 import { hash as digest } from 'node:crypto'
 import type { StringMap } from '../../machinery/object.ts'
 
 export interface PlacementSpec {
-  /** `namespaces`: every tenant namespace becomes a host namespace. `single`: all in the VirtualCluster's own namespace. */
+  /** `namespaces`: one host namespace per tenant namespace. `single`: everything in the VirtualCluster's namespace. */
   readonly mode: 'namespaces' | 'single'
   /** The id of the virtual cluster's state. */
   readonly uid: string
-  /** The VirtualCluster's. */
+  /** The namespace and name of the VirtualCluster. */
   readonly namespace: string
   readonly name: string
 }
@@ -29,29 +30,34 @@ export interface Placement {
   /** The host namespace for objects of this tenant namespace. */
   namespace(tenantNamespace: string): string
   /**
-   * The readable host name of a namespaced object: at most 63 characters in `single`, a DNS-1123 label if `name` is one.
-   * Others may have put an object there, so that nothing that a pod refers to goes by it. Without a namespace a sealed one.
+   * Returns the readable host name of a namespaced object: at most 63 characters in `single`, and a DNS-1123 label if
+   * `name` is one. A foreign object may have this name, so it is never used for an object that a pod refers to. A
+   * cluster-scoped object gets a sealed name.
    */
   name(tenantNamespace: string, name: string): string
-  /** A host name that nobody but the syncer makes. @param max its length at most @default 253 */
+  /**
+   * Returns a host name with a hash suffix that only the syncer generates.
+   *
+   * @param max the maximum length; 253 by default
+   */
   sealed(tenantNamespace: string, name: string, max?: number): string
-  /** The name of what a program of the host makes for the tenant, to be known under `name` there. */
+  /** Returns the host name of an object that a host controller generates and that the tenant sees as `name`. */
   made(tenantNamespace: string, name: string): string
-  /** The tenant's name behind a sealed or made one, if it is one of this namespace. */
+  /** Returns the tenant's name for a sealed or generated host name, if that name belongs to this namespace. */
   unsealed(tenantNamespace: string, hostName: string): string | undefined
-  /** The service account that pods have on the host, in each host namespace: it may do nothing and brings nothing. */
+  /** The ServiceAccount of the tenant's pods in each host namespace. It has no permissions and adds nothing to pods. */
   readonly account: string
   /** Labels that the mode adds to namespaced host objects. */
   labels(tenantNamespace: string): StringMap
 }
 
-/** Objects that the host itself makes in every namespace; a tenant's own of that name gets another. */
+/** Names of objects that the host creates itself. A tenant's object with such a name is renamed. */
 const RESERVED = new Set(['kube-root-ca.crt', 'default', 'kubernetes'])
 const MAX = 63
 
-/** Digits of the hash at the end of a sealed name. */
+/** The number of hex digits at the end of a sealed name. */
 const SEAL = 10
-/** The longest name of most kinds. */
+/** The maximum name length for most kinds. */
 const MAX_SUBDOMAIN = 253
 
 type Readable = Omit<Placement, 'sealed' | 'made' | 'unsealed' | 'account'>
@@ -90,7 +96,7 @@ function ownNamespaces(spec: PlacementSpec): Readable {
     namespace(tenantNamespace) {
       let host = known.get(tenantNamespace)
       if (host === undefined) {
-        // The readable part is for people, the hash makes it unique: no choice of names can hit another tenant's.
+        // The prefix is for readability. The hash ensures that no choice of names collides with another tenant's.
         const readable = `${spec.name.slice(0, 20)}-${tenantNamespace.slice(0, 23)}`.replaceAll('.', '-')
         host = `tc-${readable}-${hash(`${spec.uid}/${tenantNamespace}`, 12)}`
         if (known.size < 10_000) known.set(tenantNamespace, host)
@@ -103,7 +109,7 @@ function ownNamespaces(spec: PlacementSpec): Readable {
   }
 }
 
-/** Names and labels as vcluster's, so that its users' tooling keeps working. */
+/** Uses the same names and labels as vcluster, so that tools written for it keep working. */
 function singleNamespace(spec: PlacementSpec): Readable {
   return {
     mode: 'single',
@@ -111,7 +117,7 @@ function singleNamespace(spec: PlacementSpec): Readable {
     name(tenantNamespace, name) {
       const joined = `${name}-x-${tenantNamespace}-x-${spec.name}`
       if (joined.length <= MAX && separators(joined) === 2) return joined
-      // Too long, or it could be read in more than one way: the hash over the parts tells them apart.
+      // The name is too long or ambiguous. A hash of its parts makes it unique.
       const tail = hash(`${spec.uid}/${tenantNamespace}/${name}`, 16)
       const head = joined.slice(0, MAX - tail.length - 1).replace(/[.-]+$/, '')
       return `${head}-${tail}`
@@ -123,7 +129,7 @@ function singleNamespace(spec: PlacementSpec): Readable {
   }
 }
 
-/** Occurrences of `-x-`, overlapping ones counted each. */
+/** Counts the occurrences of `-x-`, including overlapping ones. */
 function separators(text: string): number {
   let count = 0
   for (let at = text.indexOf('-x-'); at >= 0; at = text.indexOf('-x-', at + 1)) count++

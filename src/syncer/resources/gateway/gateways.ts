@@ -1,4 +1,4 @@
-/** Gateways of classes that the host offers. */
+/** Syncs the Gateways of offered GatewayClasses to the host, and their status back. */
 import type { Resource } from '../../../client/contract.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
@@ -20,8 +20,8 @@ export interface Listener {
 const authorities = fields({ validation: fields({ caCertificateRefs: data, mode: carried }) })
 
 /**
- * Controllers copy IP addresses into `externalIPs` of a Service (CVE-2020-8554), and take other types of address for the
- * name of a Service or a reserved address of the host. An entry without a value only asks for some address of its type.
+ * Controllers copy IP addresses into `externalIPs` of a Service (CVE-2020-8554), and treat other address types as the
+ * name of a Service or of a reserved address on the host. An entry without a value requests any address of its type.
  */
 const addresses: Part = (value, path, walk) => {
   const requested = [value].flat() as readonly { type?: string; value?: string }[]
@@ -30,7 +30,7 @@ const addresses: Part = (value, path, walk) => {
     const reason =
       type === 'IPAddress'
         ? checkRequestedAddress(walk.view, address)
-        : 'names an address of the host: give an IP address, or remove it'
+        : 'names an address of the host: use an IP address, or remove the entry'
     if (reason !== undefined) walk.refused.push(`${path}[${i}] ${reason}`)
   }
   return value
@@ -44,7 +44,7 @@ const tlsOptions: Part = (value, path, walk) =>
         path,
         walk,
       )
-    : left('is for the controller of the host, which takes none of tenants')(value, path, walk)
+    : left('is not synced to the host: tenants cannot set options for the host controller')(value, path, walk)
 
 /** The field is not synced. Its annotations, labels and parameters can make a load balancer internal or limit its clients. */
 const infrastructure: Part = (value, path, walk) => {
@@ -57,14 +57,14 @@ const infrastructure: Part = (value, path, walk) => {
   const lost = restricting?.[0] ?? (parametersRef === undefined ? undefined : 'parametersRef')
   const part =
     lost === undefined
-      ? left('would mark objects of the host, and is not carried there')
+      ? left('is not synced to the host, because it would label or annotate host objects')
       : refused(
-          `is not synced, and without ${lost} the Gateway could be open to more clients: remove it, or ask the host's operator for a GatewayClass with these settings`,
+          `is not synced, and without ${lost} the Gateway could be open to more clients: remove it, or ask the host administrator for a GatewayClass with these settings`,
         )
   return part(value, path, walk)
 }
 
-/** Which routes may come is decided when they are translated: on the host all of the tenant may. */
+/** On the host, a listener accepts all routes of the tenant. `allowedRoutes` is enforced when a route is translated. */
 const namespaces: Part = (_, __, { view: { tenant } }) =>
   tenant.placement.mode === 'single'
     ? { from: 'Same' }
@@ -90,7 +90,7 @@ const spec = fields({
     frontend: fields({ default: authorities, perPort: fields({ port: carried, tls: authorities }) }),
   }),
   infrastructure,
-  allowedListeners: left('is about ListenerSets, which are not carried to the host'),
+  allowedListeners: left('has no effect, because ListenerSets are not synced to the host'),
 })
 
 const resource: Resource = { group: GROUP, version: 'v1', resource: 'gateways', kind: 'Gateway', namespaced: true }
@@ -98,7 +98,7 @@ const resource: Resource = { group: GROUP, version: 'v1', resource: 'gateways', 
 function walk(gateway: KubeObject, view: TenantView): { readonly spec: unknown; readonly walk: Walk } {
   const own = new Walk(view, { kind: 'Gateway', namespace: gateway.metadata.namespace! })
   const { listeners = [], ...rest } = gateway['spec'] as { listeners?: readonly Listener[] }
-  // Without a word on routes those of its own namespace may come, which is more than one in a shared namespace of the host.
+  // The default, `Same`, does not fit the host, whose namespaces differ, so `namespaces` is always translated.
   const all = listeners.map((one) => ({ ...one, allowedRoutes: { ...one.allowedRoutes, namespaces: {} } }))
   return { spec: spec({ ...rest, listeners: all }, 'spec', own), walk: own }
 }
@@ -120,7 +120,7 @@ export const gateways: Descriptor = {
     if (whose === 'own') return { absent: undefined }
     if (whose === undefined) {
       const offered = view.offered('GatewayClass').join(', ') || 'none'
-      return { absent: `spec.gatewayClassName is ${gateway['spec'].gatewayClassName}, which the host's operator does not offer; offered: ${offered}` } // prettier-ignore
+      return { absent: `spec.gatewayClassName is ${gateway['spec'].gatewayClassName}, which the host administrator does not offer; offered: ${offered}` } // prettier-ignore
     }
     const made = walk(gateway, view)
     if (made.walk.refused.length > 0) return { absent: made.walk.refused.join('; ') }
@@ -160,7 +160,7 @@ export const gateways: Descriptor = {
   },
 }
 
-/** Names of the listeners of a tenant's Gateway to which a route of a namespace may go. */
+/** Returns the names of the listeners of a tenant's Gateway that accept routes from a namespace. */
 export function openListeners(gateway: KubeObject, namespace: string, view: TenantView): readonly string[] {
   const { listeners = [] } = gateway['spec'] as { listeners?: readonly Listener[] }
   const open = listeners.filter(({ allowedRoutes }) => {

@@ -1,4 +1,6 @@
-/** Who lets whom name objects of another namespace. Where all of a tenant is in one namespace of the host nobody has to be let. */
+/**
+ * Evaluates and syncs ReferenceGrants. In placement `single` the host needs none, because it has only one namespace.
+ */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Descriptor, Translation } from '../../types.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
@@ -9,7 +11,7 @@ interface Grant {
   readonly to: readonly { readonly group: string; readonly kind: string; readonly name?: string }[]
 }
 
-/** Whether one of the grants of a namespace lets an object name another there. */
+/** Whether one of a namespace's grants allows an object to refer to a target in that namespace. */
 export function isGranted(grants: readonly KubeObject[], own: Own, { group = '', kind, name }: Target): boolean {
   return grants.some(({ spec }) => {
     const { from, to } = spec as Grant
@@ -34,7 +36,7 @@ export const referenceGrants: Descriptor = {
     if (placement.mode === 'single') return { absent: undefined }
     const namespace = grant.metadata.namespace!
     const { from, to } = grant['spec'] as Grant
-    // Routes and Gateways name nothing else of other namespaces.
+    // Synced routes and Gateways refer to no other kinds across namespaces.
     const known = to.filter(({ group, kind }) => group === '' && ['Service', 'Secret', 'ConfigMap'].includes(kind))
     if (known.length === 0) return { absent: undefined }
     return {

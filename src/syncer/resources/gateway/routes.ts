@@ -1,4 +1,4 @@
-/** Routes to Gateways of the tenant, and to those that the host offers. */
+/** Syncs routes that attach to the tenant's Gateways or to Gateways that the host administrator offers. */
 import type { Resource } from '../../../client/contract.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -41,7 +41,7 @@ const filters = fields({
     http: carried,
     forwardBody: carried,
   }),
-  extensionRef: refused('names an object of the host: use the other types of filters'),
+  extensionRef: refused('would refer to an object on the host: use another filter type'),
 })
 
 const rules = fields({
@@ -57,14 +57,14 @@ const rules = fields({
 const spec = fields({ hostnames: carried, rules })
 
 interface Translated {
-  /** Parents as the tenant wrote them, with what the host has for each. */
+  /** The tenant's parent references, each with its translation. */
   readonly parents: readonly { readonly own: ParentRef; readonly host: ParentRef }[]
-  /** Whether one of them is a Gateway of the host's operator. */
+  /** Whether a parent is a Gateway that the host administrator offers. */
   readonly shared: boolean
   readonly walk: Walk
 }
 
-/** Finds the Gateways of a route. Those of controllers in the virtual cluster are not the host's matter. */
+/** Resolves the parents of a route. Gateways that a controller in the virtual cluster serves are skipped. */
 function parentsOf(route: KubeObject, view: TenantView): Translated {
   const { placement } = view.tenant
   const namespace = route.metadata.namespace!
@@ -75,7 +75,7 @@ function parentsOf(route: KubeObject, view: TenantView): Translated {
     const { group = GROUP, kind = 'Gateway', namespace: there = namespace, name, ...place } = own
     const path = `spec.parentRefs[${i}]`
     if (group !== GROUP || kind !== 'Gateway') {
-      walk.refused.push(`${path} is a ${kind}: routes of the host lead from Gateways only`)
+      walk.refused.push(`${path} is a ${kind}: only a Gateway can be the parent of a synced route`)
       continue
     }
     const gateway = view.gateway(there, name)
@@ -91,7 +91,7 @@ function parentsOf(route: KubeObject, view: TenantView): Translated {
     }
     if (view.classOf('GatewayClass', gateway['spec'].gatewayClassName as string) === 'own') continue
     const host = view.hostName('Gateway', there, name)
-    // It will come, and this is looked at again.
+    // The route is reconciled again when the Gateway is on the host.
     if (host === undefined) continue
     const open = openListeners(gateway, namespace, view)
     const sections = place.sectionName === undefined ? open : open.filter((one) => one === place.sectionName)
@@ -106,13 +106,13 @@ function parentsOf(route: KubeObject, view: TenantView): Translated {
   return { parents, shared, walk }
 }
 
-/** Whether a route on the host attaches to a Gateway that the operator offers. */
+/** Whether a host route attaches to a Gateway that the host administrator offers. */
 export function hasSharedParent({ spec: own }: KubeObject, { gateways }: HostRules): boolean {
   const parents: readonly ParentRef[] = own?.parentRefs ?? []
   return parents.some(({ namespace, name }) => namespace !== undefined && matches(gateways, `${namespace}/${name}`))
 }
 
-/** Names that a route needs on the host, wherever they stand in it. */
+/** Yields the Gateways and Services that a route refers to, at any depth. */
 function* referencesIn(value: unknown, namespace: string): Generator<string> {
   if (typeof value !== 'object' || value === null) return
   for (const [field, inner] of Object.entries(value)) {
@@ -183,7 +183,7 @@ function routeKind(kind: string, versions: readonly string[]): Descriptor {
       }
       const namespace = route.metadata.namespace!
       const ours = new Set(parents.map(({ own }) => keyOf(own, namespace)))
-      // Controllers in the virtual cluster say the rest.
+      // Controllers in the virtual cluster own the remaining entries.
       const others = before.filter(({ parentRef }) => !ours.has(keyOf(parentRef, namespace)))
       const status = { parents: [...others, ...found] }
       return equalJson(status.parents, before) ? {} : { status, exact: others.length > 0 }
@@ -191,7 +191,7 @@ function routeKind(kind: string, versions: readonly string[]): Descriptor {
   }
 }
 
-/** Two ways to write one reference are alike. */
+/** Returns a key that is equal for equivalent references, whether or not they spell out the defaults. */
 function keyOf(
   { group = GROUP, kind = 'Gateway', namespace, name, sectionName, port }: ParentRef,
   own: string,

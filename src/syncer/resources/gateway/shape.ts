@@ -1,31 +1,32 @@
 /**
- * Specs of the Gateway API, which no type table has: every field that is known to mean the same on the host is in a shape. One that is
- * in none keeps the object from the host, because a filter or a limit that is left out would let through what it should not.
+ * Field allowlists for Gateway API specs, which the type table does not cover. A shape lists the fields that are known
+ * to have the same meaning on the host. An unlisted field keeps the object off the host, because dropping a filter or a
+ * limit could allow traffic that the tenant meant to block.
  *
- * Whether a listener takes a route, and whether one namespace may name another's Service, is decided by the tenant's
- * own Gateways and grants: all namespaces of a tenant may be one on the host.
+ * The tenant's own Gateways and ReferenceGrants decide whether a listener accepts a route and whether a cross-namespace
+ * reference is allowed. The host cannot decide this, because all of a tenant's namespaces may share one host namespace.
  */
 import type { TenantView } from '../../types.ts'
 
 export const GROUP = 'gateway.networking.k8s.io'
 
-/** What a tenant's object is, for references to other namespaces. */
+/** The source of a cross-namespace reference. */
 export interface Own {
-  /** @default that of the Gateway API */
+  /** @default the Gateway API group */
   readonly group?: string
   readonly kind: string
   readonly namespace: string
 }
 
-/** One translation of a spec. */
+/** The state of one translation of a spec. */
 export class Walk {
   readonly view: TenantView
   readonly own: Own
-  /** Why the object cannot go to the host. */
+  /** The reasons why the object cannot be synced. */
   readonly refused: string[] = []
-  /** What the host does not get of it. */
+  /** Warnings about the parts that are not synced. */
   readonly told: string[] = []
-  /** ConfigMaps and Secrets that it names: `Secret/namespace/name`. */
+  /** The ConfigMaps and Secrets that the object refers to, as `Secret/namespace/name`. */
   readonly uses = new Set<string>()
 
   constructor(view: TenantView, own: Own) {
@@ -34,7 +35,7 @@ export class Walk {
   }
 }
 
-/** What becomes of one field; `undefined`: the host does not get it. */
+/** Translates one field. Returns undefined to drop it. */
 export type Part = (value: unknown, path: string, walk: Walk) => unknown
 export type Shape = Readonly<Record<string, Part>>
 
@@ -50,7 +51,7 @@ export const left =
   (_, path, walk) =>
     void walk.told.push(`${path} ${why}`)
 
-/** An object of known fields, or a list of such. */
+/** Translates an object, or a list of objects, whose fields are listed in `shape`. */
 export function fields(shape: Shape): Part {
   const part: Part = (value, path, walk) => {
     if (Array.isArray(value)) return value.map((one, i) => part(one, `${path}[${i}]`, walk))
@@ -58,7 +59,7 @@ export function fields(shape: Shape): Part {
     for (const [field, inner] of Object.entries(value as object)) {
       const known = Object.hasOwn(shape, field) ? shape[field] : undefined
       if (known === undefined)
-        walk.refused.push(`${path}.${field} is not known to mean the same on the host: leave it out`)
+        walk.refused.push(`${path}.${field} is not supported for syncing to the host: remove the field`)
       const made = known?.(inner, `${path}.${field}`, walk)
       if (made !== undefined) out[field] = made
     }
@@ -74,25 +75,25 @@ interface Reference {
   readonly namespace?: string
 }
 
-/** A Service to which something is sent, with fields beside its name. */
+/** Translates a reference to a backend Service. @param more further fields of the reference */
 export function backend(more: Shape = {}): Part {
   const rest = fields({ port: carried, weight: carried, ...more })
   const part: Part = (value, path, walk) => {
     if (Array.isArray(value)) return value.map((one, i) => part(one, `${path}[${i}]`, walk))
     const { group = '', kind = 'Service', name, namespace, ...others } = value as Reference
-    if (group !== '' || kind !== 'Service') return refused(`names a ${kind}: name a Service`)(value, path, walk)
+    if (group !== '' || kind !== 'Service') return refused(`refers to a ${kind}: only a Service is supported`)(value, path, walk)
     const there = place(walk, path, { kind, name, namespace: namespace ?? walk.own.namespace })
     return { group, kind, ...there, ...(rest(others, path, walk) as object) }
   }
   return part
 }
 
-/** Certificates and their authorities. */
+/** Translates a reference to a Secret or ConfigMap with a certificate or CA. */
 export const data: Part = (value, path, walk) => {
   if (Array.isArray(value)) return value.map((one, i) => data(one, `${path}[${i}]`, walk))
   const { group = '', kind = 'Secret', name, namespace } = value as Reference
   if (group !== '' || (kind !== 'Secret' && kind !== 'ConfigMap'))
-    return refused(`names a ${kind}: name a Secret or ConfigMap`)(value, path, walk)
+    return refused(`refers to a ${kind}: only a Secret or ConfigMap is supported`)(value, path, walk)
   return { group, kind, ...place(walk, path, { kind, name, namespace: namespace ?? walk.own.namespace }) }
 }
 
@@ -104,14 +105,14 @@ export interface Target {
   readonly name: string
 }
 
-/** Where the host has what is named. What may not be, or is not there, has a name that nobody else's object has. */
+/** Returns the host name of a target. A forbidden or missing target gets a name that no foreign object has. */
 function place(walk: Walk, path: string, target: Target): { readonly name: string; readonly namespace?: string } {
   const { own, view } = walk
   const { placement } = view.tenant
   const { kind, namespace, name } = target
   const elsewhere = namespace !== own.namespace
   if (elsewhere && !view.granted(own, target)) {
-    walk.told.push(`${path} leads nowhere: no ReferenceGrant in namespace ${namespace} lets a ${own.kind} of ${own.namespace} name ${kind} ${name}`) // prettier-ignore
+    walk.told.push(`${path} is not resolved: no ReferenceGrant in namespace ${namespace} allows a ${own.kind} in ${own.namespace} to refer to ${kind} ${name}`) // prettier-ignore
     return { name: placement.sealed(own.namespace, `${namespace}.${name}`, 63) }
   }
   if (kind !== 'Service') walk.uses.add(`${kind}/${namespace}/${name}`)

@@ -1,4 +1,4 @@
-/** What controllers of the host say about routes and gateways, for the tenant. */
+/** Translates the status conditions that host controllers set on routes and Gateways. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Tenant } from '../../types.ts'
 import { tenantText } from '../event.ts'
@@ -8,7 +8,7 @@ export interface Condition {
   readonly observedGeneration?: number
 }
 
-/** Conditions in the tenant's words, about the generation of its object that they are about. */
+/** Returns the conditions with the tenant's names and the tenant object's generation. */
 export function tenantConditions(
   conditions: readonly Condition[] | undefined,
   host: KubeObject,

@@ -108,7 +108,7 @@ test('an Ingress is synced only together with all of its restrictions', () => {
   const annotations = { [`${NGINX}/auth-type`]: 'basic', [`${NGINX}/auth-secret`]: 'users' }
   const under = (...allowed: string[]) =>
     reasonOf(ingresses.toHost(ingressOf(annotations), tenantView({ classes, rules: { annotations: allowed } })))
-  assert.match(under(`${NGINX}/auth-secret`), /not published.*auth-type; ask the host's operator/)
+  assert.match(under(`${NGINX}/auth-secret`), /not published.*auth-type; ask the host administrator/)
   assert.equal(under(`${NGINX}/auth-*`), 'synced')
 })
 
@@ -196,7 +196,7 @@ test('a Gateway stays off the host when dropped infrastructure or TLS options re
   assert.match(gatewayWith({ listeners: [{ name: 'https', tls }] }), /^spec\.listeners\[0\]\.tls\.options/)
 })
 
-test('a Gateway gets only addresses that the operator offers', () => {
+test('a Gateway gets only addresses that the host administrator offers', () => {
   const offered = { addresses: ['203.0.113.0/24'] }
   assert.match(gatewayWith({ addresses: [{ value: '203.0.113.7' }] }), /^spec\.addresses\[0\].*offered: none/)
   assert.equal(gatewayWith({ addresses: [{ value: '203.0.113.7' }] }, offered), 'synced')

@@ -98,7 +98,7 @@ const MAX_LISTED_KEYS = 10
 /**
  * The annotations of an object that restrict access and that the host would not get.
  *
- * @param host the host object: one that release 0.1.0 created keeps the annotations that it has
+ * @param host the host object: an object in the legacy format keeps the annotations that it has
  */
 export function findDroppedRestrictions({ rules }: TenantView, { metadata }: KubeObject, host?: KubeObject): string[] {
   const { annotations = {} } = metadata
@@ -115,6 +115,6 @@ export function describeDroppedRestrictions(keys: readonly string[], kind: strin
   const more = keys.length > MAX_LISTED_KEYS ? ` and ${keys.length - MAX_LISTED_KEYS} more` : ''
   return (
     `the ${kind} is not published, because the host would serve it without the access control in these annotations of ${holder}: ` +
-    `${keys.slice(0, MAX_LISTED_KEYS).join(', ')}${more}; ask the host's operator to allow them (rule annotations), or remove them`
+    `${keys.slice(0, MAX_LISTED_KEYS).join(', ')}${more}; ask the host administrator to allow them (rule annotations), or remove them`
   )
 }

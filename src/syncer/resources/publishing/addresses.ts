@@ -2,11 +2,13 @@
 import { isInRange } from '../../../machinery/ip.ts'
 import type { TenantView } from '../../types.ts'
 
-/** Why a tenant may not have an address, as the rest of a sentence about the field; undefined: it may. */
+/**
+ * Returns why a tenant may not use an address, as the predicate of a sentence about the field, or undefined if it may.
+ */
 export function checkRequestedAddress({ rules }: TenantView, address: string): string | undefined {
   if (rules.addresses.some((range) => isInRange(address, range))) return undefined
   const offered = rules.addresses.join(', ') || 'none'
-  return `requests the address ${address}, which the host's operator does not offer (rule addresses): remove it to get an assigned address; offered: ${offered}`
+  return `requests the address ${address}, which the host administrator does not offer (rule addresses): remove it to get an assigned address; offered: ${offered}`
 }
 
 /**

@@ -83,7 +83,7 @@ for (const mode of ['namespaces', 'single'] as const) {
     assert.match(translate('projectcontour.io/tls-cert-namespace', 'default'), /names a namespace of the host/)
   })
 
-  test(`a Traefik middleware is the tenant's or the operator's, never another tenant's (${mode})`, () => {
+  test(`a Traefik middleware is the tenant's or the host administrator's, never another tenant's (${mode})`, () => {
     const offered = viewWith({
       customResources: { 'middlewares.traefik.io': { kind: 'Middleware', version: 'v1alpha1' } },
     })

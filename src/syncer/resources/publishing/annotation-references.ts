@@ -258,7 +258,7 @@ export function translateAnnotationReferences(view: TenantView, object: KubeObje
 
 function notSynced(definition: string): UntranslatableError {
   return new UntranslatableError(
-    `names an object of ${definition}, which is not synced to the host: ask the host's operator to add the kind (rule customResources)`,
+    `names an object of ${definition}, which is not synced to the host: ask the host administrator to add the kind (rule customResources)`,
   )
 }
 
@@ -267,7 +267,7 @@ const TRAEFIK_PROVIDER = '@kubernetescrd'
 
 /**
  * Traefik joins namespace and name with a hyphen. A reference that starts with one of the tenant's namespaces means the
- * tenant's object. Any other means one of the operator, who allowed the annotation, but never one of another tenant.
+ * tenant's object. Any other means an object of the host administrator, who allowed the annotation, but never another tenant's.
  */
 function translateTraefikReference(
   view: TenantView,

@@ -15,12 +15,12 @@ interface BackendVerdict {
   readonly problem: string | undefined
 }
 
-/** By version of a Service. Without it, each of many Ingresses would read all annotations of all its backends. */
+/** Cached per version of a Service, so that each Ingress does not reread all annotations of all its backends. */
 const verdicts = new WeakMap<KubeObject, BackendVerdict>()
 
 /**
- * Why an Ingress or route may not lead to these Services. Kong, HAProxy, GKE and AWS read access control from the backend.
- * The Service itself stays on the host, because the tenant's pods need its cluster IP.
+ * Returns why an Ingress or route may not route to these Services. Kong, HAProxy, GKE and AWS read access control from
+ * the backend. The Service itself stays on the host, because the tenant's pods need its cluster IP.
  *
  * @param backends `Service/namespace/name`; other references are skipped
  */

@@ -8,7 +8,7 @@ export const ANY_HOST = ''
 /** Marks a host object whose names were free when they were written. Its tenant keeps them, whatever is written later. */
 export const HOLDS_NAMES_ANNOTATION = `${DOMAIN}/holds-host-names`
 
-/** Annotations by which an Ingress answers for more names than its rules have. */
+/** Annotations that make an Ingress serve more host names than its rules list. */
 const ALIAS_DOMAINS = ['nginx.ingress.kubernetes.io', 'ingress.kubernetes.io', 'haproxy-ingress.github.io']
 const ALIAS_KEYS = [
   ...ALIAS_DOMAINS.map((domain) => `${domain}/server-alias`),
@@ -34,7 +34,7 @@ interface IngressSpec {
 /** Many tenants may have a certificate for the same wildcard; one for an exact name can replace that of the name's holder. */
 const isExact = (name: string): boolean => !name.startsWith('*')
 
-/** The host names that an Ingress or route answers for. A route without a list, or with an empty one, answers for all. */
+/** The host names that an Ingress or route serves. A route with a missing or empty list serves all names. */
 export function hostsOf({ kind, metadata, spec }: KubeObject): readonly string[] {
   if (kind !== 'Ingress') {
     const listed: unknown = spec?.hostnames

@@ -1,9 +1,10 @@
 /**
- * Services that tenants are about to write. The host has them first, because it alone gives cluster IPs, node ports and
- * load balancers, and its answer becomes part of the answer to the tenant.
+ * Handles a tenant's Service writes before they are stored. The host gets each write first, because only the host
+ * allocates cluster IPs, node ports and load balancers, and its response becomes part of the response to the tenant.
  *
- * The host Service is the one that the syncer would make: it has the uid that the tenant's Service will have, and is
- * adopted when that is stored. What a crash leaves behind has no object of its uid in the tenant, and goes as all such do.
+ * The host Service is the same that the syncer would create. It carries the uid that the tenant's Service will have,
+ * and is adopted once that is stored. After a crash, a leftover host Service matches no tenant uid and is deleted as an
+ * orphan.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ipsOf } from '../../../apiserver/registry/services/spec.ts'
@@ -23,33 +24,33 @@ export interface ServiceRequestsOptions {
   readonly queues: Queues
   /** By tenant. */
   readonly sessions: ReadonlyMap<string, Session>
-  /** Milliseconds since some moment. */
+  /** A monotonic clock, in milliseconds. */
   steady(): number
 }
 
-/** Requests of one tenant that may wait for their turn at the host. */
+/** The maximum number of queued requests per tenant. */
 const WAITING = 256
-/** Milliseconds that a request waits for the host's answer. */
+/** How long a request waits for the host's response. */
 const PATIENCE = 25_000
-/** Milliseconds that a request waits for a tenant that is just being started. */
+/** How long a request waits for a tenant that is still starting. */
 const START = 10_000
 
 export class ServiceRequests {
   readonly #options: ServiceRequestsOptions
   readonly #holds = new WeakMap<Session, Holds>()
-  /** Tenants whose API servers ask before the syncer knows them. */
+  /** Tenants whose API server sent a request before they were added to the syncer. */
   readonly #starting = new Map<string, PromiseWithResolvers<void>>()
 
   constructor(options: ServiceRequestsOptions) {
     this.#options = options
   }
 
-  /** For the API server of one tenant. */
+  /** Returns the `ServiceHost` for one tenant's API server. */
   of(uid: string): ServiceHost {
     return { ask: (asked) => this.#ask(uid, asked) }
   }
 
-  /** A tenant is known from now on. */
+  /** Resumes the requests that wait for this tenant to be added. */
   started(uid: string): void {
     this.#starting.get(uid)?.resolve()
     this.#starting.delete(uid)
@@ -64,7 +65,7 @@ export class ServiceRequests {
     const session = await this.#session(uid)
     const { queues, writer } = this.#options
     if (queues.of('requests').length(uid) >= WAITING)
-      throw errors.tooManyRequests('too many Services wait for the host cluster, please try again later', 1)
+      throw errors.tooManyRequests('too many Service requests are waiting for the host cluster, please try again later', 1)
     if (dryRun) {
       const { host, told } = await within(queues.request(session, () => writer.try(session, service, old)))
       return { spec: host['spec'], warnings: told, end: () => {} }
@@ -88,13 +89,13 @@ export class ServiceRequests {
         end: (revision) => (revision === undefined ? undo(done) : end(done, revision)),
       }
     } catch (error) {
-      // What comes about too late is taken back.
+      // A write that succeeds after the timeout is rolled back.
       doing.then(undo, () => end())
       throw error
     }
   }
 
-  /** Keeps the syncer away from a Service until the returned function is called. */
+  /** Locks a Service against the sync engine until the returned function is called. */
   #hold(session: Session, service: KubeObject): (done?: Done, revision?: number) => void {
     let holds = this.#holds.get(session)
     if (holds === undefined) this.#holds.set(session, (holds = new Holds(this.#options.steady)))
@@ -125,11 +126,11 @@ export class ServiceRequests {
 
 const keyOf = ({ namespace, name }: ObjectMeta): string => `${namespace!}/${name!}`
 
-/** @throws StatusError 504 when it takes too long */
+/** @throws StatusError 504 on timeout */
 async function within<T>(work: Promise<T>): Promise<T> {
   const over = new AbortController()
   const late = sleep(PATIENCE, undefined, { ref: false, signal: over.signal }).then(() => {
-    throw errors.timeout('the host cluster did not answer in time')
+    throw errors.timeout('the host cluster did not respond in time')
   })
   late.catch(() => {})
   try {

@@ -9,7 +9,7 @@ import { tenantView } from '../../fixture.ts'
 import { askedChange, collides, SERVICE_FIELDS, services } from './service.ts'
 
 const view = tenantView()
-/** What the selector `app: web` is on the host. */
+/** The host's translation of the selector `app: web`. */
 const hostSelector = { app: 'web', 'tenantry.dev/cluster-uid': view.tenant.uid }
 
 const service = (spec: object, more: object = {}): KubeObject => ({
@@ -20,7 +20,7 @@ const service = (spec: object, more: object = {}): KubeObject => ({
   ...more,
 })
 
-/** What the host's service is after the change that the tenant's asks for. */
+/** The spec of the host Service after the tenant's change is applied. */
 function after(tenant: object, host: object): KubeObject['spec'] {
   const desired = services.toHost(service(tenant), view) as { object: KubeObject }
   const change = services.change(desired.object, service(host))
@@ -34,7 +34,7 @@ const port = (port_: number, nodePort?: number) => ({
   ...(nodePort !== undefined && { nodePort }),
 })
 
-test('change: addresses, node ports and defaults of the host are no difference', () => {
+test('change ignores the addresses, node ports and defaults that the host sets', () => {
   const host = { ...given, type: 'NodePort', sessionAffinity: 'None', internalTrafficPolicy: 'Cluster', ports: [port(80, 30080)] } // prettier-ignore
   assert.equal(after({ type: 'NodePort', ports: [port(80, 31111)] }, host), undefined)
 })
@@ -46,11 +46,11 @@ fieldsSuite({
     const made = services.toHost(service(spec), view)
     return 'object' in made ? made.object['spec'] : made
   },
-  // Of another type it has no external traffic.
+  // Other types have no external traffic policy.
   samples: { 'ServiceSpec+': { type: 'LoadBalancer' }, 'ServiceSpec.type': ['NodePort', 'LoadBalancer'] },
 })
 
-test('down: what is refused is told, and keeps nothing else from the host', () => {
+test('toHost warns about a rejected field and syncs the other fields', () => {
   const spec = {
     type: 'ClusterIP',
     externalTrafficPolicy: 'Local',
@@ -59,11 +59,11 @@ test('down: what is refused is told, and keeps nothing else from the host', () =
   }
   const made = services.toHost(service(spec), view) as { object: KubeObject; told: string[] }
   assert.deepEqual(made.object['spec'], { type: 'ClusterIP', selector: hostSelector })
-  assert.match(made.told.join(), /^spec\.externalIPs would catch traffic of others/)
+  assert.match(made.told.join(), /^spec\.externalIPs is not synced to the host/)
   assert.equal('told' in services.toHost(service({ ...spec, externalIPs: [] }), view), false)
 })
 
-test('a refusal of one optional field leaves the others', () => {
+test('an optional field that the host rejects is dropped, and the others are kept', () => {
   const refusal = (...list: [field: string, why: string][]) =>
     errors.invalid(
       { group: '', kind: 'Service' },
@@ -85,7 +85,7 @@ test('a refusal of one optional field leaves the others', () => {
   assert.deepEqual(services.lesser!({ spec: { type: 'LoadBalancer', healthCheckNodePort: 31_000 } }, health)?.body, { spec: { type: 'LoadBalancer' } }) // prettier-ignore
 })
 
-test('change: a new port asks for its node port, old ones keep theirs', () => {
+test('change requests the node port of a new port and keeps those of existing ports', () => {
   const host = { ...given, type: 'NodePort', ports: [port(80, 30080)] }
   assert.deepEqual(after({ type: 'NodePort', ports: [port(443, 31111), port(80, 31112)] }, host).ports, [
     port(443, 31111),
@@ -93,7 +93,7 @@ test('change: a new port asks for its node port, old ones keep theirs', () => {
   ])
 })
 
-test('asked: node ports, families and addresses as the tenant has them now', () => {
+test('diffRequestedSpec applies the requested node ports, IP families and addresses', () => {
   const host = { ...given, type: 'NodePort', selector: hostSelector, ports: [port(80, 30080)] }
   const asked = {
     type: 'NodePort',
@@ -108,12 +108,12 @@ test('asked: node ports, families and addresses as the tenant has them now', () 
   assert.ok(!collides(service({ clusterIPs: ['None'], ports: [port(80)] }), service({ clusterIPs: ['None'], ports: [port(80)] }))) // prettier-ignore
 })
 
-test('change: node ports go with the type', () => {
+test('change removes node ports when the type no longer has them', () => {
   const host = { ...given, type: 'NodePort', ports: [port(80, 30080)] }
   assert.deepEqual(after({ type: 'ClusterIP', ports: [port(80)] }, host), { ...given, type: 'ClusterIP', ports: [port(80)] }) // prettier-ignore
 })
 
-test('change: what the tenant took away is taken away, keys of the selector too', () => {
+test('change removes the fields and selector keys that the tenant removed', () => {
   const host = {
     type: 'LoadBalancer',
     selector: { app: 'web', tier: 'a' },
@@ -131,7 +131,7 @@ test('change: what the tenant took away is taken away, keys of the selector too'
   })
 })
 
-test('change: no selector, and an empty one, select nothing', () => {
+test('change keeps a missing or empty selector from selecting pods', () => {
   for (const selector of [undefined, {}]) {
     const single = tenantView({ mode: 'single' })
     const made = services.toHost(service({ selector, type: 'ClusterIP' }), single) as { object: KubeObject }
@@ -141,7 +141,7 @@ test('change: no selector, and an empty one, select nothing', () => {
   }
 })
 
-test('up: addresses, families and node ports', () => {
+test('toTenant copies addresses, IP families and node ports', () => {
   const host = service({ ...given, type: 'NodePort', ports: [port(80, 30080), port(81, 30081)] }, { status: {} })
   const tenant = service({ type: 'NodePort', clusterIP: '10.9.9.9', ports: [port(81), port(80, 30080)] })
   assert.deepEqual(services.toTenant!(tenant, host, view), {
@@ -149,7 +149,7 @@ test('up: addresses, families and node ports', () => {
   })
 })
 
-test('up: nothing while the types differ, for names, and when it is there', () => {
+test('toTenant copies nothing while the types differ, for ExternalName, or when up to date', () => {
   const status = { loadBalancer: {} }
   const upward = (tenant: object, host: object) => services.toTenant!(service(tenant, { status }), service(host, { status }), view) // prettier-ignore
   assert.deepEqual(upward({ type: 'ClusterIP' }, { ...given, type: 'NodePort' }), {})
@@ -157,7 +157,7 @@ test('up: nothing while the types differ, for names, and when it is there', () =
   assert.deepEqual(upward({ ...given, type: 'ClusterIP' }, { ...given, type: 'ClusterIP' }), {})
 })
 
-test('up: what comes up asks for nothing down', () => {
+test('values that toTenant copies cause no write to the host', () => {
   const host = service({ ...given, type: 'NodePort', ports: [port(80, 30080)] })
   const { patch } = services.toTenant!(service({ type: 'NodePort', ports: [port(80)] }), host, view)
   const now = applyMergePatch(service({ type: 'NodePort', ports: [port(80)] }), patch!) as KubeObject

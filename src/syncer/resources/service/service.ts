@@ -1,4 +1,4 @@
-/** Services: what the tenant asks for down; what the host gives, and the load balancer's status, up. */
+/** Syncs Services to the host, and the allocated addresses, node ports and load balancer status back. */
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import { equalJson } from '../../../machinery/equality.ts'
@@ -18,12 +18,12 @@ export const SERVICE_FIELDS = {
     carried:
       'type selector ports externalName sessionAffinity sessionAffinityConfig publishNotReadyAddresses externalTrafficPolicy ' +
       'internalTrafficPolicy trafficDistribution loadBalancerIP loadBalancerClass loadBalancerSourceRanges allocateLoadBalancerNodePorts',
-    // The tenant may ask for it, too.
+    // The tenant may also request specific values.
     given: 'clusterIP clusterIPs ipFamilies ipFamilyPolicy healthCheckNodePort',
     refused: {
       // CVE-2020-8554
       externalIPs:
-        "would catch traffic of others on the host's nodes and is not carried there: use type LoadBalancer or NodePort",
+        "is not synced to the host, because it could intercept other tenants' traffic on the host's nodes: use type LoadBalancer or NodePort",
     },
   },
   ServicePort: { carried: 'name protocol appProtocol port targetPort', given: 'nodePort' },
@@ -35,24 +35,26 @@ const CARRIED = SERVICE_FIELDS.ServiceSpec.carried.split(' ').filter((field) => 
 const GIVEN = SERVICE_FIELDS.ServiceSpec.given.split(' ')
 const refused = refusedIn(SERVICE_FIELDS, 'io.k8s.api.core.v1.ServiceSpec')
 
-/** Carried fields that the host fills in by itself: absent in the tenant, they are left to it. */
+/** Synced fields that the host defaults. If the tenant omits one, the host's value stays. */
 const DEFAULTED: ReadonlySet<string> = new Set([
   'type', 'sessionAffinity', 'externalTrafficPolicy', 'internalTrafficPolicy', 'loadBalancerClass', 'allocateLoadBalancerNodePorts',
 ]) // prettier-ignore
 
-/** Fields that are never left out when the host rejects them: the Service would be another one, or open to more clients. */
+/**
+ * Fields that are never dropped when the host rejects them: the Service would behave differently or admit more clients.
+ */
 const ESSENTIAL: ReadonlySet<string> = new Set([
   'type', 'selector', 'ports', 'externalName', 'loadBalancerSourceRanges', 'loadBalancerClass',
 ]) // prettier-ignore
 
-/** Why a Service may not have its load balancer on the host; undefined: it may. */
+/** Returns why a Service may not have a load balancer on the host, or undefined if it may. */
 function checkLoadBalancer(service: KubeObject, view: TenantView, host: KubeObject | undefined): string | undefined {
   const dropped = findDroppedRestrictions(view, service, host).filter(
     (key) => key !== SOURCE_RANGES_ANNOTATION && !isBackendKey(key),
   )
   if (dropped.length > 0) return describeDroppedRestrictions(dropped, 'Service')
   const { loadBalancerIP = '' } = service['spec']
-  // A load balancer keeps the address that it has when the operator narrows the ranges.
+  // A load balancer keeps its address when the host administrator narrows the ranges.
   const isKept = host?.['spec'].type === 'LoadBalancer' && host['spec'].loadBalancerIP === loadBalancerIP
   const reason = loadBalancerIP === '' || isKept ? undefined : checkLoadBalancerIp(view, loadBalancerIP)
   return reason && `spec.loadBalancerIP ${reason}`
@@ -81,9 +83,9 @@ export const services: Descriptor = {
     for (const field of CARRIED) if (from[field] !== undefined) spec[field] = from[field]
     for (const field of GIVEN) if (from[field] !== undefined) spec[field] = from[field]
     if (from.ports !== undefined) spec['ports'] = from.ports
-    // Only external addresses gave it a meaning.
+    // For other types the field applies only to `externalIPs`, which is not synced.
     if (!hasNodePorts(from.type)) delete spec['externalTrafficPolicy']
-    // An empty selector selects nothing, and must go on doing so.
+    // An empty selector selects no pods, so the tenant's labels must not be added to it.
     if (Object.keys(from.selector ?? {}).length === 0) delete spec['selector']
     else {
       // The Amazon VPC CNI allows a cluster IP only if the Service's selector has every label of the policy's peer.
@@ -115,7 +117,7 @@ export const services: Descriptor = {
     }
   },
 
-  /** What the host gives is no change of the tenant's. */
+  /** Values that the host allocates do not count as changes by the tenant. */
   parts({ spec }) {
     const parts: Record<string, unknown> = {}
     for (const field of CARRIED) if (spec[field] !== undefined) parts[field] = spec[field]
@@ -128,7 +130,7 @@ export const services: Descriptor = {
     const type = desired['spec'].type ?? 'ClusterIP'
     const ports = mergePorts(desired['spec'].ports, hasNodePorts(type) ? host['spec'].ports : undefined)
     if (!equalJson(ports, host['spec'].ports)) spec['ports'] = ports ?? null
-    // What only stands for a name had no addresses to keep.
+    // An ExternalName Service has no allocated addresses to keep.
     if (host['spec'].type === 'ExternalName' && type !== 'ExternalName')
       for (const field of GIVEN) if (desired['spec'][field] !== undefined) spec[field] = desired['spec'][field]
     return Object.keys(spec).length === 0 ? undefined : { type: 'merge', body: { spec } }
@@ -138,7 +140,7 @@ export const services: Descriptor = {
     const spec = { ...(body['spec'] as Record<string, unknown>) }
     const left: string[] = []
     for (const { field, message = '' } of status.details?.causes ?? []) {
-      // Of the port of health checks upstream names no field.
+      // Kubernetes reports no field path for the health check node port.
       const path = field ?? (message.includes('HealthCheck NodePort') ? 'spec.healthCheckNodePort' : '')
       const away = /^spec\.ports\[\d+\]\.nodePort$/.test(path) ? withoutNodePorts(spec) : without(spec, path)
       if (!away) return undefined
@@ -150,7 +152,7 @@ export const services: Descriptor = {
   toTenant(service, host): Upward {
     const out: { status?: object; patch?: object } = {}
     const same = service['spec'].type === host['spec'].type
-    // The status of another type says nothing of this one.
+    // The status does not apply while the types differ.
     if (same && !equalJson(host['status'] ?? {}, service['status'] ?? {})) out.status = host['status'] ?? {}
     const spec: Record<string, unknown> = {}
     if (same && host['spec'].type !== 'ExternalName') {
@@ -167,8 +169,8 @@ export const services: Descriptor = {
 }
 
 /**
- * What makes a host Service exactly what the tenant now asks for, addresses and node ports included, as a merge patch of
- * its spec. {@link services}.change leaves what the host has given as it is.
+ * Returns the merge patch of the spec that gives a host Service exactly the requested values, including addresses and
+ * node ports. In contrast, {@link services}.change keeps the values that the host has allocated.
  */
 export function askedChange(desired: KubeObject, host: KubeObject): Record<string, unknown> {
   const spec = specChange(desired['spec'], host['spec'])
@@ -179,7 +181,7 @@ export function askedChange(desired: KubeObject, host: KubeObject): Record<strin
   return spec
 }
 
-/** Whether two Services cannot both have the addresses and node ports that stand in them. */
+/** Whether two Services share a cluster IP or a node port. */
 export function collides(one: KubeObject, other: KubeObject): boolean {
   const taken = claims(one['spec'])
   return [...claims(other['spec'])].some((claim) => taken.has(claim))
@@ -194,7 +196,7 @@ function claims({ clusterIPs, ports, healthCheckNodePort }: Spec): Set<unknown> 
 
 type Spec = KubeObject['spec']
 
-/** The carried fields that differ, without the ports. */
+/** Returns the synced fields that differ, except the ports. */
 function specChange(desired: Spec, host: Spec): Record<string, unknown> {
   const out: Record<string, unknown> = {}
   for (const field of CARRIED) {
@@ -207,9 +209,9 @@ function specChange(desired: Spec, host: Spec): Record<string, unknown> {
 
 const hasNodePorts = (type: unknown): boolean => type === 'NodePort' || type === 'LoadBalancer'
 
-/** Takes the optional field at a path out of a spec; answers whether it was there. `clusterIP` and `clusterIPs` are one. */
+/** Deletes the optional field at `path` and returns whether it was set. `clusterIP` is deleted with `clusterIPs`. */
 function without(spec: Record<string, unknown>, path: string): boolean {
-  // Upstream writes one of them with a capital.
+  // Kubernetes capitalizes the path of `LoadBalancerSourceRanges`.
   const field = (/^spec\.(\w+)/.exec(path)?.[1] ?? '').replace(/^L/, 'l')
   if (ESSENTIAL.has(field) || !Object.hasOwn(spec, field)) return false
   delete spec[field]
@@ -228,7 +230,7 @@ type Port = { name?: string; port: number; protocol?: string; nodePort?: number 
 
 const portKey = (port: Port): string => `${port.protocol ?? 'TCP'}/${port.port}`
 
-/** The desired ports with the node ports that the host has given them. */
+/** Returns the desired ports with the node ports that the host has allocated. */
 function mergePorts(desired: Port[] | undefined, host: Port[] | undefined): Port[] | undefined {
   const given = new Map((host ?? []).map((p) => [portKey(p), p.nodePort]))
   return desired?.map((p) => {
@@ -237,7 +239,7 @@ function mergePorts(desired: Port[] | undefined, host: Port[] | undefined): Port
   })
 }
 
-/** The tenant's ports with the host's node ports, when one differs. */
+/** Returns the tenant's ports with the host's node ports, or undefined if none differs. */
 function tenantPorts(tenant: Port[] | undefined, host: Port[] | undefined): Port[] | undefined {
   const given = new Map((host ?? []).map((p) => [portKey(p), p.nodePort]))
   let changed = false

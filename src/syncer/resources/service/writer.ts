@@ -1,6 +1,6 @@
 /**
- * Writes Services to the host before the tenant has them. What is in the way because it is only just being removed there is
- * waited for: in the tenant it is gone already.
+ * Writes a Service to the host before the tenant's API server stores it. If the write conflicts with a host object that
+ * is being deleted, the writer waits, because the tenant already sees that object as gone.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ifThere } from '../../../client/errors.ts'
@@ -19,24 +19,24 @@ import { hostRefusal } from '../../translate/host-errors.ts'
 import type { Namespaces } from '../../host/namespaces.ts'
 import type { Session } from '../../tenant/session.ts'
 
-/** What was done on the host for one request. */
+/** The result of one request on the host. */
 export interface Done {
   readonly host: KubeObject
-  /** What is not as asked: sentences for the tenant. */
+  /** Warnings for the tenant about what was not applied as requested. */
   readonly told: readonly string[]
-  /** Takes it back. */
+  /** Rolls the write back. */
   undo(): Promise<unknown>
-  /** Whether the cache of the host still shows what was before. */
+  /** Whether the host cache does not show the write yet. */
   behind(): boolean
 }
 
-/** Whether another request than the one that asks is under way for a host Service of the tenant. */
+/** Whether a request other than the caller's is in flight for a host Service of the tenant. */
 export type Pending = (host: KubeObject) => boolean
 
-/** Milliseconds that a write waits for what is on its way out. */
+/** How long a write waits for a conflicting object to be deleted. */
 const LEAVING = 10_000
 const TAKEN = /already allocated/
-/** A host namespace that had nothing in it is on its way out. */
+/** Matches the error for a host namespace that is being deleted because it was empty. */
 const ENDING = /because it is being terminated|namespaces "[^"]*" not found/
 
 export class ServiceWriter {
@@ -52,12 +52,12 @@ export class ServiceWriter {
     this.#steady = steady
   }
 
-  /** Makes the host Service of a new Service. @throws StatusError in the tenant's words */
+  /** Creates the host Service for a new Service. @throws StatusError with the tenant's names */
   async make(session: Session, service: KubeObject, pending: Pending): Promise<Done> {
     const { object, told } = this.#translated(session, service)
     let answered = false
     const made = await this.#insist(session, service, object, pending, async () => {
-      // The answer to its creation may have been lost.
+      // The response to an earlier attempt may have been lost.
       const there = answered ? await this.#twin(object, service) : undefined
       answered = true
       return there ?? this.#create(session, service, object)
@@ -65,13 +65,13 @@ export class ServiceWriter {
     return this.#made(made, told)
   }
 
-  /** Makes the host Service what an update wants. @throws StatusError in the tenant's words */
+  /** Applies an update to the host Service. @throws StatusError with the tenant's names */
   async change(session: Session, service: KubeObject, pending: Pending): Promise<Done> {
     const { object, told } = this.#translated(session, service)
     let before: KubeObject | undefined
     const now = await this.#insist(session, service, object, pending, async () => {
       before = await this.#twin(object, service)
-      // It was refused until now, or somebody on the host removed it.
+      // The Service was rejected until now, or was deleted on the host.
       if (before === undefined) return this.#create(session, service, object)
       await this.#legacyPods.relabel(session, service.metadata.namespace!)
       const { uid, resourceVersion } = before.metadata
@@ -108,7 +108,7 @@ export class ServiceWriter {
     }
   }
 
-  /** What the host would answer. @throws StatusError in the tenant's words */
+  /** Sends the write to the host as a dry run. @throws StatusError with the tenant's names */
   async try(session: Session, service: KubeObject, old: KubeObject | undefined): Promise<Pick<Done, 'host' | 'told'>> {
     const { object, told } = this.#translated(session, service)
     const { client, informers } = this.#host
@@ -120,7 +120,7 @@ export class ServiceWriter {
         const host = await client.patch(resources.services, name, { type: 'merge', body }, { namespace, dryRun: true })
         return { host, told }
       }
-      // Nothing is made for a dry run, not even the namespace.
+      // A dry run creates nothing, not even the host namespace.
       const there = informers.Namespace.get('', object.metadata.namespace!) !== undefined
       const namespace = there ? object.metadata.namespace! : session.tenant.namespace
       const { name: _name, ...metadata } = { ...object.metadata, namespace, generateName: 'dry-run-' }
@@ -147,7 +147,7 @@ export class ServiceWriter {
     throw errors.forbidden({ group: '', resource: 'services' }, service.metadata.name!, told.join('; '))
   }
 
-  /** The host Service of a Service that was stored before, as the host itself has it. */
+  /** Reads the host Service of a Service from the host's API server, bypassing the cache. */
   async #twin(desired: KubeObject, service: KubeObject): Promise<KubeObject | undefined> {
     const there = await this.#inPlace(desired)
     return there && identityOf(there)?.uid === service.metadata.uid ? there : undefined
@@ -157,7 +157,7 @@ export class ServiceWriter {
     return ifThere(this.#host.client.get(resources.services, metadata.name!, { namespace: metadata.namespace! }))
   }
 
-  /** Writes, and again while what refuses the write is on its way out. */
+  /** Runs a write, and retries it while the conflicting object is being deleted. */
   async #insist(
     session: Session,
     service: KubeObject,
@@ -180,14 +180,16 @@ export class ServiceWriter {
     }
   }
 
-  /** Whether the place of a Service is free soon. What had the name before is removed. */
+  /**
+   * Whether a retry can succeed after a name conflict. Deletes the host Service of an earlier Service with the name.
+   */
   async #leavesPlace(session: Session, service: KubeObject, desired: KubeObject, pending: Pending): Promise<boolean> {
     const there = await this.#inPlace(desired)
     const identity = there && identityOf(there)
     if (there === undefined || identity?.uid === service.metadata.uid) return true
     const other = hostName('Service', session.tenant, service.metadata.namespace!, service.metadata.name!, 1)
     if (identity === undefined && desired.metadata.name !== other) {
-      // The readable name is another's: there is one that nobody else makes.
+      // A foreign object has the readable name, so the Service gets the sealed name.
       desired.metadata.name = other
       return true
     }
@@ -196,7 +198,9 @@ export class ServiceWriter {
     return true
   }
 
-  /** Whether a refusal passes by itself. Of the tenant's own Services, those that it has no longer give up what they have. */
+  /**
+   * Whether an error is transient. Deletes the tenant's orphaned host Services that hold a requested address or port.
+   */
   async #passes(
     session: Session,
     service: KubeObject,
@@ -222,7 +226,10 @@ export class ServiceWriter {
   }
 }
 
-/** Whether the tenant still has the Service of a host Service; its API server is asked, for the cache may be behind. */
+/**
+ * Whether the tenant still has the Service of a host Service. Reads from the API server, because the cache may be
+ * stale.
+ */
 async function lives({ tenant }: Session, there: KubeObject): Promise<boolean> {
   const { namespace, name, uid } = identityOf(there)!
   try {

@@ -1,9 +1,9 @@
 /**
- * Claims for volumes: what is asked for down, the volume up. Volumes of the host are never named by tenants.
+ * Syncs PersistentVolumeClaims to the host, and their binding and status back. A tenant can never name a host volume.
  *
- * The PersistentVolume that a tenant sees is made of the claim and its class (`syncer/storage`), so that nothing of the
- * host shows. resources/storage/retention.ts applies its reclaim policy. A claim whose host claim has gone is Lost, as
- * upstream has it: a new and empty volume in its place would hide that data are gone.
+ * The PersistentVolume that the tenant sees is built from the claim and its class (./mirrored-volume.ts), so it reveals
+ * nothing about the host. ./retention.ts applies its reclaim policy. If the host claim disappears, the claim becomes
+ * Lost, as in Kubernetes: a new, empty volume would hide the data loss.
  */
 import { resources } from '../../../client/resources.ts'
 import { equalJson } from '../../../machinery/equality.ts'
@@ -19,14 +19,14 @@ import { isBinding, matchRetained } from './matching.ts'
 import { ownVolumeOf } from './own-volumes.ts'
 import { differs, volumeView } from './mirrored-volume.ts'
 
-const NAMES = 'would name a volume of the host'
+const NAMES = 'would refer to a volume on the host'
 
 export const CLAIM_FIELDS = {
   PersistentVolumeClaimSpec: {
     carried: 'accessModes resources volumeMode dataSource dataSourceRef',
     offered: 'storageClassName volumeAttributesClassName',
     given: 'volumeName',
-    refused: { selector: 'would choose among volumes of the host: name a storage class' },
+    refused: { selector: 'would select among the host's volumes: remove it and set spec.storageClassName' },
   },
   VolumeResourceRequirements: { carried: 'limits requests' },
   TypedLocalObjectReference: { carried: 'apiGroup kind name' },
@@ -36,7 +36,7 @@ const refusals = refusedIn(CLAIM_FIELDS, 'io.k8s.api.core.v1.PersistentVolumeCla
 
 const CLASS = 'volume.beta.kubernetes.io/storage-class'
 const BOUND = 'pv.kubernetes.io/bind-completed'
-/** What binders and schedulers of the host say about a claim. */
+/** Annotations that the host's binder and scheduler set on a claim, and that are copied to the tenant. */
 const TOLD = [
   BOUND,
   'pv.kubernetes.io/bound-by-controller',
@@ -47,7 +47,7 @@ const TOLD = [
 
 const isBound = ({ metadata }: KubeObject): boolean => metadata.annotations?.[BOUND] !== undefined
 
-/** The class that a claim asks for; undefined: any, '': none. */
+/** The class that a claim requests. undefined means the default class, and '' means no class. */
 const classOf = ({ metadata, spec }: KubeObject): string | undefined =>
   metadata.annotations?.[CLASS] ?? (spec as KubeObject['spec']).storageClassName
 
@@ -59,7 +59,7 @@ export const claims: Descriptor = {
     const { placement } = view.tenant
     const namespace = claim.metadata.namespace!
     const spec = claim['spec']
-    // What a volume is kept for is never taken back: its data would be lost.
+    // An existing host claim keeps its class and is never withdrawn, because its data would be lost.
     const className =
       host === undefined ? (classOf(claim) ?? view.defaultClass('StorageClass')) : host['spec'].storageClassName
     if (host === undefined) {
@@ -104,7 +104,7 @@ export const claims: Descriptor = {
     }
   },
 
-  /** All else stays as it was made. */
+  /** The other fields are immutable. */
   parts({ spec }) {
     const { resources: asked, volumeAttributesClassName: attributes } = spec
     return { resources: asked, ...(attributes !== undefined && { volumeAttributesClassName: attributes }) }
@@ -172,13 +172,13 @@ function isShrinking(claim: KubeObject, host: KubeObject): boolean {
 }
 
 const LOST =
-  'the volume of this claim is not on the host any more, and its data is lost: delete the claim and make it again'
+  'the volume of this claim no longer exists on the host, and its data is lost: delete the claim and create it again'
 
-/** Why the host makes no volume for a claim. */
+/** Returns why the host cannot provision a volume for a claim, or undefined if it can. */
 function unoffered(claim: KubeObject, className: string | undefined, view: TenantView): string | undefined {
   const { volumeName, dataSource, dataSourceRef, volumeAttributesClassName: attributes } = claim['spec']
   if (volumeName !== undefined)
-    return `spec.volumeName ${NAMES}: name a storage class, or a retained volume of this virtual cluster`
+    return `spec.volumeName ${NAMES}: set spec.storageClassName instead, or name a retained volume of this virtual cluster`
   for (const [kind, field, name] of [
     ['StorageClass', 'storageClassName', className],
     ['VolumeAttributesClass', 'volumeAttributesClassName', attributes],

@@ -8,7 +8,7 @@ import type { HostRules } from '../../policy/host-rules.ts'
 const SNAPSHOT = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 'monday' }
 const BOOK = { apiGroup: 'library.example', kind: 'Book', name: 'atlas' }
 
-/** What the host gets as the source of a claim in `default`, or why it gets no claim. */
+/** The data source that the host gets for a claim in `default`, or the reason why the claim is not synced. */
 function carried(dataSourceRef: object, options: ViewOptions = {}): unknown {
   const view = tenantView({ classes: { fast: 'host' }, ...options })
   const metadata = { name: 'data', namespace: 'default', uid: 'c' }
@@ -19,25 +19,25 @@ const offering = (rule: object): ViewOptions => ({
   rules: { customResources: { 'books.library.example': { kind: 'Book', version: 'v1', ...rule } } },
 })
 
-test('objects of which a program of the host makes volumes are named as they are there', () => {
+test('the source of a volume populator is translated to its host name', () => {
   const { placement } = tenantView().tenant
   assert.deepEqual(carried(BOOK, offering({})), { ...BOOK, name: placement.name('default', 'atlas') })
   for (const options of [{}, offering({ virtualClusters: ['other/*'] }), offering({ scope: 'Cluster' })])
     assert.match(
       carried(BOOK, options) as string,
-      /^spec\.dataSourceRef is a Book, out of which the host makes no volumes/,
+      /^spec\.dataSourceRef is a Book, which the host does not support/,
     )
   const other = { ...BOOK, apiGroup: 'example' }
   assert.match(carried(other, offering({})) as string, /is a Book/)
 })
 
-test('its own namespace may be named', () => {
+test("dataSourceRef may name the claim's own namespace", () => {
   const { placement } = tenantView().tenant
   const name = placement.sealed('default', 'monday')
   assert.deepEqual(carried({ ...SNAPSHOT, namespace: 'default' }), { ...SNAPSHOT, name })
 })
 
-test('another namespace only where both are one on the host, and a grant lets it', () => {
+test('dataSourceRef may name another namespace only in placement single and with a ReferenceGrant', () => {
   const source = { ...SNAPSHOT, namespace: 'shop' }
   const rules: Partial<HostRules> = { gatewayClasses: ['public'] }
   const grant = (to: object): KubeObject => ({
@@ -49,7 +49,7 @@ test('another namespace only where both are one on the host, and a grant lets it
     },
   })
   const apart =
-    /^spec\.dataSourceRef\.namespace is shop, and the host makes volumes only out of .* make the claim there$/
+    /^spec\.dataSourceRef\.namespace is shop, but the host supports data sources only in .* create the claim in shop$/
   assert.match(carried(source, { rules, grants: [grant({})] }) as string, apart)
   assert.match(carried(source, { mode: 'single' }) as string, apart)
   const { placement } = tenantView({ mode: 'single' }).tenant
@@ -60,6 +60,6 @@ test('another namespace only where both are one on the host, and a grant lets it
   for (const grants of [[], [grant({ name: 'tuesday' })], [grant({ group: '' })]])
     assert.match(
       carried(source, { mode: 'single', rules, grants }) as string,
-      /no ReferenceGrant lets a PersistentVolumeClaim of default name VolumeSnapshot monday: make one there$/,
+      /no ReferenceGrant allows a PersistentVolumeClaim in default to refer to VolumeSnapshot monday: create one in shop$/,
     )
 })

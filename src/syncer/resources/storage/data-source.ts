@@ -1,6 +1,6 @@
 /**
- * What a volume begins with: another claim, a snapshot, or an object of the tenant's out of which a program of the host fills
- * volumes (a volume populator).
+ * Translates the data source of a claim: another claim, a snapshot, or a custom resource that a volume populator on the
+ * host reads.
  */
 import type { TenantView } from '../../types.ts'
 import { isOffered } from '../custom-resource.ts'
@@ -8,7 +8,7 @@ import { offersGateways } from '../../policy/host-rules.ts'
 import { resolveHostName } from './references.ts'
 import { SNAPSHOTS } from './snapshot-api.ts'
 
-/** As `dataSource` and `dataSourceRef` have it. */
+/** The value of `dataSource` or `dataSourceRef`. */
 export interface Source {
   readonly apiGroup?: string | null
   readonly kind: string
@@ -34,18 +34,18 @@ export function hostSource(source: Source, own: string, view: TenantView): objec
   return hostName === undefined ? undefined : { ...(apiGroup !== undefined && { apiGroup }), kind, name: hostName }
 }
 
-/** Why the host makes no volume out of a source; undefined: it does. @param own the namespace of the claim */
+/** Returns why the host cannot provision from a source, or undefined if it can. @param own the claim's namespace */
 export function sourceRefusal(source: Source, own: string, view: TenantView): string | undefined {
   const { kind, name, namespace } = source
   if (!isCarried(source, view)) {
     const what = isClaim(source) || isSnapshot(source) ? 'dataSource' : 'dataSourceRef'
-    return `spec.${what} is a ${kind}, out of which the host makes no volumes for this virtual cluster: take a PersistentVolumeClaim or a VolumeSnapshot, or have the host's operator offer the kind`
+    return `spec.${what} is a ${kind}, which the host does not support as a data source for this virtual cluster: use a PersistentVolumeClaim or a VolumeSnapshot, or ask the host administrator to offer the kind`
   }
   if (!namespace || namespace === own) return undefined
   const field = 'spec.dataSourceRef.namespace'
-  // All namespaces are one on the host, so that only the tenant's own grants stand between them.
+  // In placement `single` all namespaces share one host namespace, so only the tenant's grants separate them.
   if (view.tenant.placement.mode !== 'single' || !offersGateways(view.rules))
-    return `${field} is ${namespace}, and the host makes volumes only out of what is in the same namespace: make the claim there`
+    return `${field} is ${namespace}, but the host supports data sources only in the claim's own namespace: create the claim in ${namespace}`
   const group = source.apiGroup ?? ''
   const granted = view.granted(
     { group: '', kind: 'PersistentVolumeClaim', namespace: own },
@@ -53,10 +53,10 @@ export function sourceRefusal(source: Source, own: string, view: TenantView): st
   )
   return granted
     ? undefined
-    : `${field} is ${namespace}, where no ReferenceGrant lets a PersistentVolumeClaim of ${own} name ${kind} ${name}: make one there`
+    : `${field} is ${namespace}, where no ReferenceGrant allows a PersistentVolumeClaim in ${own} to refer to ${kind} ${name}: create one in ${namespace}`
 }
 
-/** Whether sources of this kind go to the host. */
+/** Whether sources of this kind are synced to the host. */
 function isCarried(source: Source, { rules, tenant }: TenantView): boolean {
   if (isClaim(source)) return true
   if (isSnapshot(source)) return rules.volumeSnapshotClasses.length > 0

@@ -1,6 +1,6 @@
 /**
- * Volumes as tenants see them: made of the claim and its class. What a volume is on the host, its number in a cloud or its
- * path on a node, is none of their business.
+ * Builds the PersistentVolumes and VolumeSnapshotContents that a tenant sees, from its claim or snapshot and the class.
+ * Details of the host's volume, such as its cloud id or its path on a node, stay hidden.
  */
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -10,17 +10,17 @@ import { isView } from '../../from-host/classes.ts'
 import { getVolumeName } from './host-storage.ts'
 import { SNAPSHOTS } from './snapshot-api.ts'
 
-/** Stands for provisioners whose names are none of a CSI driver. */
+/** The placeholder for a provisioner whose name is not a valid CSI driver name. */
 const DRIVER = 'host.tenantry.dev'
 
 /** The name that a provisioner would give to the volume of a tenant's claim. */
 export const viewName = ({ metadata }: KubeObject): string => `pvc-${metadata.uid!}`
 
 /**
- * The volume of a claim.
+ * Builds the mirrored PersistentVolume of a claim.
  *
- * @param host the host's claim, which is bound
- * @param storageClass as the tenant sees it
+ * @param host the bound host claim
+ * @param storageClass the class as the tenant sees it
  */
 export function volumeView(claim: KubeObject, host: KubeObject, storageClass: KubeObject | undefined): KubeObject {
   const { accessModes, capacity } = host['status']
@@ -62,11 +62,11 @@ export function volumeView(claim: KubeObject, host: KubeObject, storageClass: Ku
 export const contentName = ({ metadata }: KubeObject): string => `snapcontent-${metadata.uid!}`
 
 /**
- * The content of a snapshot.
+ * Builds the mirrored VolumeSnapshotContent of a snapshot.
  *
- * @param host the host's snapshot, which is bound
- * @param snapshotClass as the tenant sees it
- * @param claim of which it was taken, if that is still there
+ * @param host the bound host snapshot
+ * @param snapshotClass the class as the tenant sees it
+ * @param claim the source claim, if it still exists
  */
 export function contentView(
   snapshot: KubeObject,
@@ -99,7 +99,7 @@ export function contentView(
 
 const bytesOf = (text: string): number => Number((parseQuantity(text)?.nanos ?? 0n) / 1_000_000_000n)
 
-/** Whose a view is. */
+/** Returns the claim or snapshot that a volume or content refers to. */
 export function ownerOf({ spec }: KubeObject) {
   const { claimRef, volumeSnapshotRef } = (spec ?? {}) as Readonly<
     Record<string, { [field: string]: string } | undefined>
@@ -109,7 +109,7 @@ export function ownerOf({ spec }: KubeObject) {
   return { kind, namespace, name, uid } as const
 }
 
-/** Whether a tenant's volume is not what it should show. One that is the tenant's own stays. */
+/** Whether a mirrored volume or content must be created or updated. One that the tenant created is never updated. */
 export function differs(there: KubeObject | undefined, view: KubeObject): boolean {
   if (there === undefined) return true
   if (!isView(there)) return false

@@ -1,6 +1,7 @@
 /**
- * Volumes that tenants make themselves. Claims get them in the virtual cluster; pods have what is behind them inline, as far as the
- * host's operator lets pods have such volumes. The host never has a volume of a tenant's.
+ * PersistentVolumes that tenants create themselves. Claims bind to them in the virtual cluster, and host pods get the
+ * volume source inline if the host administrator allows that type. Such a PersistentVolume is never created on the
+ * host.
  */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { TenantView } from '../../types.ts'
@@ -12,17 +13,17 @@ type Operator = Pick<TenantView, 'rules' | 'walls'>
 
 const BOUND = 'pv.kubernetes.io/bind-completed'
 const SOURCES = [...POD_FIELDS['Volume']!.offered!.split(' '), 'hostPath', 'flexVolume', 'local']
-/** Fields that pods do not have inline, or that mean something else there. */
+/** Fields that an inline volume lacks, or that have another meaning in one. */
 const ELSEWHERE = ['secretRef', 'secretNamespace', 'endpointsNamespace']
 
-/** The volume of a tenant's own that a claim has. */
+/** Returns the tenant-created volume that a claim is bound to, if any. */
 export function ownVolumeOf({ metadata, spec }: KubeObject, view: TenantView): KubeObject | undefined {
   if (metadata.annotations?.[BOUND] === undefined) return undefined
   const volume = view.volume((spec as KubeObject['spec']).volumeName ?? '')
   return volume !== undefined && !isView(volume) && volume['spec'].claimRef?.uid === metadata.uid ? volume : undefined
 }
 
-/** What is behind a volume, as a pod has it, or why none may have it. */
+/** Converts a PersistentVolume to an inline volume source, or returns why no pod may use it. */
 export function inlineOf(
   { metadata, spec }: KubeObject,
   { rules, walls }: Operator,
@@ -33,29 +34,30 @@ export function inlineOf(
     kind === 'hostPath' ? walls.podSecurity === 'privileged' : kind !== 'csi' && rules.volumes.includes(kind)
   const of = `of the volume ${metadata.name!}`
   if (!offered) {
-    const all = rules.volumes.length === 0 ? 'none is' : `offered: ${rules.volumes.join(', ')}`
-    return { refused: `spec.${kind} ${of} names storage that the host's operator does not offer: use a claim with one of its classes; ${all}` } // prettier-ignore
+    const all = rules.volumes.length === 0 ? 'no volume type is offered' : `offered: ${rules.volumes.join(', ')}`
+    return { refused: `spec.${kind} ${of} names storage that the host administrator does not offer: use a claim with an offered StorageClass; ${all}` } // prettier-ignore
   }
   const field = ELSEWHERE.find((one) => body[kind][one] !== undefined)
   const left = field !== undefined ? `${kind}.${field}` : nodeAffinity !== undefined ? 'nodeAffinity' : mountOptions !== undefined ? 'mountOptions' : undefined // prettier-ignore
-  if (left !== undefined) return { refused: `spec.${left} ${of} is not carried to the host: make one without it` }
+  if (left !== undefined) return { refused: `spec.${left} ${of} is not synced to the host: recreate the volume without it` }
   return { source: { [kind]: body[kind] as object } }
 }
 
-/** Why a volume, or the content of a snapshot, that a tenant has made is good for nothing; undefined: it is of use. */
+/** Returns why a tenant-created volume or snapshot content is unusable, or undefined if it is usable. */
 export function uselessness(volume: KubeObject, operator: Operator & Pick<TenantView, 'volume'>): string | undefined {
   if (volume.kind === 'VolumeSnapshotContent')
     return resolveContent(volume, operator) === undefined
-      ? 'no snapshot gets this content: spec.source.snapshotHandle must be the handle of a retained VolumeSnapshotContent of this virtual cluster; or make a VolumeSnapshot of a claim'
+      ? 'no snapshot can bind to this content: spec.source.snapshotHandle must be the handle of a retained VolumeSnapshotContent of this virtual cluster; or create a VolumeSnapshot of a claim'
       : undefined
   const inline = inlineOf(volume, operator)
   return 'refused' in inline ? `no pod can use this volume: ${inline.refused}` : undefined
 }
 
 /**
- * Gives a pod what is behind its tenant's own volumes. Answers why it cannot have one, or not yet.
+ * Replaces a pod's claims of tenant-created volumes with inline volumes. Returns a reason if a volume is not allowed or
+ * a claim is not bound yet.
  *
- * @param spec is changed
+ * @param spec modified in place
  */
 export function useOwnVolumes(
   spec: KubeObject['spec'],
@@ -80,7 +82,7 @@ export function useOwnVolumes(
   return undefined
 }
 
-/** Whether a claim can only get a volume of its tenant's own, where pods may have such. */
+/** Whether a claim can only bind to a tenant-created volume, provided that the rules allow such volumes. */
 function waits({ spec }: KubeObject, view: TenantView): boolean {
   if (view.rules.volumes.length === 0 && view.walls.podSecurity !== 'privileged') return false
   const { volumeName, storageClassName } = spec as KubeObject['spec']

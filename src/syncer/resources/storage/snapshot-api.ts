@@ -1,4 +1,4 @@
-/** Kinds of volume snapshots: clusters have them when somebody has installed them. */
+/** The VolumeSnapshot API. A cluster serves it only if its CRDs are installed. */
 import type { Resource } from '../../../client/contract.ts'
 
 export const SNAPSHOTS = 'snapshot.storage.k8s.io'

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { tenantView } from '../../fixture.ts'
 import { snapshots } from './snapshot.ts'
 
-test('without a class the claim tells which it is, if it is there', () => {
+test('a snapshot without a class gets the default class of its claim, once the claim exists', () => {
   const snapshot = {
     kind: 'VolumeSnapshot',
     metadata: { name: 'monday', namespace: 'shop', uid: 's' },
@@ -11,7 +11,7 @@ test('without a class the claim tells which it is, if it is there', () => {
   }
   const view = tenantView({ classes: { daily: 'host' } })
   assert.deepEqual(snapshots.toHost(snapshot, view), {
-    absent: 'spec.source.persistentVolumeClaimName is "data", which is not there',
+    absent: 'spec.source.persistentVolumeClaimName is "data", which does not exist or is not on the host yet',
   })
   const claim = { kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec: {} }
   assert.deepEqual(snapshots.toHost(snapshot, { ...view, claim: () => claim }), {

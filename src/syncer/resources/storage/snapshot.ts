@@ -1,8 +1,8 @@
 /**
- * Snapshots of volumes: what is asked for down, how far it is up. A snapshot of the host is never named by tenants.
+ * Syncs VolumeSnapshots to the host, and their status back. A tenant can never name a host snapshot.
  *
- * The VolumeSnapshotContent that a tenant sees is made here, as its volumes are (`syncer/storage`). One whose snapshot has gone
- * from the host is not made again: it would hold what the volume has today.
+ * The VolumeSnapshotContent that the tenant sees is built by ./mirrored-volume.ts. If the host snapshot disappears, it
+ * is not recreated, because a new one would contain the volume's current data.
  */
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -20,7 +20,7 @@ interface Spec {
   readonly volumeSnapshotClassName?: string
 }
 
-const LOST = 'this snapshot is not on the host any more: delete it and make another one'
+const LOST = 'this snapshot no longer exists on the host: delete it and take a new snapshot'
 const DEFAULT = 'snapshot.storage.kubernetes.io/is-default-class'
 
 const specOf = (snapshot: KubeObject): Spec => snapshot['spec'] as Spec
@@ -48,11 +48,11 @@ export const snapshots: Descriptor = {
         return {
           absent:
             match?.blocked ??
-            'spec.source.volumeSnapshotContentName would name a snapshot of the host: name a claim, or a retained content of this virtual cluster',
+            'spec.source.volumeSnapshotContentName would refer to a snapshot on the host: name a claim, or a retained content of this virtual cluster',
         }
       className ??= defaultClass(view, namespace, claim)
       if (hostClaim === undefined || (className === undefined && view.claim(namespace, claim) === undefined))
-        return { absent: `spec.source.persistentVolumeClaimName is ${JSON.stringify(claim)}, which is not there` }
+        return { absent: `spec.source.persistentVolumeClaimName is ${JSON.stringify(claim)}, which does not exist or is not on the host yet` }
       if (className === undefined || view.classOf('VolumeSnapshotClass', className) !== 'host')
         return { absent: notOffered(view, 'VolumeSnapshotClass', 'volumeSnapshotClassName', className) }
     }
@@ -71,7 +71,7 @@ export const snapshots: Descriptor = {
     }
   },
 
-  // What it was taken of, and how, is past.
+  // The source and class are immutable.
   change: () => undefined,
 
   toTenant(snapshot, host, view): Upward {
@@ -111,7 +111,7 @@ export const snapshots: Descriptor = {
       : undefined,
 }
 
-/** Each driver has a default of its own: that of the claim's counts. */
+/** Returns the default snapshot class for the claim's driver. Each driver has its own default. */
 function defaultClass(view: TenantView, namespace: string, claimName: string): string | undefined {
   const storageClass = view.claim(namespace, claimName)?.['spec'].storageClassName ?? view.defaultClass('StorageClass')
   const driver = view.class('StorageClass', storageClass ?? '')?.['provisioner']

@@ -27,7 +27,7 @@ export async function showVolume(session: Session, view: KubeObject): Promise<vo
       })
     await client.patch(resource, name, { type: 'merge', body: { status: view['status'] } }, { subresource: 'status' })
   } catch (error) {
-    // The cache was behind.
+    // The cache was stale.
     if (!isReason(error, 'AlreadyExists')) throw error
   }
 }

@@ -74,7 +74,7 @@ function parseRecord({ metadata }: KubeObject): readonly [depth: number, fingerp
   }
 }
 
-/** The addresses and node ports of a Service travel in both directions, and its descriptor has the rules for them. */
+/** Omits a Service's addresses and node ports. They are synced in both directions, by the rules of its descriptor. */
 function bodyOf(kind: SyncedKind, object: KubeObject): Body {
   const body = Object.fromEntries(Object.entries(object).filter(([key]) => !NOT_BODY.has(key))) as Body
   if (kind !== 'Service') return body
