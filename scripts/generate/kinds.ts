@@ -28,6 +28,8 @@ const ROOTS: readonly string[] = [
   ...['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet'].map((k) => `io.k8s.api.apps.v1.${k}`),
   ...['Job', 'CronJob'].map((k) => `io.k8s.api.batch.v1.${k}`),
   'io.k8s.api.discovery.v1.EndpointSlice',
+  ...['Ingress', 'NetworkPolicy'].map((k) => `io.k8s.api.networking.v1.${k}`),
+  'io.k8s.api.resource.v1.ResourceClaim',
   'io.k8s.api.coordination.v1.Lease',
   ...['Role', 'ClusterRole', 'RoleBinding', 'ClusterRoleBinding'].map((k) => `io.k8s.api.rbac.v1.${k}`),
   'io.k8s.api.scheduling.v1.PriorityClass',

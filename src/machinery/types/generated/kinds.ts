@@ -2289,6 +2289,137 @@ export interface ForZone {
   name: string
 }
 
+/** io.k8s.api.networking.v1.HTTPIngressPath */
+export interface HTTPIngressPath {
+  path?: string
+  pathType: 'Exact' | 'ImplementationSpecific' | 'Prefix'
+  backend: IngressBackend
+}
+
+/** io.k8s.api.networking.v1.HTTPIngressRuleValue */
+export interface HTTPIngressRuleValue {
+  paths: HTTPIngressPath[]
+}
+
+/** io.k8s.api.networking.v1.IPBlock */
+export interface IPBlock {
+  cidr: string
+  except?: string[]
+}
+
+/** io.k8s.api.networking.v1.Ingress */
+export interface Ingress {
+  kind?: string
+  apiVersion?: string
+  metadata: ObjectMeta
+  spec: IngressSpec
+  status: IngressStatus
+}
+
+/** io.k8s.api.networking.v1.IngressBackend */
+export interface IngressBackend {
+  service?: IngressServiceBackend
+  resource?: TypedLocalObjectReference
+}
+
+/** io.k8s.api.networking.v1.IngressLoadBalancerIngress */
+export interface IngressLoadBalancerIngress {
+  ip?: string
+  hostname?: string
+  ports?: IngressPortStatus[]
+}
+
+/** io.k8s.api.networking.v1.IngressLoadBalancerStatus */
+export interface IngressLoadBalancerStatus {
+  ingress?: IngressLoadBalancerIngress[]
+}
+
+/** io.k8s.api.networking.v1.IngressPortStatus */
+export interface IngressPortStatus {
+  port: number
+  protocol: 'SCTP' | 'TCP' | 'UDP'
+  error?: string
+}
+
+/** io.k8s.api.networking.v1.IngressRule */
+export interface IngressRule {
+  host?: string
+  http?: HTTPIngressRuleValue
+}
+
+/** io.k8s.api.networking.v1.IngressServiceBackend */
+export interface IngressServiceBackend {
+  name: string
+  port: ServiceBackendPort
+}
+
+/** io.k8s.api.networking.v1.IngressSpec */
+export interface IngressSpec {
+  ingressClassName?: string
+  defaultBackend?: IngressBackend
+  tls?: IngressTLS[]
+  rules?: IngressRule[]
+}
+
+/** io.k8s.api.networking.v1.IngressStatus */
+export interface IngressStatus {
+  loadBalancer: IngressLoadBalancerStatus
+}
+
+/** io.k8s.api.networking.v1.IngressTLS */
+export interface IngressTLS {
+  hosts?: string[]
+  secretName?: string
+}
+
+/** io.k8s.api.networking.v1.NetworkPolicy */
+export interface NetworkPolicy {
+  kind?: string
+  apiVersion?: string
+  metadata: ObjectMeta
+  spec: NetworkPolicySpec
+}
+
+/** io.k8s.api.networking.v1.NetworkPolicyEgressRule */
+export interface NetworkPolicyEgressRule {
+  ports?: NetworkPolicyPort[]
+  to?: NetworkPolicyPeer[]
+}
+
+/** io.k8s.api.networking.v1.NetworkPolicyIngressRule */
+export interface NetworkPolicyIngressRule {
+  ports?: NetworkPolicyPort[]
+  from?: NetworkPolicyPeer[]
+}
+
+/** io.k8s.api.networking.v1.NetworkPolicyPeer */
+export interface NetworkPolicyPeer {
+  podSelector?: LabelSelector
+  namespaceSelector?: LabelSelector
+  ipBlock?: IPBlock
+}
+
+/** io.k8s.api.networking.v1.NetworkPolicyPort */
+export interface NetworkPolicyPort {
+  protocol?: 'SCTP' | 'TCP' | 'UDP'
+  port?: number | string
+  endPort?: number
+}
+
+/** io.k8s.api.networking.v1.NetworkPolicySpec */
+export interface NetworkPolicySpec {
+  podSelector: LabelSelector
+  ingress?: NetworkPolicyIngressRule[]
+  egress?: NetworkPolicyEgressRule[]
+  policyTypes?: ('Egress' | 'Ingress')[]
+}
+
+/** io.k8s.api.networking.v1.ServiceBackendPort */
+export interface ServiceBackendPort {
+  name?: string
+  number?: number
+}
+
 /** io.k8s.api.policy.v1.Eviction */
 export interface Eviction {
   kind?: string
@@ -2387,6 +2518,175 @@ export interface Subject {
   apiGroup?: string
   name: string
   namespace?: string
+}
+
+/** io.k8s.api.resource.v1.AllocatedDeviceStatus */
+export interface AllocatedDeviceStatus {
+  driver: string
+  pool: string
+  device: string
+  shareID?: string
+  conditions: Condition[] | null
+  data?: unknown
+  networkData?: NetworkDeviceData
+}
+
+/** io.k8s.api.resource.v1.AllocationResult */
+export interface AllocationResult {
+  devices: DeviceAllocationResult
+  nodeSelector?: NodeSelector
+  allocationTimestamp?: string
+}
+
+/** io.k8s.api.resource.v1.CELDeviceSelector */
+export interface CELDeviceSelector {
+  expression: string
+}
+
+/** io.k8s.api.resource.v1.CapacityRequirements */
+export interface CapacityRequirements {
+  requests?: { [key: string]: string }
+}
+
+/** io.k8s.api.resource.v1.DeviceAllocationConfiguration */
+export interface DeviceAllocationConfiguration {
+  source: 'FromClaim' | 'FromClass'
+  requests?: string[]
+  opaque?: OpaqueDeviceConfiguration
+}
+
+/** io.k8s.api.resource.v1.DeviceAllocationResult */
+export interface DeviceAllocationResult {
+  results?: DeviceRequestAllocationResult[]
+  config?: DeviceAllocationConfiguration[]
+}
+
+/** io.k8s.api.resource.v1.DeviceClaim */
+export interface DeviceClaim {
+  requests: DeviceRequest[] | null
+  constraints?: DeviceConstraint[]
+  config?: DeviceClaimConfiguration[]
+}
+
+/** io.k8s.api.resource.v1.DeviceClaimConfiguration */
+export interface DeviceClaimConfiguration {
+  requests?: string[]
+  opaque?: OpaqueDeviceConfiguration
+}
+
+/** io.k8s.api.resource.v1.DeviceConstraint */
+export interface DeviceConstraint {
+  requests?: string[]
+  matchAttribute?: string
+  distinctAttribute?: string
+}
+
+/** io.k8s.api.resource.v1.DeviceDerivedAttribute */
+export interface DeviceDerivedAttribute {
+  name: string
+  expression: string
+}
+
+/** io.k8s.api.resource.v1.DeviceRequest */
+export interface DeviceRequest {
+  name: string
+  exactly?: ExactDeviceRequest
+  firstAvailable?: DeviceSubRequest[]
+}
+
+/** io.k8s.api.resource.v1.DeviceRequestAllocationResult */
+export interface DeviceRequestAllocationResult {
+  request: string
+  driver: string
+  pool: string
+  device: string
+  adminAccess?: boolean
+  tolerations?: DeviceToleration[]
+  bindingConditions?: string[]
+  bindingFailureConditions?: string[]
+  shareID?: string
+  consumedCapacity?: { [key: string]: string }
+  skipNodeOperations?: ('*' | 'NodePrepareResources' | 'NodeUnprepareResources')[]
+}
+
+/** io.k8s.api.resource.v1.DeviceSelector */
+export interface DeviceSelector {
+  cel?: CELDeviceSelector
+}
+
+/** io.k8s.api.resource.v1.DeviceSubRequest */
+export interface DeviceSubRequest {
+  name: string
+  deviceClassName: string
+  selectors?: DeviceSelector[]
+  allocationMode?: 'All' | 'ExactCount'
+  count?: number
+  tolerations?: DeviceToleration[]
+  capacity?: CapacityRequirements
+  derivedAttributes?: DeviceDerivedAttribute[]
+}
+
+/** io.k8s.api.resource.v1.DeviceToleration */
+export interface DeviceToleration {
+  key?: string
+  operator?: 'Equal' | 'Exists'
+  value?: string
+  effect?: 'NoExecute' | 'NoSchedule' | 'None'
+  tolerationSeconds?: number
+}
+
+/** io.k8s.api.resource.v1.ExactDeviceRequest */
+export interface ExactDeviceRequest {
+  deviceClassName: string
+  selectors?: DeviceSelector[]
+  allocationMode?: 'All' | 'ExactCount'
+  count?: number
+  adminAccess?: boolean
+  tolerations?: DeviceToleration[]
+  capacity?: CapacityRequirements
+  derivedAttributes?: DeviceDerivedAttribute[]
+}
+
+/** io.k8s.api.resource.v1.NetworkDeviceData */
+export interface NetworkDeviceData {
+  interfaceName?: string
+  ips?: string[]
+  hardwareAddress?: string
+}
+
+/** io.k8s.api.resource.v1.OpaqueDeviceConfiguration */
+export interface OpaqueDeviceConfiguration {
+  driver: string
+  parameters: unknown
+}
+
+/** io.k8s.api.resource.v1.ResourceClaim */
+export interface ResourceResourceClaim {
+  kind?: string
+  apiVersion?: string
+  metadata: ObjectMeta
+  spec: ResourceClaimSpec
+  status: ResourceClaimStatus
+}
+
+/** io.k8s.api.resource.v1.ResourceClaimConsumerReference */
+export interface ResourceClaimConsumerReference {
+  apiGroup?: string
+  resource: string
+  name: string
+  uid: string
+}
+
+/** io.k8s.api.resource.v1.ResourceClaimSpec */
+export interface ResourceClaimSpec {
+  devices: DeviceClaim
+}
+
+/** io.k8s.api.resource.v1.ResourceClaimStatus */
+export interface ResourceClaimStatus {
+  allocation?: AllocationResult
+  reservedFor?: ResourceClaimConsumerReference[]
+  devices?: AllocatedDeviceStatus[]
 }
 
 /** io.k8s.api.scheduling.v1.PriorityClass */
