@@ -112,7 +112,7 @@ export function notOffered(
   name: string | undefined,
 ): string {
   const names = view.offered(kind)
-  const offered = names.length === 0 ? "the host administrator offers none" : `offered: ${names.join(', ')}`
+  const offered = names.length === 0 ? 'the host administrator offers none' : `offered: ${names.join(', ')}`
   const asked =
     name === undefined
       ? 'is not set, and no class is the default'

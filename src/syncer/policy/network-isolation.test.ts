@@ -126,7 +126,9 @@ suite('a wall around the network', () => {
   })
 
   test('no policy of the tenant opens more', () => {
-    const own = (egress: PolicySpec['egress']) => [{ podSelector: {}, policyTypes: ['Egress'], egress: egress! }]
+    const own = (egress: PolicySpec['egress']): PolicySpec[] => [
+      { podSelector: {}, policyTypes: ['Egress'], egress: egress! },
+    ]
     const everything = [
       own([{}]),
       own([{ to: [{ ipBlock: { cidr: '0.0.0.0/0' } }] }]),
@@ -147,7 +149,7 @@ suite('a wall around the network', () => {
   test('what a tenant lets through is what both let through', () => {
     const wall = { egress: [{ to: [{ ipBlock: { cidr: '10.20.0.0/16' } }], ports: [{ port: 5000, endPort: 6000 }] }] }
     const egress = [{ to: [{ ipBlock: { cidr: '10.20.1.0/24' } }], ports: [{ port: 5400, endPort: 7000 }] }]
-    const own = [{ podSelector: {}, policyTypes: ['Egress'], egress }]
+    const own: PolicySpec[] = [{ podSelector: {}, policyTypes: ['Egress'], egress }]
     const at = (address: string, port: number) => passes(wall, address, { port, own })
     assert.deepEqual(
       [at('10.20.1.5', 5432), at('10.20.1.5', 5300), at('10.20.1.5', 6500), at('10.20.2.5', 5432), at('8.8.8.8', 443)],

@@ -1,17 +1,21 @@
 /** Syncs the data of the ConfigMaps and Secrets that synced objects refer to. */
 import { resources } from '../../client/resources.ts'
 import type { Resource } from '../../client/contract.ts'
-import type { KubeObject } from '../../machinery/object.ts'
 import { equalJson } from '../../machinery/equality.ts'
+import type { ConfigMap, Secret } from '../../machinery/types/kinds.ts'
 import type { Descriptor } from '../types.ts'
 
-function dataKind(kind: 'ConfigMap' | 'Secret', resource: Resource, fields: readonly string[]): Descriptor {
+/** The fields of both kinds, so that one translation serves either. */
+type DataObject = ConfigMap & Secret
+type DataField = 'data' | 'binaryData' | 'immutable'
+
+function dataKind(kind: 'ConfigMap' | 'Secret', resource: Resource, fields: readonly DataField[]): Descriptor {
   return {
     kind,
     resource,
-    toHost(object, { tenant }) {
+    toHost(object: DataObject, { tenant }) {
       const namespace = object.metadata.namespace!
-      const desired: KubeObject = {
+      const desired: Omit<DataObject, DataField> & Partial<Record<DataField, unknown>> = {
         apiVersion: 'v1',
         kind,
         metadata: {
@@ -22,11 +26,10 @@ function dataKind(kind: 'ConfigMap' | 'Secret', resource: Resource, fields: read
       for (const field of fields) if (object[field] !== undefined) desired[field] = object[field]
       // The host must not treat a tenant's token Secret as the token of a host ServiceAccount.
       if (kind === 'Secret')
-        desired['type'] =
-          object['type'] === 'kubernetes.io/service-account-token' ? 'Opaque' : (object['type'] ?? 'Opaque')
+        desired.type = object.type === 'kubernetes.io/service-account-token' ? 'Opaque' : (object.type ?? 'Opaque')
       return { object: desired }
     },
-    change(desired, host) {
+    change(desired: DataObject, host: DataObject) {
       const body: Record<string, unknown> = {}
       for (const field of fields) {
         const changed = keysChange(desired[field], host[field])

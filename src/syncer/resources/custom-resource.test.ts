@@ -69,7 +69,8 @@ test('toHost allows references to host objects only if the rule shares them', ()
   const issuerRef = (name: string, kind = 'ClusterIssuer') => ({ issuerRef: { name, kind } })
   assert.deepEqual(carried(issuerRef('letsencrypt-prod')), issuerRef('letsencrypt-prod'))
   assert.deepEqual(carried(issuerRef('corporate')), {
-    absent: "spec.issuerRef.name corporate is not a ClusterIssuer that the host administrator shares: refer to a shared object, or to a kind that is synced",
+    absent:
+      'spec.issuerRef.name corporate is not a ClusterIssuer that the host administrator shares: refer to a shared object, or to a kind that is synced',
   })
   const key = (name: string, namespace: string) => ({ keys: [{ ref: { name, namespace } }] })
   assert.deepEqual(carried(key('root', 'platform')), key('root', 'platform'))
@@ -85,7 +86,7 @@ test('a rule can offer a kind to selected virtual clusters only', () => {
   }
   assert.ok('object' in only(['team/*']))
   assert.deepEqual(only(['team/other']), {
-    absent: "the host administrator does not offer Issuer of example.com to this virtual cluster",
+    absent: 'the host administrator does not offer Issuer of example.com to this virtual cluster',
   })
 })
 

@@ -86,7 +86,9 @@ export function customKind(definition: string, rule: CustomRule): Descriptor {
         const target = targetOf(reference, view.rules.customResources)
         // The same name with another kind could refer to an object of the host.
         if (target === undefined)
-          return { absent: `${path} ${name} is not a ${String(named)} that the host administrator shares: refer to a shared object, or to a kind that is synced` }
+          return {
+            absent: `${path} ${name} is not a ${String(named)} that the host administrator shares: refer to a shared object, or to a kind that is synced`,
+          }
         const of = view.rules.customResources[target]?.scope === 'Cluster' ? '' : reference.namespace
         if (of === '' && !target.includes('.'))
           return { absent: `${path} ${name} is a ${target} without a namespace: set the namespace in the reference` }

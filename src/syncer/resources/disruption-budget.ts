@@ -5,7 +5,9 @@
  */
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
+import type { PodDisruptionBudget } from '../../machinery/types/kinds.ts'
 import type { Descriptor } from '../types.ts'
+import type { DeepReadonly } from '../translate/deep-readonly.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
 import { labels } from '../identity.ts'
 import { hostSelector } from '../translate/metadata.ts'
@@ -18,10 +20,10 @@ export const budgets: Descriptor = {
   resource: resources.poddisruptionbudgets,
   paired: true,
 
-  toHost(budget, view) {
+  toHost(budget: PodDisruptionBudget, view) {
     const { placement, uid } = view.tenant
     const namespace = budget.metadata.namespace!
-    const { selector, unhealthyPodEvictionPolicy } = budget['spec']
+    const { selector, unhealthyPodEvictionPolicy } = budget.spec
     const own = hostSelector(view, selector ?? {})
     return {
       object: {
@@ -29,32 +31,32 @@ export const budgets: Descriptor = {
         kind: 'PodDisruptionBudget',
         metadata: { name: placement.name(namespace, budget.metadata.name!), namespace: placement.namespace(namespace) },
         spec: {
-          minAvailable: fails(budget) ? ALL : budget['status'].desiredHealthy,
+          minAvailable: fails(budget) ? ALL : budget.status.desiredHealthy,
           // Even an empty selector must match only this tenant's pods.
           selector: {
             ...own,
             matchLabels: { ...own.matchLabels, ...placement.labels(namespace), [labels.cluster]: uid },
           },
           ...(unhealthyPodEvictionPolicy !== undefined && { unhealthyPodEvictionPolicy }),
-        },
+        } satisfies DeepReadonly<PodDisruptionBudget['spec']>,
       },
     }
   },
 
-  change(desired, host) {
-    const spec = mergeDiff(host['spec'], desired['spec'])
+  change(desired: PodDisruptionBudget, host: PodDisruptionBudget) {
+    const spec = mergeDiff(host.spec, desired.spec)
     return spec === undefined ? undefined : { type: 'merge', body: { spec } }
   },
 }
 
 /** Whether a budget covers any pod, according to the status that the virtual cluster has computed. */
 export function isInForce(budget: KubeObject): boolean {
-  const { observedGeneration, expectedPods } = budget['status'] ?? {}
+  const { observedGeneration, expectedPods } = (budget as PodDisruptionBudget).status ?? {}
   return observedGeneration !== undefined && (expectedPods > 0 || fails(budget))
 }
 
 /** Whether the expected number of pods could not be computed. Kubernetes allows no disruption in that case. */
 function fails(budget: KubeObject): boolean {
-  const conditions: readonly KubeObject[] = budget['status']?.conditions ?? []
-  return conditions.some((c) => c['type'] === 'DisruptionAllowed' && c['reason'] === 'SyncFailed')
+  const conditions = (budget as PodDisruptionBudget).status?.conditions ?? []
+  return conditions.some((c) => c.type === 'DisruptionAllowed' && c.reason === 'SyncFailed')
 }

@@ -45,7 +45,9 @@ test('endpoints with forbidden addresses are dropped, with one warning per reaso
   const view = tenantView({ refused: ['192.0.2.66', '192.0.2.67'] })
   const made = endpointSlices.toHost(slice({ endpoints }), view) as { object: KubeObject; told: string[] }
   assert.deepEqual(made.object['endpoints'], [at('192.0.2.1'), at('192.0.2.3')])
-  assert.deepEqual(made.told, ['endpoints[1] (192.0.2.66) is not synced to the host: it is refused; 1 more for the same reason'])
+  assert.deepEqual(made.told, [
+    'endpoints[1] (192.0.2.66) is not synced to the host: it is refused; 1 more for the same reason',
+  ])
 })
 
 test('change writes only the fields that differ', () => {

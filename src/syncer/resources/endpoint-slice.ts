@@ -6,6 +6,7 @@ import { resources } from '../../client/resources.ts'
 import { MANAGED_BY, MANAGER as SELECTING, SERVICE_NAME } from '../../controllers/endpoints/slices.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { equalJson } from '../../machinery/equality.ts'
+import type { Endpoint, EndpointSlice } from '../../machinery/types/kinds.ts'
 import type { Descriptor, Translation } from '../types.ts'
 import { servicesLabel } from './pod/node-agent.ts'
 import type { Fields } from '../policy/fields.ts'
@@ -26,13 +27,9 @@ export const ENDPOINT_SLICE_FIELDS = {
   ForNode: { carried: 'name' },
   EndpointPort: { carried: 'name protocol port appProtocol' },
 } as const satisfies Fields
-const CARRIED = ENDPOINT_SLICE_FIELDS.Endpoint.carried.split(' ')
+const CARRIED = ENDPOINT_SLICE_FIELDS.Endpoint.carried.split(' ') as (keyof Endpoint)[]
 
-interface Endpoint extends Record<string, unknown> {
-  readonly addresses: readonly string[]
-}
-
-const endpointsOf = (slice: KubeObject): readonly Endpoint[] => (slice['endpoints'] as Endpoint[] | undefined) ?? []
+const endpointsOf = (slice: KubeObject): readonly Endpoint[] => (slice as EndpointSlice).endpoints ?? []
 
 /** The Service of a slice, as `namespace/name`. */
 export function serviceOf({ metadata }: KubeObject): string | undefined {
@@ -62,13 +59,13 @@ export const endpointSlices: Descriptor = {
 
   addresses: writtenAddresses,
 
-  toHost(slice, view, host): Translation {
+  toHost(slice: EndpointSlice, view, host): Translation {
     const { placement } = view.tenant
     const namespace = slice.metadata.namespace!
     const service = view.hostName('Service', namespace, slice.metadata.labels![SERVICE_NAME]!)
     // Until the Service is synced, a foreign Service on the host could have its name.
     if (service === undefined) return { absent: undefined }
-    if (slice['addressType'] === 'FQDN')
+    if (slice.addressType === 'FQDN')
       return { absent: 'addressType FQDN: only IP addresses are synced to the host; use IPv4 or IPv6' }
     const endpoints: Record<string, unknown>[] = []
     /** Rejected endpoints by reason: the first endpoint, and the number of further ones. */
@@ -94,9 +91,9 @@ export const endpointSlices: Descriptor = {
           namespace: placement.namespace(namespace),
           labels: { [SERVICE_NAME]: service, [MANAGED_BY]: KEEPER, ...servicesLabel(view.walls, host) },
         },
-        addressType: slice['addressType'],
+        addressType: slice.addressType,
         endpoints,
-        ...(slice['ports'] !== undefined && { ports: slice['ports'] }),
+        ...(slice.ports !== undefined && { ports: slice.ports }),
       },
       told: [...refused].map(
         ([why, { first, more }]) =>
@@ -105,7 +102,7 @@ export const endpointSlices: Descriptor = {
     }
   },
 
-  change(desired, host) {
+  change(desired: EndpointSlice, host: EndpointSlice) {
     const body: Record<string, unknown> = {}
     for (const field of ['endpoints', 'ports'] as const)
       if (!equalJson(desired[field] ?? [], host[field] ?? [])) body[field] = desired[field] ?? null

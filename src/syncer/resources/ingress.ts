@@ -7,6 +7,7 @@
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import type { Ingress, IngressBackend, IngressSpec } from '../../machinery/types/kinds.ts'
 import type { Descriptor, TenantView, Translation } from '../types.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
 import {
@@ -18,24 +19,6 @@ import { publishAnnotations } from './publishing/annotations.ts'
 import { claimHosts } from './publishing/host-names.ts'
 import { refusedIn, type Fields } from '../policy/fields.ts'
 import { isAllowedAnnotation } from '../policy/host-keys.ts'
-
-interface Backend {
-  readonly service?: { readonly name: string; readonly port?: { readonly name?: string } }
-}
-interface Path {
-  readonly path?: string
-  readonly backend: Backend
-}
-interface Rule {
-  readonly host?: string
-  readonly http?: { readonly paths: readonly Path[] }
-}
-interface Spec {
-  readonly ingressClassName?: string
-  readonly defaultBackend?: Backend
-  readonly tls?: readonly { readonly hosts?: readonly string[]; readonly secretName?: string }[]
-  readonly rules?: readonly Rule[]
-}
 
 export const INGRESS_FIELDS: Fields = {
   IngressSpec: { carried: 'defaultBackend tls rules', offered: 'ingressClassName' },
@@ -62,16 +45,16 @@ const CONDITIONS_PREFIX = 'alb.ingress.kubernetes.io/conditions.'
 /** Characters of an annotation key after its slash. */
 const MAX_KEY_NAME_LENGTH = 63
 
-const specOf = (ingress: KubeObject): Spec => (ingress['spec'] ?? {}) as Spec
+const specOf = (ingress: KubeObject): IngressSpec => (ingress as Ingress).spec ?? {}
 const classOf = (ingress: KubeObject): string | undefined =>
   specOf(ingress).ingressClassName ?? ingress.metadata.annotations?.[CLASS]
 
-const backendsOf = ({ defaultBackend, rules = [] }: Spec): readonly Backend[] => [
+const backendsOf = ({ defaultBackend, rules = [] }: IngressSpec): readonly IngressBackend[] => [
   ...(defaultBackend === undefined ? [] : [defaultBackend]),
   ...rules.flatMap(({ http }) => (http?.paths ?? []).map(({ backend }) => backend)),
 ]
 
-const isAction = ({ service }: Backend): boolean => service?.port?.name === ACTION_PORT
+const isAction = ({ service }: IngressBackend): boolean => service?.port?.name === ACTION_PORT
 
 function listServices(ingress: KubeObject): string[] {
   const { namespace = '' } = ingress.metadata
@@ -92,7 +75,7 @@ function withAllowedAnnotations(ingress: KubeObject, { rules }: TenantView): Kub
 /** The annotations that the AWS controller looks up by a backend's name, under the backend's name on the host. */
 function translateBackendAnnotations(
   ingress: KubeObject,
-  hostNameOf: (backend: Backend) => string,
+  hostNameOf: (backend: IngressBackend) => string,
 ): { readonly annotations: StringMap } | { readonly absent: string } {
   const own = ingress.metadata.annotations ?? {}
   const annotations: StringMap = {}
@@ -132,7 +115,7 @@ export const ingresses: Descriptor = {
     return [...certificates, ...translateAnnotationReferences(view, ingress).uses]
   },
 
-  toHost(ingress, view, host): Translation {
+  toHost(ingress: Ingress, view, host): Translation {
     const { placement } = view.tenant
     const namespace = ingress.metadata.namespace!
     const className = classOf(ingress)
@@ -141,9 +124,10 @@ export const ingresses: Descriptor = {
     if (whose === 'own') return { absent: undefined }
     if (whose === undefined) {
       const offered = view.offered('IngressClass')
-      const asked = className === undefined ? 'is not set' : `is ${className}, which the host administrator does not offer`
+      const asked =
+        className === undefined ? 'is not set' : `is ${className}, which the host administrator does not offer`
       return {
-        absent: `spec.ingressClassName ${asked}; ${offered.length === 0 ? "the host administrator offers none" : `offered: ${offered.join(', ')}`}`,
+        absent: `spec.ingressClassName ${asked}; ${offered.length === 0 ? 'the host administrator offers none' : `offered: ${offered.join(', ')}`}`,
       }
     }
     const wrong = refused(specOf(ingress), 'spec')
@@ -158,7 +142,7 @@ export const ingresses: Descriptor = {
     if ('absent' in published) return published
 
     // An action is found by its name among the annotations. A missing Service gets a name that no other Service has.
-    const hostNameOf = (one: Backend): string => {
+    const hostNameOf = (one: IngressBackend): string => {
       const { name } = one.service!
       return isAction(one) ? name : (view.hostName('Service', namespace, name) ?? placement.sealed(namespace, name, 63))
     }
@@ -168,7 +152,7 @@ export const ingresses: Descriptor = {
     const claimed = claimHosts(view, allowed, host)
     if ('absent' in claimed) return claimed
 
-    const backend = (one: Backend): Backend => ({ service: { ...one.service!, name: hostNameOf(one) } })
+    const backend = (one: IngressBackend): IngressBackend => ({ service: { ...one.service!, name: hostNameOf(one) } })
     const { defaultBackend, rules, tls } = specOf(claimed.object)
     return {
       object: {
@@ -179,7 +163,7 @@ export const ingresses: Descriptor = {
           namespace: placement.namespace(namespace),
         },
         spec: {
-          ingressClassName: className,
+          ingressClassName: className!,
           ...(defaultBackend !== undefined && { defaultBackend: backend(defaultBackend) }),
           ...(tls !== undefined && {
             tls: tls.map((one) => ({
@@ -195,7 +179,7 @@ export const ingresses: Descriptor = {
               }),
             })),
           }),
-        },
+        } satisfies IngressSpec,
       },
       annotations: {
         ...published.annotations,
@@ -207,13 +191,13 @@ export const ingresses: Descriptor = {
     }
   },
 
-  change(desired, host) {
-    const spec = mergeDiff(host['spec'], desired['spec'])
+  change(desired: Ingress, host: Ingress) {
+    const spec = mergeDiff(host.spec, desired.spec)
     return spec === undefined ? undefined : { type: 'merge', body: { spec } }
   },
 
-  toTenant(ingress, host) {
-    const status = host['status'] ?? {}
-    return equalJson(status, ingress['status'] ?? {}) ? {} : { status }
+  toTenant(ingress: Ingress, host: Ingress) {
+    const status = host.status ?? {}
+    return equalJson(status, ingress.status ?? {}) ? {} : { status }
   },
 }

@@ -15,7 +15,14 @@ import { resources } from '../../client/resources.ts'
 import { isInRange } from '../../machinery/ip.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
+import type {
+  NetworkPolicy,
+  NetworkPolicyPeer,
+  NetworkPolicyPort,
+  NetworkPolicySpec,
+} from '../../machinery/types/kinds.ts'
 import type { Descriptor, TenantView, Translation } from '../types.ts'
+import type { DeepReadonly } from '../translate/deep-readonly.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
 import type { Fields } from '../policy/fields.ts'
 import { DOMAIN, labels } from '../identity.ts'
@@ -24,25 +31,9 @@ import { covers, type Block } from '../policy/ip-blocks.ts'
 import { egressOpenings, ingressOpenings, narrowed, POLICED, type Opening } from '../policy/network-isolation.ts'
 import type { Server } from '../host/control-plane-services.ts'
 
-export interface Peer {
-  readonly podSelector?: LabelSelector
-  readonly namespaceSelector?: LabelSelector
-  readonly ipBlock?: { readonly cidr: string; readonly except?: readonly string[] }
-}
-
-export interface Port {
-  /** @default 'TCP' */
-  readonly protocol?: string
-  readonly port?: number | string
-  readonly endPort?: number
-}
-
-export interface PolicySpec {
-  readonly podSelector?: LabelSelector
-  readonly policyTypes?: readonly string[]
-  readonly ingress?: readonly { readonly from?: readonly Peer[]; readonly ports?: readonly Port[] }[]
-  readonly egress?: readonly { readonly to?: readonly Peer[]; readonly ports?: readonly Port[] }[]
-}
+export type Peer = DeepReadonly<NetworkPolicyPeer>
+export type Port = DeepReadonly<NetworkPolicyPort>
+export type PolicySpec = DeepReadonly<Partial<NetworkPolicySpec>>
 
 export const NETWORK_POLICY_FIELDS: Fields = {
   NetworkPolicySpec: { carried: 'podSelector ingress egress policyTypes' },
@@ -102,7 +93,8 @@ export function policed(pod: KubeObject, policies: readonly KubeObject[]): strin
   const selecting = own.filter(({ podSelector = {} }) =>
     matchesLabels(labelSelectorOf(podSelector), pod.metadata.labels),
   )
-  const by = (type: string): boolean => selecting.some(({ policyTypes = ['Ingress'] }) => policyTypes.includes(type))
+  const by = (type: 'Ingress' | 'Egress'): boolean =>
+    selecting.some(({ policyTypes = ['Ingress'] }) => policyTypes.includes(type))
   return by('Ingress') ? (by('Egress') ? 'both' : 'ingress') : by('Egress') ? 'egress' : 'none'
 }
 
@@ -115,10 +107,10 @@ export const networkPolicies: Descriptor = {
   kind: 'NetworkPolicy',
   resource: resources.networkpolicies,
 
-  toHost(policy, view): Translation {
+  toHost(policy: NetworkPolicy, view): Translation {
     const { placement } = view.tenant
     const namespace = policy.metadata.namespace!
-    const spec = (policy['spec'] ?? {}) as PolicySpec
+    const spec: PolicySpec = policy.spec ?? {}
     const peers = new Peers(view, namespace)
     const { podSelector = {}, policyTypes = ['Ingress'] } = spec
     const ingress = (spec.ingress ?? []).flatMap((rule) => peers.rules('from', rule.from, rule.ports))
@@ -140,7 +132,7 @@ export const networkPolicies: Descriptor = {
           // API servers drop empty lists.
           ...(ingress.length > 0 && { ingress }),
           ...(egress.length > 0 && { egress }),
-        },
+        } satisfies PolicySpec,
       },
       told: [
         ...peers.left.map(
@@ -155,8 +147,8 @@ export const networkPolicies: Descriptor = {
     }
   },
 
-  change(desired, host) {
-    const spec = mergeDiff(host['spec'] ?? {}, desired['spec'])
+  change(desired: NetworkPolicy, host: NetworkPolicy) {
+    const spec = mergeDiff(host.spec ?? {}, desired.spec)
     return spec === undefined ? undefined : { type: 'merge', body: { spec } }
   },
 }

@@ -6,7 +6,11 @@
  */
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
-import type { KubeObject } from '../../machinery/object.ts'
+import type {
+  AllocationResult,
+  ResourceClaimConsumerReference,
+  ResourceResourceClaim as ResourceClaim,
+} from '../../machinery/types/kinds.ts'
 import type { Descriptor, TenantView, Translation } from '../types.ts'
 import { notOffered } from '../from-host/classes.ts'
 import { refusedIn, type Fields } from '../policy/fields.ts'
@@ -34,22 +38,14 @@ export const DEVICE_CLAIM_FIELDS = {
 } as const satisfies Fields
 const refusals = refusedIn(DEVICE_CLAIM_FIELDS, 'io.k8s.api.resource.v1.ResourceClaimSpec')
 
-interface Named {
-  readonly deviceClassName: string
-}
-interface Request {
-  readonly exactly?: Named
-  readonly firstAvailable?: readonly Named[]
-}
-
 export const deviceClaims: Descriptor = {
   kind: 'ResourceClaim',
   resource: resources.resourceclaims,
 
-  toHost(claim, view, host): Translation {
+  toHost(claim: ResourceClaim, view, host): Translation {
     const { placement } = view.tenant
     const namespace = claim.metadata.namespace!
-    const why = host === undefined ? (refusals(claim['spec'], 'spec')[0] ?? unoffered(claim, view)) : undefined
+    const why = host === undefined ? (refusals(claim.spec, 'spec')[0] ?? unoffered(claim, view)) : undefined
     if (why !== undefined) return { absent: why }
     return {
       object: {
@@ -58,7 +54,7 @@ export const deviceClaims: Descriptor = {
           name: placement.sealed(namespace, claim.metadata.name!),
           namespace: placement.namespace(namespace),
         },
-        spec: claim['spec'] as object,
+        spec: claim.spec,
       },
     }
   },
@@ -66,19 +62,19 @@ export const deviceClaims: Descriptor = {
   // The spec is immutable.
   change: () => undefined,
 
-  toTenant(claim, host, view) {
-    const { allocation, reservedFor, devices } = (host['status'] ?? {}) as KubeObject['status']
+  toTenant(claim: ResourceClaim, host: ResourceClaim, view) {
+    const { allocation, reservedFor, devices } = host.status ?? {}
     const status = {
       ...(allocation !== undefined && { allocation: tenantAllocation(allocation) }),
       ...(reservedFor !== undefined && { reservedFor: tenantPods(claim, reservedFor, view) }),
       ...(devices !== undefined && { devices }),
     }
-    return equalJson(status, claim['status'] ?? {}) ? {} : { status }
+    return equalJson(status, claim.status ?? {}) ? {} : { status }
   },
 }
 
-function unoffered(claim: KubeObject, view: TenantView): string | undefined {
-  const requests: readonly Request[] = claim['spec'].devices?.requests ?? []
+function unoffered(claim: ResourceClaim, view: TenantView): string | undefined {
+  const requests = claim.spec.devices?.requests ?? []
   for (const [i, { exactly, firstAvailable = [] }] of requests.entries()) {
     const at = `devices.requests[${i}]`
     const all = [
@@ -93,15 +89,19 @@ function unoffered(claim: KubeObject, view: TenantView): string | undefined {
 }
 
 /** Removes the driver configuration that comes from the host's DeviceClass. */
-function tenantAllocation(allocation: KubeObject): object {
-  const { config, ...devices } = allocation['devices'] as { config?: readonly { source?: string }[] }
+function tenantAllocation(allocation: AllocationResult): object {
+  const { config, ...devices } = allocation.devices
   const own = (config ?? []).filter(({ source }) => source !== 'FromClass')
   return { ...allocation, devices: { ...devices, ...(own.length > 0 && { config: own }) } }
 }
 
-function tenantPods(claim: KubeObject, reserved: readonly KubeObject[], view: TenantView): object[] {
+function tenantPods(
+  claim: ResourceClaim,
+  reserved: readonly ResourceClaimConsumerReference[],
+  view: TenantView,
+): object[] {
   return reserved.flatMap((one) => {
-    const pod = one['resource'] === 'pods' && view.podOf(claim.metadata.namespace!, one['name'] as string)
+    const pod = one.resource === 'pods' && view.podOf(claim.metadata.namespace!, one.name)
     return pod === undefined || pod === false ? [] : [{ ...one, name: pod.name, uid: pod.uid }]
   })
 }

@@ -18,7 +18,9 @@ export function hostRefusal(error: unknown, desired: KubeObject, object: KubeObj
     return errors.serviceUnavailable('the host cluster is not responding, please try again later')
   const { code, status } = error
   if (code === 401 || (code === 403 && OURS.test(error.message)))
-    return errors.internal(`the manager has no permission to write a ${object.kind} on the host cluster: ask the host administrator to check its RBAC permissions`)
+    return errors.internal(
+      `the manager has no permission to write a ${object.kind} on the host cluster: ask the host administrator to check its RBAC permissions`,
+    )
   if (code === 429 || code > 500)
     return errors.tooManyRequests(
       'the host cluster is busy, please try again later',

@@ -60,7 +60,7 @@ const SEAL = 10
 /** The maximum name length for most kinds. */
 const MAX_SUBDOMAIN = 253
 
-type Readable = Omit<Placement, 'sealed' | 'made' | 'unsealed' | 'account'>
+type Readable = Pick<Placement, 'mode' | 'namespace' | 'name' | 'labels'>
 
 export function placement(spec: PlacementSpec): Placement {
   const readable = spec.mode === 'namespaces' ? ownNamespaces(spec) : singleNamespace(spec)

@@ -81,7 +81,8 @@ export function backend(more: Shape = {}): Part {
   const part: Part = (value, path, walk) => {
     if (Array.isArray(value)) return value.map((one, i) => part(one, `${path}[${i}]`, walk))
     const { group = '', kind = 'Service', name, namespace, ...others } = value as Reference
-    if (group !== '' || kind !== 'Service') return refused(`refers to a ${kind}: only a Service is supported`)(value, path, walk)
+    if (group !== '' || kind !== 'Service')
+      return refused(`refers to a ${kind}: only a Service is supported`)(value, path, walk)
     const there = place(walk, path, { kind, name, namespace: namespace ?? walk.own.namespace })
     return { group, kind, ...there, ...(rest(others, path, walk) as object) }
   }

@@ -1,5 +1,6 @@
 /** The host names of Ingresses and routes, and when two of them compete for the same requests. */
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import type { IngressSpec } from '../../../machinery/types/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { DOMAIN } from '../../identity.ts'
 
@@ -24,12 +25,6 @@ function normalize(name: unknown): string {
 }
 
 const splitAliases = (value = ''): string[] => value.split(/[\s,]+/).filter((name) => name !== '')
-
-interface IngressSpec {
-  readonly defaultBackend?: object
-  readonly rules?: readonly { readonly host?: string }[]
-  readonly tls?: readonly { readonly hosts?: readonly string[] }[]
-}
 
 /** Many tenants may have a certificate for the same wildcard; one for an exact name can replace that of the name's holder. */
 const isExact = (name: string): boolean => !name.startsWith('*')

@@ -65,7 +65,10 @@ export class ServiceRequests {
     const session = await this.#session(uid)
     const { queues, writer } = this.#options
     if (queues.of('requests').length(uid) >= WAITING)
-      throw errors.tooManyRequests('too many Service requests are waiting for the host cluster, please try again later', 1)
+      throw errors.tooManyRequests(
+        'too many Service requests are waiting for the host cluster, please try again later',
+        1,
+      )
     if (dryRun) {
       const { host, told } = await within(queues.request(session, () => writer.try(session, service, old)))
       return { spec: host['spec'], warnings: told, end: () => {} }

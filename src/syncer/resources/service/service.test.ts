@@ -4,6 +4,7 @@ import { invalid } from '../../../machinery/field.ts'
 import { applyMergePatch } from '../../../machinery/patch/merge.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
+import type { Service } from '../../../machinery/types/kinds.ts'
 import { fieldsSuite } from '../../policy/fields.suite.ts'
 import { tenantView } from '../../fixture.ts'
 import { askedChange, collides, SERVICE_FIELDS, services } from './service.ts'
@@ -12,13 +13,14 @@ const view = tenantView()
 /** The host's translation of the selector `app: web`. */
 const hostSelector = { app: 'web', 'tenantry.dev/cluster-uid': view.tenant.uid }
 
-const service = (spec: object, more: object = {}): KubeObject => ({
-  apiVersion: 'v1',
-  kind: 'Service',
-  metadata: { name: 'web', namespace: 'shop', uid: 's' },
-  spec,
-  ...more,
-})
+const service = (spec: object, more: object = {}) =>
+  ({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'web', namespace: 'shop', uid: 's' },
+    spec,
+    ...more,
+  }) as KubeObject & Service
 
 /** The spec of the host Service after the tenant's change is applied. */
 function after(tenant: object, host: object): KubeObject['spec'] {

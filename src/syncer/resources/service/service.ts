@@ -1,7 +1,8 @@
 /** Syncs Services to the host, and the allocated addresses, node ports and load balancer status back. */
 import { resources } from '../../../client/resources.ts'
-import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import type { StringMap } from '../../../machinery/object.ts'
 import { equalJson } from '../../../machinery/equality.ts'
+import type { Service, ServicePort, ServiceSpec } from '../../../machinery/types/kinds.ts'
 import type { Descriptor, TenantView, Translation, Upward } from '../../types.ts'
 import { labels } from '../../identity.ts'
 import { refusedIn, type Fields } from '../../policy/fields.ts'
@@ -31,31 +32,35 @@ export const SERVICE_FIELDS = {
   ClientIPConfig: { carried: 'timeoutSeconds' },
 } as const satisfies Fields
 
-const CARRIED = SERVICE_FIELDS.ServiceSpec.carried.split(' ').filter((field) => field !== 'ports')
-const GIVEN = SERVICE_FIELDS.ServiceSpec.given.split(' ')
+type SpecField = keyof ServiceSpec
+/** A spec or a merge patch of one: the field names are checked, and a value may be null. */
+type SpecPatch = Partial<Record<SpecField, unknown>>
+
+const CARRIED = (SERVICE_FIELDS.ServiceSpec.carried.split(' ') as SpecField[]).filter((field) => field !== 'ports')
+const GIVEN = SERVICE_FIELDS.ServiceSpec.given.split(' ') as SpecField[]
 const refused = refusedIn(SERVICE_FIELDS, 'io.k8s.api.core.v1.ServiceSpec')
 
 /** Synced fields that the host defaults. If the tenant omits one, the host's value stays. */
-const DEFAULTED: ReadonlySet<string> = new Set([
+const DEFAULTED: ReadonlySet<string> = new Set<SpecField>([
   'type', 'sessionAffinity', 'externalTrafficPolicy', 'internalTrafficPolicy', 'loadBalancerClass', 'allocateLoadBalancerNodePorts',
 ]) // prettier-ignore
 
 /**
  * Fields that are never dropped when the host rejects them: the Service would behave differently or admit more clients.
  */
-const ESSENTIAL: ReadonlySet<string> = new Set([
+const ESSENTIAL: ReadonlySet<string> = new Set<SpecField>([
   'type', 'selector', 'ports', 'externalName', 'loadBalancerSourceRanges', 'loadBalancerClass',
 ]) // prettier-ignore
 
 /** Returns why a Service may not have a load balancer on the host, or undefined if it may. */
-function checkLoadBalancer(service: KubeObject, view: TenantView, host: KubeObject | undefined): string | undefined {
+function checkLoadBalancer(service: Service, view: TenantView, host: Service | undefined): string | undefined {
   const dropped = findDroppedRestrictions(view, service, host).filter(
     (key) => key !== SOURCE_RANGES_ANNOTATION && !isBackendKey(key),
   )
   if (dropped.length > 0) return describeDroppedRestrictions(dropped, 'Service')
-  const { loadBalancerIP = '' } = service['spec']
+  const { loadBalancerIP = '' } = service.spec
   // A load balancer keeps its address when the host administrator narrows the ranges.
-  const isKept = host?.['spec'].type === 'LoadBalancer' && host['spec'].loadBalancerIP === loadBalancerIP
+  const isKept = host?.['spec'].type === 'LoadBalancer' && host.spec.loadBalancerIP === loadBalancerIP
   const reason = loadBalancerIP === '' || isKept ? undefined : checkLoadBalancerIp(view, loadBalancerIP)
   return reason && `spec.loadBalancerIP ${reason}`
 }
@@ -65,7 +70,7 @@ export const services: Descriptor = {
   resource: resources.services,
   paired: true,
 
-  references({ metadata, spec }) {
+  references({ metadata, spec }: Service) {
     const named =
       spec?.type === 'ExternalName' ? parseServiceName(spec.externalName ?? '', metadata.namespace!) : undefined
     return named === undefined ? [] : [`Service/${named.namespace}/${named.name}`]
@@ -73,33 +78,33 @@ export const services: Descriptor = {
 
   uses: (service, view) => translateAnnotationReferences(view, service).uses,
 
-  toHost(service, view, host): Translation {
+  toHost(service: Service, view, host?: Service): Translation {
     const { tenant } = view
     const namespace = service.metadata.namespace!
-    const from = service['spec']
+    const from = service.spec
     const absent = from.type === 'LoadBalancer' ? checkLoadBalancer(service, view, host) : undefined
     if (absent !== undefined) return { absent }
-    const spec: Record<string, unknown> = {}
+    const spec: SpecPatch = {}
     for (const field of CARRIED) if (from[field] !== undefined) spec[field] = from[field]
     for (const field of GIVEN) if (from[field] !== undefined) spec[field] = from[field]
-    if (from.ports !== undefined) spec['ports'] = from.ports
+    if (from.ports !== undefined) spec.ports = from.ports
     // For other types the field applies only to `externalIPs`, which is not synced.
-    if (!hasNodePorts(from.type)) delete spec['externalTrafficPolicy']
+    if (!hasNodePorts(from.type)) delete spec.externalTrafficPolicy
     // An empty selector selects no pods, so the tenant's labels must not be added to it.
-    if (Object.keys(from.selector ?? {}).length === 0) delete spec['selector']
+    if (Object.keys(from.selector ?? {}).length === 0) delete spec.selector
     else {
       // The Amazon VPC CNI allows a cluster IP only if the Service's selector has every label of the policy's peer.
       const own = { ...tenant.placement.labels(namespace), [labels.cluster]: tenant.uid }
-      spec['selector'] = { ...hostLabels(view, from.selector), ...own }
+      spec.selector = { ...hostLabels(view, from.selector), ...own }
     }
-    if (from.externalName !== undefined) spec['externalName'] = translateDnsName(view, from.externalName, namespace)
+    if (from.externalName !== undefined) spec.externalName = translateDnsName(view, from.externalName, namespace)
     const references = translateAnnotationReferences(view, service)
     const annotations: StringMap = { ...references.annotations }
     // The Service keeps its cluster IP. The name is blanked, and Ingresses and routes to the Service stay off the host.
     for (const key of references.problems.keys()) annotations[key] = ''
     const ranges = service.metadata.annotations?.[SOURCE_RANGES_ANNOTATION]?.trim() ?? ''
     if (from.type === 'LoadBalancer' && ranges !== '' && (from.loadBalancerSourceRanges ?? []).length === 0)
-      spec['loadBalancerSourceRanges'] = ranges.split(',').map((range) => range.trim())
+      spec.loadBalancerSourceRanges = ranges.split(',').map((range) => range.trim())
     const told = [...refused(from, 'spec'), ...references.problems.values()]
     return {
       object: {
@@ -118,21 +123,21 @@ export const services: Descriptor = {
   },
 
   /** Values that the host allocates do not count as changes by the tenant. */
-  parts({ spec }) {
-    const parts: Record<string, unknown> = {}
+  parts({ spec }: Service) {
+    const parts: SpecPatch = {}
     for (const field of CARRIED) if (spec[field] !== undefined) parts[field] = spec[field]
-    parts['ports'] = spec.ports?.map((port: Port) => ({ ...port, nodePort: undefined }))
+    parts.ports = spec.ports?.map((port) => ({ ...port, nodePort: undefined }))
     return parts
   },
 
-  change(desired, host) {
-    const spec = specChange(desired['spec'], host['spec'])
-    const type = desired['spec'].type ?? 'ClusterIP'
-    const ports = mergePorts(desired['spec'].ports, hasNodePorts(type) ? host['spec'].ports : undefined)
-    if (!equalJson(ports, host['spec'].ports)) spec['ports'] = ports ?? null
+  change(desired: Service, host: Service) {
+    const spec = specChange(desired.spec, host.spec)
+    const type = desired.spec.type ?? 'ClusterIP'
+    const ports = mergePorts(desired.spec.ports, hasNodePorts(type) ? host.spec.ports : undefined)
+    if (!equalJson(ports, host.spec.ports)) spec.ports = ports ?? null
     // An ExternalName Service has no allocated addresses to keep.
-    if (host['spec'].type === 'ExternalName' && type !== 'ExternalName')
-      for (const field of GIVEN) if (desired['spec'][field] !== undefined) spec[field] = desired['spec'][field]
+    if (host.spec.type === 'ExternalName' && type !== 'ExternalName')
+      for (const field of GIVEN) if (desired.spec[field] !== undefined) spec[field] = desired.spec[field]
     return Object.keys(spec).length === 0 ? undefined : { type: 'merge', body: { spec } }
   },
 
@@ -149,19 +154,19 @@ export const services: Descriptor = {
     return left.length === 0 ? undefined : { body: { ...body, spec }, left }
   },
 
-  toTenant(service, host): Upward {
+  toTenant(service: Service, host: Service): Upward {
     const out: { status?: object; patch?: object } = {}
-    const same = service['spec'].type === host['spec'].type
+    const same = service.spec.type === host.spec.type
     // The status does not apply while the types differ.
-    if (same && !equalJson(host['status'] ?? {}, service['status'] ?? {})) out.status = host['status'] ?? {}
-    const spec: Record<string, unknown> = {}
-    if (same && host['spec'].type !== 'ExternalName') {
+    if (same && !equalJson(host.status ?? {}, service.status ?? {})) out.status = host.status ?? {}
+    const spec: SpecPatch = {}
+    if (same && host.spec.type !== 'ExternalName') {
       for (const field of GIVEN) {
-        if (host['spec'][field] !== undefined && !equalJson(host['spec'][field], service['spec'][field]))
-          spec[field] = host['spec'][field]
+        if (host.spec[field] !== undefined && !equalJson(host.spec[field], service.spec[field]))
+          spec[field] = host.spec[field]
       }
-      const ports = tenantPorts(service['spec'].ports, host['spec'].ports)
-      if (ports !== undefined) spec['ports'] = ports
+      const ports = tenantPorts(service.spec.ports, host.spec.ports)
+      if (ports !== undefined) spec.ports = ports
     }
     if (Object.keys(spec).length > 0) out.patch = { spec }
     return out
@@ -172,33 +177,31 @@ export const services: Descriptor = {
  * Returns the merge patch of the spec that gives a host Service exactly the requested values, including addresses and
  * node ports. In contrast, {@link services}.change keeps the values that the host has allocated.
  */
-export function askedChange(desired: KubeObject, host: KubeObject): Record<string, unknown> {
-  const spec = specChange(desired['spec'], host['spec'])
-  for (const field of [...GIVEN, 'ports']) {
-    const wanted = desired['spec'][field]
-    if (wanted !== undefined && !equalJson(wanted, host['spec'][field])) spec[field] = wanted
+export function askedChange(desired: Service, host: Service): SpecPatch {
+  const spec = specChange(desired.spec, host.spec)
+  for (const field of [...GIVEN, 'ports'] as const) {
+    const wanted = desired.spec[field]
+    if (wanted !== undefined && !equalJson(wanted, host.spec[field])) spec[field] = wanted
   }
   return spec
 }
 
 /** Whether two Services share a cluster IP or a node port. */
-export function collides(one: KubeObject, other: KubeObject): boolean {
-  const taken = claims(one['spec'])
-  return [...claims(other['spec'])].some((claim) => taken.has(claim))
+export function collides(one: Service, other: Service): boolean {
+  const taken = claims(one.spec)
+  return [...claims(other.spec)].some((claim) => taken.has(claim))
 }
 
-function claims({ clusterIPs, ports, healthCheckNodePort }: Spec): Set<unknown> {
-  const nodePorts = (ports as Port[] | undefined)?.map((port) => port.nodePort) ?? []
+function claims({ clusterIPs, ports, healthCheckNodePort }: ServiceSpec): Set<unknown> {
+  const nodePorts = ports?.map((port) => port.nodePort) ?? []
   const out = new Set<unknown>([...(clusterIPs ?? []), ...nodePorts, healthCheckNodePort])
   for (const none of ['None', '', 0, undefined]) out.delete(none)
   return out
 }
 
-type Spec = KubeObject['spec']
-
 /** Returns the synced fields that differ, except the ports. */
-function specChange(desired: Spec, host: Spec): Record<string, unknown> {
-  const out: Record<string, unknown> = {}
+function specChange(desired: ServiceSpec, host: ServiceSpec): SpecPatch {
+  const out: SpecPatch = {}
   for (const field of CARRIED) {
     if (equalJson(desired[field], host[field])) continue
     if (desired[field] === undefined && DEFAULTED.has(field)) continue
@@ -219,19 +222,17 @@ function without(spec: Record<string, unknown>, path: string): boolean {
   return true
 }
 
-function withoutNodePorts(spec: Record<string, unknown>): boolean {
-  const ports = spec['ports'] as Port[]
+function withoutNodePorts(spec: SpecPatch): boolean {
+  const ports = spec.ports as ServicePort[]
   if (ports.every((port) => port.nodePort === undefined)) return false
-  spec['ports'] = ports.map(({ nodePort: _nodePort, ...port }) => port)
+  spec.ports = ports.map(({ nodePort: _nodePort, ...port }) => port)
   return true
 }
 
-type Port = { name?: string; port: number; protocol?: string; nodePort?: number }
-
-const portKey = (port: Port): string => `${port.protocol ?? 'TCP'}/${port.port}`
+const portKey = (port: ServicePort): string => `${port.protocol ?? 'TCP'}/${port.port}`
 
 /** Returns the desired ports with the node ports that the host has allocated. */
-function mergePorts(desired: Port[] | undefined, host: Port[] | undefined): Port[] | undefined {
+function mergePorts(desired: ServicePort[] | undefined, host: ServicePort[] | undefined): ServicePort[] | undefined {
   const given = new Map((host ?? []).map((p) => [portKey(p), p.nodePort]))
   return desired?.map((p) => {
     const nodePort = given.get(portKey(p))
@@ -240,7 +241,7 @@ function mergePorts(desired: Port[] | undefined, host: Port[] | undefined): Port
 }
 
 /** Returns the tenant's ports with the host's node ports, or undefined if none differs. */
-function tenantPorts(tenant: Port[] | undefined, host: Port[] | undefined): Port[] | undefined {
+function tenantPorts(tenant: ServicePort[] | undefined, host: ServicePort[] | undefined): ServicePort[] | undefined {
   const given = new Map((host ?? []).map((p) => [portKey(p), p.nodePort]))
   let changed = false
   const out = tenant?.map((p) => {
@@ -253,8 +254,8 @@ function tenantPorts(tenant: Port[] | undefined, host: Port[] | undefined): Port
 }
 
 function mapChange(
-  desired: KubeObject['selector'],
-  actual: KubeObject['selector'],
+  desired: ServiceSpec['selector'],
+  actual: ServiceSpec['selector'],
 ): Record<string, string | null> | null {
   if (desired === undefined) return null
   const out: Record<string, string | null> = { ...desired }

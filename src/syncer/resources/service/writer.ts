@@ -7,6 +7,7 @@ import { ifThere } from '../../../client/errors.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors, isReason, StatusError } from '../../../machinery/status.ts'
+import type { Service } from '../../../machinery/types/kinds.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 import type { LegacyPods } from '../../lifecycle/pod/legacy-pods.ts'
 import { translated } from '../translation.ts'
@@ -77,7 +78,10 @@ export class ServiceWriter {
       const { uid, resourceVersion } = before.metadata
       const merged = keepHostAdditions('Service', object, before)
       const metadata = { ...metadataChange(merged, before, true), uid, resourceVersion }
-      return this.#host.patch(resources.services, before, 'merge', { metadata, spec: askedChange(merged, before) })
+      return this.#host.patch(resources.services, before, 'merge', {
+        metadata,
+        spec: askedChange(merged as Service, before as Service),
+      })
     })
     if (before === undefined) return this.#made(now, told)
     const { uid, resourceVersion, namespace, name } = now.metadata
@@ -116,7 +120,7 @@ export class ServiceWriter {
       const before = old && (await this.#twin(object, service))
       if (before !== undefined) {
         const { namespace, name } = before.metadata as { namespace: string; name: string }
-        const body = { metadata: { uid: before.metadata.uid }, spec: askedChange(object, before) }
+        const body = { metadata: { uid: before.metadata.uid }, spec: askedChange(object as Service, before as Service) }
         const host = await client.patch(resources.services, name, { type: 'merge', body }, { namespace, dryRun: true })
         return { host, told }
       }
@@ -214,7 +218,8 @@ export class ServiceWriter {
     let some = false
     for (const other of this.#host.ofTenant('Service', session.tenant.uid)) {
       const own = identityOf(other)?.uid === service.metadata.uid
-      if (own || !collides(other, desired) || pending(other) || (await lives(session, other))) continue
+      if (own || !collides(other as Service, desired as Service) || pending(other) || (await lives(session, other)))
+        continue
       some = true
       await this.#remove(other)
     }

@@ -9,12 +9,17 @@ import { resources } from '../../../client/resources.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import { parseQuantity } from '../../../machinery/quantity.ts'
+import type {
+  PersistentVolumeClaim,
+  PersistentVolumeClaimSpec,
+  PersistentVolumeClaimStatus,
+} from '../../../machinery/types/kinds.ts'
 import type { Descriptor, TenantView, Translation, Upward } from '../../types.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 import { notOffered } from '../../from-host/classes.ts'
 import { refusedIn, type Fields } from '../../policy/fields.ts'
 import { tenantText } from '../event.ts'
-import { hostSource, sourceRefusal, type Source } from './data-source.ts'
+import { hostSource, sourceRefusal } from './data-source.ts'
 import { isBinding, matchRetained } from './matching.ts'
 import { ownVolumeOf } from './own-volumes.ts'
 import { differs, volumeView } from './mirrored-volume.ts'
@@ -26,7 +31,7 @@ export const CLAIM_FIELDS = {
     carried: 'accessModes resources volumeMode dataSource dataSourceRef',
     offered: 'storageClassName volumeAttributesClassName',
     given: 'volumeName',
-    refused: { selector: 'would select among the host's volumes: remove it and set spec.storageClassName' },
+    refused: { selector: 'would select among volumes on the host: remove it and set spec.storageClassName' },
   },
   VolumeResourceRequirements: { carried: 'limits requests' },
   TypedLocalObjectReference: { carried: 'apiGroup kind name' },
@@ -48,20 +53,23 @@ const TOLD = [
 const isBound = ({ metadata }: KubeObject): boolean => metadata.annotations?.[BOUND] !== undefined
 
 /** The class that a claim requests. undefined means the default class, and '' means no class. */
-const classOf = ({ metadata, spec }: KubeObject): string | undefined =>
-  metadata.annotations?.[CLASS] ?? (spec as KubeObject['spec']).storageClassName
+const classOf = ({ metadata, spec }: PersistentVolumeClaim): string | undefined =>
+  metadata.annotations?.[CLASS] ?? spec.storageClassName
+
+/** A spec or a merge patch of one: the field names are checked, and a value may be null. */
+type SpecPatch = Partial<Record<keyof PersistentVolumeClaimSpec, unknown>>
 
 export const claims: Descriptor = {
   kind: 'PersistentVolumeClaim',
   resource: resources.persistentvolumeclaims,
 
-  toHost(claim, view, host): Translation {
+  toHost(claim: PersistentVolumeClaim, view, host?: PersistentVolumeClaim): Translation {
     const { placement } = view.tenant
     const namespace = claim.metadata.namespace!
-    const spec = claim['spec']
+    const spec = claim.spec
     // An existing host claim keeps its class and is never withdrawn, because its data would be lost.
     const className =
-      host === undefined ? (classOf(claim) ?? view.defaultClass('StorageClass')) : host['spec'].storageClassName
+      host === undefined ? (classOf(claim) ?? view.defaultClass('StorageClass')) : host.spec.storageClassName
     if (host === undefined) {
       if (ownVolumeOf(claim, view) !== undefined) return { absent: undefined }
       const match = matchRetained('PersistentVolumeClaim', claim, view)
@@ -72,12 +80,12 @@ export const claims: Descriptor = {
         : (match?.blocked ?? refusals(spec, 'spec')[0] ?? unoffered(claim, className, view))
       if (why !== undefined) return { absent: why }
     } else {
-      const attributes = spec.volumeAttributesClassName as string | undefined
-      const changed = attributes !== undefined && attributes !== host['spec'].volumeAttributesClassName
+      const attributes = spec.volumeAttributesClassName
+      const changed = attributes !== undefined && attributes !== host.spec.volumeAttributesClassName
       if (changed && view.classOf('VolumeAttributesClass', attributes) !== 'host')
         return { refused: notOffered(view, 'VolumeAttributesClass', 'volumeAttributesClassName', attributes) }
     }
-    const wanted: Record<string, unknown> = {
+    const wanted: SpecPatch = {
       accessModes: spec.accessModes,
       resources: spec.resources,
       storageClassName: className,
@@ -85,9 +93,9 @@ export const claims: Descriptor = {
     for (const field of ['volumeMode', 'volumeAttributesClassName'] as const)
       if (spec[field] !== undefined) wanted[field] = spec[field]
     for (const field of ['dataSource', 'dataSourceRef'] as const) {
-      const source = spec[field] as Source | undefined
+      const source = spec[field]
       if (source === undefined) continue
-      wanted[field] = host === undefined ? hostSource(source, namespace, view) : host['spec'][field]
+      wanted[field] = host === undefined ? hostSource(source, namespace, view) : host.spec[field]
       if (host === undefined && wanted[field] === undefined)
         return { absent: `spec.${field}: the ${source.kind} "${source.name}" does not exist or is not on the host yet` }
     }
@@ -105,41 +113,41 @@ export const claims: Descriptor = {
   },
 
   /** The other fields are immutable. */
-  parts({ spec }) {
+  parts({ spec }: PersistentVolumeClaim) {
     const { resources: asked, volumeAttributesClassName: attributes } = spec
     return { resources: asked, ...(attributes !== undefined && { volumeAttributesClassName: attributes }) }
   },
 
-  change(desired, host, touched = () => true) {
-    const spec: Record<string, unknown> = {}
-    const requests = { ...desired['spec'].resources?.requests }
-    if (isShrinking(desired, host)) requests.storage = host['spec'].resources.requests.storage
-    const change = mergeDiff(host['spec'].resources?.requests ?? {}, requests)
-    if (change !== undefined && touched('resources') !== false) spec['resources'] = { requests: change }
-    const attributes = desired['spec'].volumeAttributesClassName
-    if (attributes !== host['spec'].volumeAttributesClassName && touched('volumeAttributesClassName') === true)
-      spec['volumeAttributesClassName'] = attributes ?? null
+  change(desired: PersistentVolumeClaim, host: PersistentVolumeClaim, touched = () => true) {
+    const spec: SpecPatch = {}
+    const requests = { ...desired.spec.resources?.requests }
+    if (isShrinking(desired, host)) requests.storage = host.spec.resources.requests!.storage!
+    const change = mergeDiff(host.spec.resources?.requests ?? {}, requests)
+    if (change !== undefined && touched('resources') !== false) spec.resources = { requests: change }
+    const attributes = desired.spec.volumeAttributesClassName
+    if (attributes !== host.spec.volumeAttributesClassName && touched('volumeAttributesClassName') === true)
+      spec.volumeAttributesClassName = attributes ?? null
     return Object.keys(spec).length === 0 ? undefined : { type: 'merge', body: { spec } }
   },
 
-  toTenant(claim, host, view): Upward {
+  toTenant(claim: PersistentVolumeClaim, host: PersistentVolumeClaim, view): Upward {
     const out: { status?: object; patch?: object; annotations?: StringMap; volume?: KubeObject } = {}
     const status = statusOf(claim, host, view)
-    if (!equalJson(status, claim['status'] ?? {})) out.status = status
+    if (!equalJson(status, claim.status ?? {})) out.status = status
     const annotations: StringMap = {}
     for (const key of TOLD) {
       const value = host.metadata.annotations?.[key]
       if (value !== undefined && value !== claim.metadata.annotations?.[key]) annotations[key] = value
     }
     if (Object.keys(annotations).length > 0) out.annotations = annotations
-    const spec: Record<string, unknown> = {}
-    if (classOf(claim) === undefined && host['spec'].storageClassName !== undefined)
-      spec['storageClassName'] = host['spec'].storageClassName
-    if (isBound(host) && host['status']?.phase === 'Bound') {
-      const volume = volumeView(claim, host, view.class('StorageClass', host['spec'].storageClassName ?? ''))
+    const spec: SpecPatch = {}
+    if (classOf(claim) === undefined && host.spec.storageClassName !== undefined)
+      spec.storageClassName = host.spec.storageClassName
+    if (isBound(host) && host.status?.phase === 'Bound') {
+      const volume = volumeView(claim, host, view.class('StorageClass', host.spec.storageClassName ?? ''))
       if (differs(view.volume(volume.metadata.name!), volume)) out.volume = volume
-      if (claim['spec'].volumeName === undefined) {
-        spec['volumeName'] = volume.metadata.name!
+      if (claim.spec.volumeName === undefined) {
+        spec.volumeName = volume.metadata.name!
         // Clients wait for the phase Bound and then read the volume name, so the status follows in the next sync.
         delete out.status
       }
@@ -148,12 +156,12 @@ export const claims: Descriptor = {
     return out
   },
 
-  lost: (claim, view) =>
+  lost: (claim: PersistentVolumeClaim, view) =>
     isBound(claim) &&
     ownVolumeOf(claim, view) === undefined &&
-    claim['status']?.phase !== 'Lost' &&
+    claim.status?.phase !== 'Lost' &&
     !isBinding(matchRetained('PersistentVolumeClaim', claim, view))
-      ? { ...claim['status'], phase: 'Lost' }
+      ? { ...claim.status, phase: 'Lost' }
       : undefined,
 }
 
@@ -163,11 +171,11 @@ const bytesOf = (quantity: string | undefined): bigint => parseQuantity(quantity
  * Whether a claim requests less than its volume has: it was restored from an older backup, or has bound to a larger retained
  * volume. A request between the capacity and the host's request is different: it recovers from a failed expansion.
  */
-function isShrinking(claim: KubeObject, host: KubeObject): boolean {
-  const requested = bytesOf(claim['spec'].resources?.requests?.storage)
-  if (requested >= bytesOf(host['spec'].resources?.requests?.storage)) return false
+function isShrinking(claim: PersistentVolumeClaim, host: PersistentVolumeClaim): boolean {
+  const requested = bytesOf(claim.spec.resources?.requests?.storage)
+  if (requested >= bytesOf(host.spec.resources?.requests?.storage)) return false
   // A claim that has just moved between namespaces has a volume and no capacity yet.
-  const capacity = host['status']?.capacity?.storage as string | undefined
+  const capacity = host.status?.capacity?.storage
   return capacity === undefined || requested <= bytesOf(capacity)
 }
 
@@ -175,8 +183,8 @@ const LOST =
   'the volume of this claim no longer exists on the host, and its data is lost: delete the claim and create it again'
 
 /** Returns why the host cannot provision a volume for a claim, or undefined if it can. */
-function unoffered(claim: KubeObject, className: string | undefined, view: TenantView): string | undefined {
-  const { volumeName, dataSource, dataSourceRef, volumeAttributesClassName: attributes } = claim['spec']
+function unoffered(claim: PersistentVolumeClaim, className: string | undefined, view: TenantView): string | undefined {
+  const { volumeName, dataSource, dataSourceRef, volumeAttributesClassName: attributes } = claim.spec
   if (volumeName !== undefined)
     return `spec.volumeName ${NAMES}: set spec.storageClassName instead, or name a retained volume of this virtual cluster`
   for (const [kind, field, name] of [
@@ -187,21 +195,23 @@ function unoffered(claim: KubeObject, className: string | undefined, view: Tenan
     if (name !== undefined && view.classOf(kind, name) === 'host') continue
     return notOffered(view, kind, field, name)
   }
-  const source = (dataSourceRef ?? dataSource) as Source | undefined
+  const source = dataSourceRef ?? dataSource
   return source === undefined ? undefined : sourceRefusal(source, claim.metadata.namespace!, view)
 }
 
-function statusOf(claim: KubeObject, host: KubeObject, { tenant }: TenantView): KubeObject['status'] {
-  const { conditions, ...status } = (host['status'] ?? {}) as KubeObject['status']
+function statusOf(
+  claim: PersistentVolumeClaim,
+  host: PersistentVolumeClaim,
+  { tenant }: TenantView,
+): PersistentVolumeClaimStatus {
+  const { conditions, ...status } = host.status ?? {}
   // Quotas charge the larger of the request and the allocated size.
   if (isShrinking(claim, host))
-    status.allocatedResources = { ...status.allocatedResources, storage: host['spec'].resources.requests.storage }
+    status.allocatedResources = { ...status.allocatedResources, storage: host.spec.resources.requests!.storage! }
   if (conditions === undefined) return status
   const text = (message: string): string => tenantText(message, host, claim, tenant)
   return {
     ...status,
-    conditions: conditions.map((one: KubeObject) =>
-      one['message'] === undefined ? one : { ...one, message: text(one['message']) },
-    ),
+    conditions: conditions.map((one) => (one.message === undefined ? one : { ...one, message: text(one.message) })),
   }
 }

@@ -23,10 +23,7 @@ test('the source of a volume populator is translated to its host name', () => {
   const { placement } = tenantView().tenant
   assert.deepEqual(carried(BOOK, offering({})), { ...BOOK, name: placement.name('default', 'atlas') })
   for (const options of [{}, offering({ virtualClusters: ['other/*'] }), offering({ scope: 'Cluster' })])
-    assert.match(
-      carried(BOOK, options) as string,
-      /^spec\.dataSourceRef is a Book, which the host does not support/,
-    )
+    assert.match(carried(BOOK, options) as string, /^spec\.dataSourceRef is a Book, which the host does not support/)
   const other = { ...BOOK, apiGroup: 'example' }
   assert.match(carried(other, offering({})) as string, /is a Book/)
 })

@@ -39,7 +39,8 @@ export function inlineOf(
   }
   const field = ELSEWHERE.find((one) => body[kind][one] !== undefined)
   const left = field !== undefined ? `${kind}.${field}` : nodeAffinity !== undefined ? 'nodeAffinity' : mountOptions !== undefined ? 'mountOptions' : undefined // prettier-ignore
-  if (left !== undefined) return { refused: `spec.${left} ${of} is not synced to the host: recreate the volume without it` }
+  if (left !== undefined)
+    return { refused: `spec.${left} ${of} is not synced to the host: recreate the volume without it` }
   return { source: { [kind]: body[kind] as object } }
 }
 

@@ -52,7 +52,9 @@ export const snapshots: Descriptor = {
         }
       className ??= defaultClass(view, namespace, claim)
       if (hostClaim === undefined || (className === undefined && view.claim(namespace, claim) === undefined))
-        return { absent: `spec.source.persistentVolumeClaimName is ${JSON.stringify(claim)}, which does not exist or is not on the host yet` }
+        return {
+          absent: `spec.source.persistentVolumeClaimName is ${JSON.stringify(claim)}, which does not exist or is not on the host yet`,
+        }
       if (className === undefined || view.classOf('VolumeSnapshotClass', className) !== 'host')
         return { absent: notOffered(view, 'VolumeSnapshotClass', 'volumeSnapshotClassName', className) }
     }
