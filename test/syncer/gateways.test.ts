@@ -164,7 +164,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await create('Gateway', 'inner', { gatewayClassName: 'mine', listeners: [] })
       await create('HTTPRoute', 'inner', { parentRefs: [{ name: 'inner' }] })
       await create('Gateway', 'wrong', { gatewayClassName: 'none', listeners: [] })
-      await told('wrong', "spec.gatewayClassName is none, which the host administrator does not offer; offered: shared")
+      await told('wrong', 'spec.gatewayClassName is none, which the host administrator does not offer; offered: shared')
       const { items } = await tenant.client.list(resources.events, at)
       assert.ok(items.every((event) => event['involvedObject'].name !== 'inner'))
     })

@@ -119,7 +119,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await told(
         tenant,
         'inner',
-        "spec.ingressClassName is internal, which the host administrator does not offer; offered: web",
+        'spec.ingressClassName is internal, which the host administrator does not offer; offered: web',
       )
       await tenant.client.create(resources.ingressclasses, ingressClass('own'))
       await tenant.client.create(resources.ingresses, ingress('served', 'served.test', { ingressClassName: 'own' }), at)

@@ -35,7 +35,7 @@ test('claims get them in the virtual cluster, pods have inline what is behind th
   await told('web', 'the claim files has no volume yet')
 
   await client.create(volumes, volume('disk', { storageClassName: 'other', iscsi: { targetPortal: '10.0.0.1', iqn: 'iqn.2001-04.com.example:a', lun: 0 } })) // prettier-ignore
-  await told('disk', "spec.iscsi of the volume disk names storage that the host administrator does not offer")
+  await told('disk', 'spec.iscsi of the volume disk names storage that the host administrator does not offer')
   await client.delete(volumes, 'disk')
   await client.create(volumes, volume('files', { nfs }))
   await eventually('the claim has it', async () => {

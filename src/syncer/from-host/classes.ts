@@ -22,11 +22,11 @@ interface Kind {
   /** Annotations that are mirrored, because the tenant's API server acts on them. */
   readonly annotations: readonly string[]
   /** The mirrored fields other than metadata. Parameters are never mirrored, because they name host objects. */
-  shown(host: KubeObject): Record<string, unknown>
+  mirroredFields(host: KubeObject): Record<string, unknown>
   /** A further condition for a class whose name matches. @default every such class is offered */
-  fits?(host: KubeObject, rules: HostRules): boolean
+  isEligible?(host: KubeObject, rules: HostRules): boolean
   /** Whether a virtual cluster's isolation settings can offer further classes of this kind. @default false */
-  readonly byWalls?: boolean
+  readonly offeredByIsolation?: boolean
 }
 
 /** Returns those of the given fields that are set. */
@@ -41,13 +41,13 @@ const KINDS = {
     resource: resources.ingressclasses,
     offered: (rules) => rules.ingressClasses,
     annotations: ['ingressclass.kubernetes.io/is-default-class'],
-    shown: ({ spec }) => ({ spec: pick(spec as KubeObject, 'controller') }),
+    mirroredFields: ({ spec }) => ({ spec: pick(spec as KubeObject, 'controller') }),
   },
   StorageClass: {
     resource: resources.storageclasses,
     offered: (rules) => rules.storageClasses,
     annotations: ['storageclass.kubernetes.io/is-default-class', 'storageclass.beta.kubernetes.io/is-default-class'],
-    shown: (host) =>
+    mirroredFields: (host) =>
       pick(host, 'provisioner', 'reclaimPolicy', 'volumeBindingMode', 'allowVolumeExpansion', 'allowedTopologies'),
   },
   VolumeAttributesClass: {
@@ -55,43 +55,43 @@ const KINDS = {
     offered: (rules) => rules.volumeAttributesClasses,
     annotations: [],
     // The API requires at least one parameter.
-    shown: (host) => ({ ...pick(host, 'driverName'), parameters: { of: 'the host' } }),
+    mirroredFields: (host) => ({ ...pick(host, 'driverName'), parameters: { of: 'the host' } }),
   },
   VolumeSnapshotClass: {
     resource: volumeSnapshotClasses,
     offered: (rules) => rules.volumeSnapshotClasses,
     annotations: ['snapshot.storage.kubernetes.io/is-default-class'],
-    shown: (host) => pick(host, 'driver', 'deletionPolicy'),
+    mirroredFields: (host) => pick(host, 'driver', 'deletionPolicy'),
   },
   DeviceClass: {
     resource: resources.deviceclasses,
     offered: (rules) => rules.deviceClasses,
     annotations: [],
     // The device selectors and the driver configuration stay private to the host.
-    shown: ({ spec }) => ({ spec: pick((spec ?? {}) as KubeObject, 'extendedResourceName') }),
+    mirroredFields: ({ spec }) => ({ spec: pick((spec ?? {}) as KubeObject, 'extendedResourceName') }),
   },
   RuntimeClass: {
     resource: resources.runtimeclasses,
     offered: (rules) => rules.runtimeClasses,
     annotations: [],
     // The host applies the scheduling constraints.
-    shown: (host) => pick(host, 'handler', 'overhead'),
-    byWalls: true,
+    mirroredFields: (host) => pick(host, 'handler', 'overhead'),
+    offeredByIsolation: true,
   },
   PriorityClass: {
     resource: resources.priorityclasses,
     offered: (rules) => rules.priorityClasses,
     annotations: [],
-    shown: (host) => pick(host, 'value', 'preemptionPolicy', 'description'),
+    mirroredFields: (host) => pick(host, 'value', 'preemptionPolicy', 'description'),
     // Higher values are reserved for the host's system components.
-    fits: (host, { preemption }) => host['value'] <= HIGHEST_OF_USERS && (preemption || !preempts(host)),
+    isEligible: (host, { preemption }) => host['value'] <= HIGHEST_OF_USERS && (preemption || !preempts(host)),
   },
   GatewayClass: {
     resource: { group: GROUP, version: 'v1', resource: 'gatewayclasses', kind: 'GatewayClass', namespaced: false },
     offered: (rules) => rules.gatewayClasses,
     annotations: [],
     // Clients wait for the Accepted condition.
-    shown: (host) => ({
+    mirroredFields: (host) => ({
       ...pick(host, 'status'),
       spec: pick(host['spec'] as KubeObject, 'controllerName', 'description'),
     }),
@@ -113,11 +113,11 @@ export function notOffered(
 ): string {
   const names = view.offered(kind)
   const offered = names.length === 0 ? 'the host administrator offers none' : `offered: ${names.join(', ')}`
-  const asked =
+  const problem =
     name === undefined
       ? 'is not set, and no class is the default'
       : `is ${JSON.stringify(name)}, which the host does not offer`
-  return `spec.${field} ${asked}; ${offered}`
+  return `spec.${field} ${problem}; ${offered}`
 }
 
 const VIEW = 'host'
@@ -148,7 +148,9 @@ export class Classes {
   /** The kinds of which a class may be offered. The other kinds are not watched. */
   #asked(): readonly ClassKind[] {
     const all: Readonly<Record<ClassKind, Kind>> = KINDS
-    return CLASS_KINDS.filter((kind) => all[kind].byWalls === true || all[kind].offered(this.#rules).length > 0)
+    return CLASS_KINDS.filter(
+      (kind) => all[kind].offeredByIsolation === true || all[kind].offered(this.#rules).length > 0,
+    )
   }
 
   /** Names of classes that a tenant with these rules may use. */
@@ -171,11 +173,11 @@ export class Classes {
   }
 
   #classes(kind: ClassKind, rules: HostRules): readonly KubeObject[] {
-    const { offered, fits }: Kind = KINDS[kind]
+    const { offered, isEligible }: Kind = KINDS[kind]
     const patterns = offered(rules)
     return this.#informers[kind]
       .list()
-      .filter((host) => matches(patterns, host.metadata.name!) && (fits?.(host, rules) ?? true))
+      .filter((host) => matches(patterns, host.metadata.name!) && (isEligible?.(host, rules) ?? true))
   }
 
   /** The pod overhead of each RuntimeClass. */
@@ -197,16 +199,16 @@ export class Classes {
     for (const kind of CLASS_KINDS) await this.#syncKind(client, kind, classes[kind].list(), rules)
   }
 
-  async #syncKind(client: Client, kind: ClassKind, there: readonly KubeObject[], rules: HostRules): Promise<void> {
+  async #syncKind(client: Client, kind: ClassKind, existing: readonly KubeObject[], rules: HostRules): Promise<void> {
     const { resource } = KINDS[kind]
-    const known = new Map(there.map((object) => [object.metadata.name!, object]))
+    const known = new Map(existing.map((object) => [object.metadata.name!, object]))
     const wanted = new Map(this.#classes(kind, rules).map((host) => [host.metadata.name!, viewOf(kind, host)]))
     for (const [name, object] of known) {
       if (!isView(object)) continue
       const view = wanted.get(name)
       const same =
         view !== undefined &&
-        Object.keys(KINDS[kind].shown(view)).every(
+        Object.keys(KINDS[kind].mirroredFields(view)).every(
           (part) => part === 'status' || equalJson(view[part], object[part]),
         ) &&
         // Other annotations are the tenant's.
@@ -230,14 +232,14 @@ export class Classes {
 
 function viewOf(kind: ClassKind, host: KubeObject): KubeObject {
   const { apiVersion, metadata } = host
-  const { resource, annotations: told } = KINDS[kind]
-  const notes: StringMap = { [annotations.view]: VIEW }
-  for (const key of told) if (metadata.annotations?.[key] !== undefined) notes[key] = metadata.annotations[key]
+  const { resource, annotations: copiedKeys } = KINDS[kind]
+  const copied: StringMap = { [annotations.view]: VIEW }
+  for (const key of copiedKeys) if (metadata.annotations?.[key] !== undefined) copied[key] = metadata.annotations[key]
   return {
     apiVersion: apiVersion ?? `${resource.group}/${resource.version}`,
     kind,
-    metadata: { name: metadata.name!, annotations: notes },
-    ...KINDS[kind].shown(host),
+    metadata: { name: metadata.name!, annotations: copied },
+    ...KINDS[kind].mirroredFields(host),
   }
 }
 

@@ -31,18 +31,18 @@ const VIEW = 'host'
 export class Definitions {
   readonly #host: Client
   readonly #rules: HostRules
-  readonly #steady: () => number
+  readonly #monotonicNow: () => number
   /** Whether tenants can use volume snapshots. */
   readonly #snapshots: () => boolean
   #known:
     | { readonly at: number; readonly snapshots: boolean; readonly found: Promise<readonly KubeObject[]> }
     | undefined
 
-  constructor(host: Client, rules: HostRules, steady: () => number, snapshots: () => boolean) {
+  constructor(host: Client, rules: HostRules, monotonicNow: () => number, snapshots: () => boolean) {
     this.#snapshots = snapshots
     this.#host = host
     this.#rules = rules
-    this.#steady = steady
+    this.#monotonicNow = monotonicNow
   }
 
   /** Whether any CRD is currently copied to virtual clusters. */
@@ -57,12 +57,12 @@ export class Definitions {
     for (const wanted of await this.#found()) {
       const name = wanted.metadata.name!
       if (!this.#isFor(tenant, name)) continue
-      const there = await find(client, name)
-      if (there === undefined) await client.create(resources.customresourcedefinitions, wanted).catch(ignoreThere)
-      else if (there.metadata.annotations?.[annotations.view] !== VIEW || hasAll(there['spec'], wanted['spec']))
+      const existing = await find(client, name)
+      if (existing === undefined) await client.create(resources.customresourcedefinitions, wanted).catch(ignoreThere)
+      else if (existing.metadata.annotations?.[annotations.view] !== VIEW || hasAll(existing['spec'], wanted['spec']))
         continue
       else {
-        const { uid } = there.metadata
+        const { uid } = existing.metadata
         const body = { metadata: { uid }, spec: wanted['spec'] }
         await client.patch(resources.customresourcedefinitions, name, { type: 'merge', body })
       }
@@ -75,15 +75,15 @@ export class Definitions {
   #isFor(tenant: Tenant, name: string): boolean {
     const { customResources, fromHost } = this.#rules
     const rule = Object.hasOwn(customResources, name) ? customResources[name] : undefined
-    const shown = fromHost.filter(({ resource }) => resource === name)
-    if (rule === undefined && shown.length === 0) return true
-    return (rule !== undefined && isOffered(rule, tenant)) || shown.some((one) => isShownTo(one, tenant))
+    const mirrorRules = fromHost.filter(({ resource }) => resource === name)
+    if (rule === undefined && mirrorRules.length === 0) return true
+    return (rule !== undefined && isOffered(rule, tenant)) || mirrorRules.some((one) => isShownTo(one, tenant))
   }
 
   #found(): Promise<readonly KubeObject[]> {
     const snapshots = this.#snapshots()
-    if (this.#known?.snapshots !== snapshots || this.#known.at + FRESH < this.#steady()) {
-      const known = { at: this.#steady(), snapshots, found: this.#read(snapshots) }
+    if (this.#known?.snapshots !== snapshots || this.#known.at + FRESH < this.#monotonicNow()) {
+      const known = { at: this.#monotonicNow(), snapshots, found: this.#read(snapshots) }
       this.#known = known
       known.found.catch(() => {
         if (this.#known === known) this.#known = undefined
@@ -109,16 +109,16 @@ export class Definitions {
 
 /** @param version the only version that is kept if the CRD needs a conversion webhook */
 function copyOf({ metadata, spec }: KubeObject, version?: string): KubeObject {
-  const notes: StringMap = { [annotations.view]: VIEW }
+  const copied: StringMap = { [annotations.view]: VIEW }
   for (const [key, value] of Object.entries(metadata.annotations ?? {}))
-    if (key === 'api-approved.kubernetes.io' || key.startsWith(`${GROUP}/`)) notes[key] = value
+    if (key === 'api-approved.kubernetes.io' || key.startsWith(`${GROUP}/`)) copied[key] = value
   const { group, names, scope, versions: all, conversion } = spec as Spec
   const alone = all.filter(({ name }) => conversion?.strategy === 'Webhook' && name === version)
   const versions = alone.length === 0 ? all : alone.map((one) => ({ ...one, storage: true }))
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
-    metadata: { name: metadata.name!, annotations: notes },
+    metadata: { name: metadata.name!, annotations: copied },
     // `conversion` is omitted, because its webhook runs on the host.
     spec: { group, names, scope, versions },
   }
@@ -132,8 +132,8 @@ interface Spec {
   readonly conversion?: { readonly strategy?: string }
 }
 
-const hasAll = (there: Record<string, unknown>, wanted: Record<string, unknown>): boolean =>
-  Object.keys(wanted).every((field) => equalJson(there[field], wanted[field]))
+const hasAll = (existing: Record<string, unknown>, wanted: Record<string, unknown>): boolean =>
+  Object.keys(wanted).every((field) => equalJson(existing[field], wanted[field]))
 
 async function find(client: Client, name: string): Promise<KubeObject | undefined> {
   try {

@@ -40,7 +40,7 @@ export function madeFor({ metadata }: KubeObject) {
   return name === undefined ? undefined : { kind: kind as SyncedKind, namespace: namespace!, name }
 }
 
-export async function copyMade(host: Host, pair: Pair, made: readonly Made[], complain: Complain): Promise<void> {
+export async function copyMade(host: Host, pair: Pair, made: readonly Made[], recordWarning: Complain): Promise<void> {
   const { session, kind, object, twin } = pair
   const resource = host.resource(kind)
   const ownedBy = ({ metadata }: KubeObject): OwnerReference => ({
@@ -54,9 +54,9 @@ export async function copyMade(host: Host, pair: Pair, made: readonly Made[], co
     const found = await find(host, twin.metadata.namespace!, hostName)
     if (found === undefined) continue
     const secret = madeFor(found) === undefined ? await adopt(host, pair, found, ownedBy(twin)) : found
-    const there = session.get('Secret', namespace, name)
-    if (there !== undefined && there.metadata.annotations?.[annotations.view] !== VIEW) {
-      complain(
+    const existing = session.get('Secret', namespace, name)
+    if (existing !== undefined && existing.metadata.annotations?.[annotations.view] !== VIEW) {
+      recordWarning(
         session,
         object,
         'NotCarried',
@@ -73,7 +73,7 @@ export async function copyMade(host: Host, pair: Pair, made: readonly Made[], co
     const copied = withoutHostKeys(secret.metadata.annotations, (value) =>
       tenantText(value, twin, object, session.tenant),
     )
-    const notes = {
+    const copyAnnotations = {
       ...copied,
       [COPIED_KEYS_ANNOTATION]: JSON.stringify({ labels: Object.keys(labels), annotations: Object.keys(copied) }),
       [annotations.view]: VIEW,
@@ -81,16 +81,16 @@ export async function copyMade(host: Host, pair: Pair, made: readonly Made[], co
       [SOURCE]: secret.metadata.resourceVersion!,
     }
     const { client } = session.tenant
-    if (there === undefined) {
-      const metadata = { name, namespace, labels, annotations: notes, ownerReferences: [ownedBy(object)] }
+    if (existing === undefined) {
+      const metadata = { name, namespace, labels, annotations: copyAnnotations, ownerReferences: [ownedBy(object)] }
       const copy = { apiVersion: 'v1', kind: 'Secret', metadata, type: secret['type'], data: secret['data'] }
       await client.create(resources.secrets, copy, { namespace })
     } else {
-      const data = mergeDiff(there['data'] ?? {}, secret['data'] ?? {})
+      const data = mergeDiff(existing['data'] ?? {}, secret['data'] ?? {})
       const metadata = {
-        uid: there.metadata.uid,
-        labels: { ...removeCopied(there, 'labels'), ...labels },
-        annotations: { ...removeCopied(there, 'annotations'), ...notes },
+        uid: existing.metadata.uid,
+        labels: { ...removeCopied(existing, 'labels'), ...labels },
+        annotations: { ...removeCopied(existing, 'annotations'), ...copyAnnotations },
       }
       const body = { metadata, ...(data !== undefined && { data }) }
       await client.patch(resources.secrets, name, { type: 'merge', body }, { namespace })

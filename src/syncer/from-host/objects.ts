@@ -64,11 +64,11 @@ export class Shown {
         .filter(({ rule }) => isShownTo(rule, tenant))
         .flatMap((entry) => viewsOf(entry).filter(({ metadata }) => hasNamespace(metadata.namespace ?? '')))
       const wanted = new Map(views.map((view) => [keyOf(view), view]))
-      const there = new Map(
+      const existing = new Map(
         (await shownIn(client, resource, wanted.size === 0)).map((object) => [keyOf(object), object]),
       )
-      for (const [key, object] of there) if (!wanted.has(key)) await remove(client, resource, object)
-      for (const [key, view] of wanted) await show(client, resource, view, there.get(key))
+      for (const [key, object] of existing) if (!wanted.has(key)) await remove(client, resource, object)
+      for (const [key, view] of wanted) await show(client, resource, view, existing.get(key))
     }
   }
 }
@@ -119,12 +119,12 @@ async function show(
   client: Client,
   resource: Resource,
   view: KubeObject,
-  there: KubeObject | undefined,
+  existing: KubeObject | undefined,
 ): Promise<void> {
   const where = whereOf(view)
   const { status, ...whole } = view as KubeObject & { status?: object }
   try {
-    let now = there
+    let now = existing
     if (now === undefined) now = await client.create(resource, whole, where)
     else {
       const body = mergeDiff(bodyOf(now), bodyOf(whole)) as Record<string, unknown> | undefined
@@ -141,8 +141,8 @@ async function show(
     await client.patch(resource, view.metadata.name!, { type: 'merge', body }, { ...where, subresource: 'status' })
   } catch (error) {
     // An immutable field has changed, so the object is recreated.
-    if (isReason(error, 'Invalid') && there !== undefined) {
-      await remove(client, resource, there)
+    if (isReason(error, 'Invalid') && existing !== undefined) {
+      await remove(client, resource, existing)
       return show(client, resource, view, undefined)
     }
     if (!isReason(error, 'AlreadyExists') && !isReason(error, 'Conflict')) throw error

@@ -17,8 +17,8 @@ export async function syncRanges(client: Client, ranges: readonly Cidrs[]): Prom
   const known = new Map(items.map((object) => [object.metadata.name!, object]))
   const wanted = new Map(ranges.map((cidrs, i) => [i === 0 ? DEFAULT : `${DEFAULT}-${i + 1}`, cidrs]))
   for (const [name, object] of known) {
-    const shown = wanted.get(name)
-    if (shown === undefined ? !isView(object) : equalJson(object['spec'].cidrs, shown)) continue
+    const hostCidrs = wanted.get(name)
+    if (hostCidrs === undefined ? !isView(object) : equalJson(object['spec'].cidrs, hostCidrs)) continue
     if (name !== DEFAULT && !isView(object)) continue
     // The ranges of a ServiceCIDR are immutable, so it is recreated.
     await client.delete(resources.servicecidrs, name, { preconditions: { uid: object.metadata.uid! } })

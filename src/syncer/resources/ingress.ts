@@ -119,15 +119,15 @@ export const ingresses: Descriptor = {
     const { placement } = view.tenant
     const namespace = ingress.metadata.namespace!
     const className = classOf(ingress)
-    const whose = className === undefined ? undefined : view.classOf('IngressClass', className)
+    const servedBy = className === undefined ? undefined : view.classOf('IngressClass', className)
     // A controller in the virtual cluster serves it.
-    if (whose === 'own') return { absent: undefined }
-    if (whose === undefined) {
+    if (servedBy === 'own') return { absent: undefined }
+    if (servedBy === undefined) {
       const offered = view.offered('IngressClass')
-      const asked =
+      const problem =
         className === undefined ? 'is not set' : `is ${className}, which the host administrator does not offer`
       return {
-        absent: `spec.ingressClassName ${asked}; ${offered.length === 0 ? 'the host administrator offers none' : `offered: ${offered.join(', ')}`}`,
+        absent: `spec.ingressClassName ${problem}; ${offered.length === 0 ? 'the host administrator offers none' : `offered: ${offered.join(', ')}`}`,
       }
     }
     const wrong = refused(specOf(ingress), 'spec')

@@ -54,12 +54,12 @@ function passes(cluster: ModelCluster, connection: Connection, type: 'Ingress' |
   })
 }
 
-function isPeer({ namespaces }: ModelCluster, peer: Peer, own: string, who: ModelPod | Outside): boolean {
-  if (peer.ipBlock !== undefined) return isIn(who.ip, peer.ipBlock)
-  if (!('labels' in who) || !selects(peer.podSelector ?? {}, who.labels)) return false
+function isPeer({ namespaces }: ModelCluster, peer: Peer, own: string, other: ModelPod | Outside): boolean {
+  if (peer.ipBlock !== undefined) return isIn(other.ip, peer.ipBlock)
+  if (!('labels' in other) || !selects(peer.podSelector ?? {}, other.labels)) return false
   return peer.namespaceSelector === undefined
-    ? who.namespace === own
-    : selects(peer.namespaceSelector, namespaces[who.namespace]!)
+    ? other.namespace === own
+    : selects(peer.namespaceSelector, namespaces[other.namespace]!)
 }
 
 function isPort({ protocol = 'TCP', port, endPort }: Port, connection: Connection): boolean {

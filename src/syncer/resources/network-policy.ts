@@ -180,12 +180,12 @@ class Peers {
   constructor(view: TenantView, namespace: string) {
     this.#view = view
     this.#namespace = namespace
-    const { networkPolicy: wall } = view.walls
-    if (wall === undefined) return
+    const { networkPolicy: isolation } = view.walls
+    if (isolation === undefined) return
     const named = view.servers.some(({ answers }) => answers === 'dns')
     this.#openings = {
-      from: ingressOpenings(wall, view.hostAddresses),
-      to: egressOpenings(wall, view.hostAddresses, named),
+      from: ingressOpenings(isolation, view.hostAddresses),
+      to: egressOpenings(isolation, view.hostAddresses, named),
     }
   }
 
@@ -202,10 +202,10 @@ class Peers {
     }
     const { hostAddresses } = this.#view
     const blocks = peers.flatMap(({ ipBlock }) => ipBlock ?? [])
-    const everybody = peers.length === 0 || blocks.some((block) => covers(block, hostAddresses.pods))
+    const allowsAllPods = peers.length === 0 || blocks.some((block) => covers(block, hostAddresses.pods))
     const own = [
       ...peers.filter(({ ipBlock }) => ipBlock === undefined),
-      ...(everybody ? [{ namespaceSelector: {} }] : []),
+      ...(allowsAllPods ? [{ namespaceSelector: {} }] : []),
     ]
       .map((peer) => this.#peer(peer))
       .filter((peer) => peer !== undefined)

@@ -3,50 +3,51 @@
  */
 
 /** Returns the paths of requested fields that are missing, such as `spec.hostUsers`. Empty values are ignored. */
-export function dropped(asked: unknown, got: unknown, path: string): string[] {
+export function dropped(requested: unknown, stored: unknown, path: string): string[] {
   const out: string[] = []
   // Fast path: every pod is checked, and fields are rarely missing.
-  if (!isSame(asked, got)) collect(asked, got, path, out)
+  if (!isSame(requested, stored)) collect(requested, stored, path, out)
   return out
 }
 
 /** Whether every requested field is present at the same position. */
-function isSame(asked: unknown, got: unknown): boolean {
-  if (typeof asked !== 'object' || asked === null) return true
-  if (typeof got !== 'object' || got === null || Array.isArray(asked) !== Array.isArray(got)) return false
-  for (const key in asked) {
-    const [value, there] = [(asked as Record<string, unknown>)[key], (got as Record<string, unknown>)[key]]
-    if (there === undefined || there === null || !isSame(value, there)) return false
+function isSame(requested: unknown, stored: unknown): boolean {
+  if (typeof requested !== 'object' || requested === null) return true
+  if (typeof stored !== 'object' || stored === null || Array.isArray(requested) !== Array.isArray(stored)) return false
+  for (const key in requested) {
+    const [value, storedValue] = [(requested as Record<string, unknown>)[key], (stored as Record<string, unknown>)[key]]
+    if (storedValue === undefined || storedValue === null || !isSame(value, storedValue)) return false
     // List items are identified by name.
-    if (key === 'name' && value !== there) return false
+    if (key === 'name' && value !== storedValue) return false
   }
   return true
 }
 
-function collect(asked: unknown, got: unknown, path: string, out: string[]): void {
-  if (asked === undefined || asked === null || isEmpty(asked)) return
-  if (got === undefined || got === null) {
+function collect(requested: unknown, stored: unknown, path: string, out: string[]): void {
+  if (requested === undefined || requested === null || isEmpty(requested)) return
+  if (stored === undefined || stored === null) {
     out.push(path)
     return
   }
-  if (typeof asked !== 'object' || typeof got !== 'object') return
-  if (Array.isArray(asked)) {
-    if (Array.isArray(got)) items(asked, got, path, out)
+  if (typeof requested !== 'object' || typeof stored !== 'object') return
+  if (Array.isArray(requested)) {
+    if (Array.isArray(stored)) items(requested, stored, path, out)
     return
   }
-  for (const key of Object.keys(asked)) {
-    const value = (asked as Record<string, unknown>)[key]
-    const there = (got as Record<string, unknown>)[key]
-    if (typeof value === 'object' || there === undefined || there === null) collect(value, there, `${path}.${key}`, out)
+  for (const key of Object.keys(requested)) {
+    const value = (requested as Record<string, unknown>)[key]
+    const storedValue = (stored as Record<string, unknown>)[key]
+    if (typeof value === 'object' || storedValue === undefined || storedValue === null)
+      collect(value, storedValue, `${path}.${key}`, out)
   }
 }
 
-function items(asked: readonly unknown[], got: readonly unknown[], path: string, out: string[]): void {
-  for (const [index, item] of asked.entries()) {
+function items(requested: readonly unknown[], stored: readonly unknown[], path: string, out: string[]): void {
+  for (const [index, item] of requested.entries()) {
     const name = nameOf(item)
-    if (name !== undefined) collect(item, got.find((one) => nameOf(one) === name) ?? item, `${path}[${name}]`, out)
+    if (name !== undefined) collect(item, stored.find((one) => nameOf(one) === name) ?? item, `${path}[${name}]`, out)
     // Unnamed items are matched by position, unless the host has changed the length of the list.
-    else if (got.length === asked.length) collect(item, got[index], `${path}[${index}]`, out)
+    else if (stored.length === requested.length) collect(item, stored[index], `${path}[${index}]`, out)
   }
 }
 

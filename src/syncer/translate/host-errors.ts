@@ -29,13 +29,13 @@ export function hostRefusal(error: unknown, desired: KubeObject, object: KubeObj
   // If the host generated the name, only the error contains it.
   const name = desired.metadata.name ?? status.details?.name ?? ''
   const host = { ...desired, metadata: { ...desired.metadata, name } }
-  const told = (text: string): string => (name === '' ? text : tenantText(text, host, object, tenant))
+  const translate = (text: string): string => (name === '' ? text : tenantText(text, host, object, tenant))
   const causes = status.details?.causes?.map((cause) => ({
     ...cause,
-    ...(cause.message !== undefined && { message: told(cause.message) }),
+    ...(cause.message !== undefined && { message: translate(cause.message) }),
   }))
   const details = { ...status.details, ...(causes && { causes }) }
   if (details.name === name) details.name = object.metadata.name!
-  const own: Status = { ...status, message: told(error.message), details }
+  const own: Status = { ...status, message: translate(error.message), details }
   return new StatusError(own)
 }

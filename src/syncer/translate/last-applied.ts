@@ -67,23 +67,23 @@ export function stamp(
 ): Stamped {
   const { tenant } = view
   const own = marks(source, tenant)
-  const carried = carriedAnnotations(view, source)
-  const former = host !== undefined && isFormer(host)
+  const filtered = carriedAnnotations(view, source)
+  const isLegacy = host !== undefined && isFormer(host)
   const labels: StringMap = {
     ...carriedLabels(view, descriptor.kind, source, host),
-    ...(former && keptKeys(source.metadata.labels, host, annotations.managedLabels)),
+    ...(isLegacy && keptKeys(source.metadata.labels, host, annotations.managedLabels)),
   }
   for (const key of Object.keys(desired.metadata.labels ?? {})) delete labels[key]
-  const notes: StringMap = {
-    ...carried.annotations,
-    ...(former && keptKeys(source.metadata.annotations, host, annotations.managedAnnotations)),
+  const hostAnnotations: StringMap = {
+    ...filtered.annotations,
+    ...(isLegacy && keptKeys(source.metadata.annotations, host, annotations.managedAnnotations)),
     ...extra,
   }
   const parts: Record<string, string> = {}
   const last = host && partsOf(host)
   const overruled: string[] = []
   for (const section of ['labels', 'annotations'] as const) {
-    const [wanted, actual] = [section === 'labels' ? labels : notes, host?.metadata[section] ?? {}]
+    const [wanted, actual] = [section === 'labels' ? labels : hostAnnotations, host?.metadata[section] ?? {}]
     for (const key of Object.keys(wanted)) {
       const part = `${section}/${key}`
       // A key that the host added stays the host's: the tenant can neither replace it nor adopt and then remove it.
@@ -98,7 +98,7 @@ export function stamp(
   const body = descriptor.parts?.(desired, source)
   for (const key of Object.keys(body ?? {})) parts[`spec/${key}`] = digest(body![key], 8)
   const { metadata: _, ...whole } = desired
-  const applied = digest([labels, notes, own, body ?? whole], 22)
+  const applied = digest([labels, hostAnnotations, own, body ?? whole], 22)
   const object: KubeObject = {
     ...desired,
     metadata: {
@@ -111,16 +111,18 @@ export function stamp(
         ...own.labels,
       },
       annotations: {
-        ...notes,
+        ...hostAnnotations,
         ...own.annotations,
-        ...(!former && { [annotations.form]: FORM }),
+        ...(!isLegacy && { [annotations.form]: FORM }),
         [annotations.applied]: applied,
         [annotations.parts]: JSON.stringify(parts),
       },
     },
   }
-  const unheard = Object.keys(source.metadata.labels ?? {}).filter((key) => matches(view.rules.reservedLabels, key))
-  return { object, missed: former ? [] : [...carried.missed, ...unheard], overruled }
+  const reservedLabels = Object.keys(source.metadata.labels ?? {}).filter((key) =>
+    matches(view.rules.reservedLabels, key),
+  )
+  return { object, missed: isLegacy ? [] : [...filtered.missed, ...reservedLabels], overruled }
 }
 
 /** Returns the tenant's keys that a host object in the legacy format has untranslated. Host tools may rely on them. */
@@ -162,13 +164,14 @@ export function metadataChange(
     labels: keysChange('labels', desired, host, last),
     annotations: keysChange('annotations', desired, host, last),
   }
-  const notes = desired.metadata.annotations!
-  const differs = (key: string): boolean => notes[key] !== undefined && host.metadata.annotations?.[key] !== notes[key]
+  const hostAnnotations = desired.metadata.annotations!
+  const differs = (key: string): boolean =>
+    hostAnnotations[key] !== undefined && host.metadata.annotations?.[key] !== hostAnnotations[key]
   const other = Object.keys(change.labels).length + Object.keys(change.annotations).length > 0
   // An object without last-applied hashes is not written only to add them.
   if (!other && !written && (last === undefined || !(differs(annotations.parts) || differs(FIELDS_ANNOTATION))))
     return undefined
-  for (const key of NOTES) if (differs(key)) change.annotations[key] = notes[key]!
+  for (const key of NOTES) if (differs(key)) change.annotations[key] = hostAnnotations[key]!
   return change
 }
 

@@ -116,14 +116,14 @@ export const gateways: Descriptor = {
   toHost(gateway, view, host): Translation {
     const { placement } = view.tenant
     const namespace = gateway.metadata.namespace!
-    const whose = classOf(gateway, view)
-    if (whose === 'own') return { absent: undefined }
-    if (whose === undefined) {
+    const servedBy = classOf(gateway, view)
+    if (servedBy === 'own') return { absent: undefined }
+    if (servedBy === undefined) {
       const offered = view.offered('GatewayClass').join(', ') || 'none'
       return { absent: `spec.gatewayClassName is ${gateway['spec'].gatewayClassName}, which the host administrator does not offer; offered: ${offered}` } // prettier-ignore
     }
-    const made = walk(gateway, view)
-    if (made.walk.refused.length > 0) return { absent: made.walk.refused.join('; ') }
+    const translated = walk(gateway, view)
+    if (translated.walk.refused.length > 0) return { absent: translated.walk.refused.join('; ') }
     const published = publishAnnotations(view, gateway, { host })
     if ('absent' in published) return published
     return {
@@ -133,10 +133,10 @@ export const gateways: Descriptor = {
           name: placement.name(namespace, gateway.metadata.name!),
           namespace: placement.namespace(namespace),
         },
-        spec: made.spec,
+        spec: translated.spec,
       },
       annotations: published.annotations,
-      told: made.walk.told,
+      told: translated.walk.told,
     }
   },
 

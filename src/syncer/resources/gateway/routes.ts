@@ -97,9 +97,9 @@ function parentsOf(route: KubeObject, view: TenantView): Translated {
     const sections = place.sectionName === undefined ? open : open.filter((one) => one === place.sectionName)
     if (sections.length === 0) walk.told.push(`${path}: no listener of Gateway ${there}/${name} allows routes of namespace ${namespace}`) // prettier-ignore
     const all = open.length === (gateway['spec'].listeners ?? []).length
-    const elsewhere = placement.mode === 'namespaces' &&
+    const otherNamespace = placement.mode === 'namespaces' &&
       there !== namespace && { namespace: placement.namespace(there) }
-    const target = { group, kind, ...elsewhere, name: host }
+    const target = { group, kind, ...otherNamespace, name: host }
     if (all) parents.push({ own, host: { ...target, ...place } })
     else for (const sectionName of sections) parents.push({ own, host: { ...target, ...place, sectionName } })
   }
@@ -143,7 +143,7 @@ function routeKind(kind: string, versions: readonly string[]): Descriptor {
       const namespace = route.metadata.namespace!
       const { parents, shared, walk } = parentsOf(route, view)
       const { parentRefs: _, ...own } = route['spec'] as Record<string, unknown>
-      const made = spec(own, 'spec', walk)
+      const translated = spec(own, 'spec', walk)
       if (walk.refused.length > 0) return { absent: walk.refused.join('; ') }
       if (parents.length === 0) return { absent: walk.told.length === 0 ? undefined : walk.told.join('; ') }
       const published = publishAnnotations(view, route, { host, backends: [...referencesIn(own, namespace)] })
@@ -158,7 +158,7 @@ function routeKind(kind: string, versions: readonly string[]): Descriptor {
             name: placement.name(namespace, route.metadata.name!),
             namespace: placement.namespace(namespace),
           },
-          spec: { parentRefs: parents.map((parent) => parent.host), ...(made as object), ...narrowed },
+          spec: { parentRefs: parents.map((parent) => parent.host), ...(translated as object), ...narrowed },
         },
         annotations: { ...published.annotations, ...claimed.annotations },
         told: [...walk.told, ...claimed.warnings],
@@ -171,12 +171,12 @@ function routeKind(kind: string, versions: readonly string[]): Descriptor {
     },
 
     toTenant(route, host, view) {
-      const said = (host['status'] as { parents?: readonly Parent[] } | undefined)?.parents ?? []
+      const hostParents = (host['status'] as { parents?: readonly Parent[] } | undefined)?.parents ?? []
       const before = (route['status'] as { parents?: readonly Parent[] } | undefined)?.parents ?? []
       const { parents } = parentsOf(route, view)
       const there = host.metadata.namespace!
       const found: Parent[] = []
-      for (const one of said) {
+      for (const one of hostParents) {
         const own = parents.find((parent) => keyOf(parent.host, there) === keyOf(one.parentRef, there))?.own
         if (own === undefined || found.some((known) => known.parentRef === own)) continue
         found.push({ ...one, parentRef: own, conditions: tenantConditions(one.conditions, host, route, view.tenant) })

@@ -60,8 +60,8 @@ export function fields(shape: Shape): Part {
       const known = Object.hasOwn(shape, field) ? shape[field] : undefined
       if (known === undefined)
         walk.refused.push(`${path}.${field} is not supported for syncing to the host: remove the field`)
-      const made = known?.(inner, `${path}.${field}`, walk)
-      if (made !== undefined) out[field] = made
+      const translated = known?.(inner, `${path}.${field}`, walk)
+      if (translated !== undefined) out[field] = translated
     }
     return out
   }
@@ -83,8 +83,8 @@ export function backend(more: Shape = {}): Part {
     const { group = '', kind = 'Service', name, namespace, ...others } = value as Reference
     if (group !== '' || kind !== 'Service')
       return refused(`refers to a ${kind}: only a Service is supported`)(value, path, walk)
-    const there = place(walk, path, { kind, name, namespace: namespace ?? walk.own.namespace })
-    return { group, kind, ...there, ...(rest(others, path, walk) as object) }
+    const resolved = place(walk, path, { kind, name, namespace: namespace ?? walk.own.namespace })
+    return { group, kind, ...resolved, ...(rest(others, path, walk) as object) }
   }
   return part
 }
@@ -111,8 +111,8 @@ function place(walk: Walk, path: string, target: Target): { readonly name: strin
   const { own, view } = walk
   const { placement } = view.tenant
   const { kind, namespace, name } = target
-  const elsewhere = namespace !== own.namespace
-  if (elsewhere && !view.granted(own, target)) {
+  const isCrossNamespace = namespace !== own.namespace
+  if (isCrossNamespace && !view.granted(own, target)) {
     walk.told.push(`${path} is not resolved: no ReferenceGrant in namespace ${namespace} allows a ${own.kind} in ${own.namespace} to refer to ${kind} ${name}`) // prettier-ignore
     return { name: placement.sealed(own.namespace, `${namespace}.${name}`, 63) }
   }
@@ -120,7 +120,7 @@ function place(walk: Walk, path: string, target: Target): { readonly name: strin
   const host = kind === 'Service' ? serviceName(view, namespace, name) : placement.sealed(namespace, name)
   return {
     name: host,
-    ...(elsewhere && placement.mode === 'namespaces' && { namespace: placement.namespace(namespace) }),
+    ...(isCrossNamespace && placement.mode === 'namespaces' && { namespace: placement.namespace(namespace) }),
   }
 }
 

@@ -47,7 +47,7 @@ export class ServiceRequests {
 
   /** Returns the `ServiceHost` for one tenant's API server. */
   of(uid: string): ServiceHost {
-    return { ask: (asked) => this.#ask(uid, asked) }
+    return { ask: (request) => this.#ask(uid, request) }
   }
 
   /** Resumes the requests that wait for this tenant to be added. */
@@ -70,8 +70,8 @@ export class ServiceRequests {
         1,
       )
     if (dryRun) {
-      const { host, told } = await within(queues.request(session, () => writer.try(session, service, old)))
-      return { spec: host['spec'], warnings: told, end: () => {} }
+      const { host, warnings } = await within(queues.request(session, () => writer.try(session, service, old)))
+      return { spec: host['spec'], warnings, end: () => {} }
     }
     const end = this.#hold(session, service)
     const own = keyOf(service.metadata)
@@ -79,21 +79,21 @@ export class ServiceRequests {
       const key = keyOf(identityOf(host)!)
       return this.#holds.get(session)!.requests(key) > (key === own ? 1 : 0)
     }
-    const doing = queues.request(session, () =>
+    const writing = queues.request(session, () =>
       old === undefined ? writer.make(session, service, pending) : writer.change(session, service, pending),
     )
     const undo = (done: Done): void => void done.undo().then(() => end(), () => end()) // prettier-ignore
     try {
-      const done = await within(doing)
+      const done = await within(writing)
       for (const ip of ipsOf(done.host['spec'])) this.#options.ranges.gave(ip)
       return {
         spec: done.host['spec'],
-        warnings: done.told,
+        warnings: done.warnings,
         end: (revision) => (revision === undefined ? undo(done) : end(done, revision)),
       }
     } catch (error) {
       // A write that succeeds after the timeout is rolled back.
-      doing.then(undo, () => end())
+      writing.then(undo, () => end())
       throw error
     }
   }

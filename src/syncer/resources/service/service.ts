@@ -147,8 +147,8 @@ export const services: Descriptor = {
     for (const { field, message = '' } of status.details?.causes ?? []) {
       // Kubernetes reports no field path for the health check node port.
       const path = field ?? (message.includes('HealthCheck NodePort') ? 'spec.healthCheckNodePort' : '')
-      const away = /^spec\.ports\[\d+\]\.nodePort$/.test(path) ? withoutNodePorts(spec) : without(spec, path)
-      if (!away) return undefined
+      const dropped = /^spec\.ports\[\d+\]\.nodePort$/.test(path) ? withoutNodePorts(spec) : without(spec, path)
+      if (!dropped) return undefined
       left.push(`${path}: ${message}`)
     }
     return left.length === 0 ? undefined : { body: { ...body, spec }, left }
@@ -233,19 +233,19 @@ const portKey = (port: ServicePort): string => `${port.protocol ?? 'TCP'}/${port
 
 /** Returns the desired ports with the node ports that the host has allocated. */
 function mergePorts(desired: ServicePort[] | undefined, host: ServicePort[] | undefined): ServicePort[] | undefined {
-  const given = new Map((host ?? []).map((p) => [portKey(p), p.nodePort]))
+  const allocated = new Map((host ?? []).map((p) => [portKey(p), p.nodePort]))
   return desired?.map((p) => {
-    const nodePort = given.get(portKey(p))
+    const nodePort = allocated.get(portKey(p))
     return nodePort === undefined ? p : { ...p, nodePort }
   })
 }
 
 /** Returns the tenant's ports with the host's node ports, or undefined if none differs. */
 function tenantPorts(tenant: ServicePort[] | undefined, host: ServicePort[] | undefined): ServicePort[] | undefined {
-  const given = new Map((host ?? []).map((p) => [portKey(p), p.nodePort]))
+  const allocated = new Map((host ?? []).map((p) => [portKey(p), p.nodePort]))
   let changed = false
   const out = tenant?.map((p) => {
-    const nodePort = given.get(portKey(p))
+    const nodePort = allocated.get(portKey(p))
     if (nodePort === undefined || nodePort === p.nodePort) return p
     changed = true
     return { ...p, nodePort }

@@ -24,7 +24,7 @@ import type { Session } from '../../tenant/session.ts'
 export interface Done {
   readonly host: KubeObject
   /** Warnings for the tenant about what was not applied as requested. */
-  readonly told: readonly string[]
+  readonly warnings: readonly string[]
   /** Rolls the write back. */
   undo(): Promise<unknown>
   /** Whether the host cache does not show the write yet. */
@@ -55,20 +55,20 @@ export class ServiceWriter {
 
   /** Creates the host Service for a new Service. @throws StatusError with the tenant's names */
   async make(session: Session, service: KubeObject, pending: Pending): Promise<Done> {
-    const { object, told } = this.#translated(session, service)
-    let answered = false
+    const { object, warnings } = this.#translated(session, service)
+    let attempted = false
     const made = await this.#insist(session, service, object, pending, async () => {
       // The response to an earlier attempt may have been lost.
-      const there = answered ? await this.#twin(object, service) : undefined
-      answered = true
-      return there ?? this.#create(session, service, object)
+      const existing = attempted ? await this.#twin(object, service) : undefined
+      attempted = true
+      return existing ?? this.#create(session, service, object)
     })
-    return this.#made(made, told)
+    return this.#made(made, warnings)
   }
 
   /** Applies an update to the host Service. @throws StatusError with the tenant's names */
   async change(session: Session, service: KubeObject, pending: Pending): Promise<Done> {
-    const { object, told } = this.#translated(session, service)
+    const { object, warnings } = this.#translated(session, service)
     let before: KubeObject | undefined
     const now = await this.#insist(session, service, object, pending, async () => {
       before = await this.#twin(object, service)
@@ -83,12 +83,12 @@ export class ServiceWriter {
         spec: askedChange(merged as Service, before as Service),
       })
     })
-    if (before === undefined) return this.#made(now, told)
+    if (before === undefined) return this.#made(now, warnings)
     const { uid, resourceVersion, namespace, name } = now.metadata
     const back = { metadata: { uid }, spec: mergeDiff(now['spec'], before['spec']) }
     return {
       host: now,
-      told,
+      warnings,
       undo: () => this.#host.patch(resources.services, now, 'merge', back),
       behind: () => {
         const cached = this.#host.informers.Service.get(namespace!, name!)
@@ -102,19 +102,23 @@ export class ServiceWriter {
     return this.#host.create(resources.services, desired)
   }
 
-  #made(host: KubeObject, told: readonly string[]): Done {
+  #made(host: KubeObject, warnings: readonly string[]): Done {
     const { namespace, name, uid } = host.metadata
     return {
       host,
-      told,
+      warnings,
       undo: () => this.#host.delete(resources.services, host),
       behind: () => this.#host.informers.Service.get(namespace!, name!)?.metadata.uid !== uid,
     }
   }
 
   /** Sends the write to the host as a dry run. @throws StatusError with the tenant's names */
-  async try(session: Session, service: KubeObject, old: KubeObject | undefined): Promise<Pick<Done, 'host' | 'told'>> {
-    const { object, told } = this.#translated(session, service)
+  async try(
+    session: Session,
+    service: KubeObject,
+    old: KubeObject | undefined,
+  ): Promise<Pick<Done, 'host' | 'warnings'>> {
+    const { object, warnings } = this.#translated(session, service)
     const { client, informers } = this.#host
     try {
       const before = old && (await this.#twin(object, service))
@@ -122,14 +126,14 @@ export class ServiceWriter {
         const { namespace, name } = before.metadata as { namespace: string; name: string }
         const body = { metadata: { uid: before.metadata.uid }, spec: askedChange(object as Service, before as Service) }
         const host = await client.patch(resources.services, name, { type: 'merge', body }, { namespace, dryRun: true })
-        return { host, told }
+        return { host, warnings }
       }
       // A dry run creates nothing, not even the host namespace.
-      const there = informers.Namespace.get('', object.metadata.namespace!) !== undefined
-      const namespace = there ? object.metadata.namespace! : session.tenant.namespace
+      const existing = informers.Namespace.get('', object.metadata.namespace!) !== undefined
+      const namespace = existing ? object.metadata.namespace! : session.tenant.namespace
       const { name: _name, ...metadata } = { ...object.metadata, namespace, generateName: 'dry-run-' }
       const host = await client.create(resources.services, { ...object, metadata }, { namespace, dryRun: true })
-      return { host, told }
+      return { host, warnings }
     } catch (error) {
       const { name: _name, ...metadata } = object.metadata
       throw hostRefusal(error, { ...object, metadata }, service, session.tenant)
@@ -139,22 +143,22 @@ export class ServiceWriter {
   #translated(
     session: Session,
     service: KubeObject,
-  ): { readonly object: KubeObject; readonly told: readonly string[] } {
+  ): { readonly object: KubeObject; readonly warnings: readonly string[] } {
     const { namespace, name, uid } = service.metadata as { namespace: string; name: string; uid: string }
-    const twin = this.#host.find('Service', session.tenant, namespace, name)
-    const host = twin && identityOf(twin)!.uid === uid ? twin : undefined
-    const { object, told } = translated(session, 'Service', service, host)
+    const cached = this.#host.find('Service', session.tenant, namespace, name)
+    const host = cached && identityOf(cached)!.uid === uid ? cached : undefined
+    const { object, told: warnings } = translated(session, 'Service', service, host)
     if (object !== undefined) {
-      if (twin !== undefined) object.metadata.name = twin.metadata.name!
-      return { object, told }
+      if (cached !== undefined) object.metadata.name = cached.metadata.name!
+      return { object, warnings }
     }
-    throw errors.forbidden({ group: '', resource: 'services' }, service.metadata.name!, told.join('; '))
+    throw errors.forbidden({ group: '', resource: 'services' }, service.metadata.name!, warnings.join('; '))
   }
 
   /** Reads the host Service of a Service from the host's API server, bypassing the cache. */
   async #twin(desired: KubeObject, service: KubeObject): Promise<KubeObject | undefined> {
-    const there = await this.#inPlace(desired)
-    return there && identityOf(there)?.uid === service.metadata.uid ? there : undefined
+    const existing = await this.#inPlace(desired)
+    return existing && identityOf(existing)?.uid === service.metadata.uid ? existing : undefined
   }
 
   async #inPlace({ metadata }: KubeObject): Promise<KubeObject | undefined> {
@@ -188,17 +192,17 @@ export class ServiceWriter {
    * Whether a retry can succeed after a name conflict. Deletes the host Service of an earlier Service with the name.
    */
   async #leavesPlace(session: Session, service: KubeObject, desired: KubeObject, pending: Pending): Promise<boolean> {
-    const there = await this.#inPlace(desired)
-    const identity = there && identityOf(there)
-    if (there === undefined || identity?.uid === service.metadata.uid) return true
+    const existing = await this.#inPlace(desired)
+    const identity = existing && identityOf(existing)
+    if (existing === undefined || identity?.uid === service.metadata.uid) return true
     const other = hostName('Service', session.tenant, service.metadata.namespace!, service.metadata.name!, 1)
     if (identity === undefined && desired.metadata.name !== other) {
       // A foreign object has the readable name, so the Service gets the sealed name.
       desired.metadata.name = other
       return true
     }
-    if (identity?.tenant !== session.tenant.uid || (await lives(session, there))) return false
-    if (!pending(there)) await this.#remove(there)
+    if (identity?.tenant !== session.tenant.uid || (await lives(session, existing))) return false
+    if (!pending(existing)) await this.#remove(existing)
     return true
   }
 
@@ -226,8 +230,8 @@ export class ServiceWriter {
     return some
   }
 
-  async #remove(there: KubeObject): Promise<void> {
-    if (there.metadata.deletionTimestamp === undefined) await this.#host.delete(resources.services, there)
+  async #remove(existing: KubeObject): Promise<void> {
+    if (existing.metadata.deletionTimestamp === undefined) await this.#host.delete(resources.services, existing)
   }
 }
 
@@ -235,8 +239,8 @@ export class ServiceWriter {
  * Whether the tenant still has the Service of a host Service. Reads from the API server, because the cache may be
  * stale.
  */
-async function lives({ tenant }: Session, there: KubeObject): Promise<boolean> {
-  const { namespace, name, uid } = identityOf(there)!
+async function lives({ tenant }: Session, existing: KubeObject): Promise<boolean> {
+  const { namespace, name, uid } = identityOf(existing)!
   try {
     return (await tenant.client.get(resources.services, name, { namespace })).metadata.uid === uid
   } catch (error) {

@@ -114,8 +114,8 @@ export const claims: Descriptor = {
 
   /** The other fields are immutable. */
   parts({ spec }: PersistentVolumeClaim) {
-    const { resources: asked, volumeAttributesClassName: attributes } = spec
-    return { resources: asked, ...(attributes !== undefined && { volumeAttributesClassName: attributes }) }
+    const { resources: requested, volumeAttributesClassName: attributes } = spec
+    return { resources: requested, ...(attributes !== undefined && { volumeAttributesClassName: attributes }) }
   },
 
   change(desired: PersistentVolumeClaim, host: PersistentVolumeClaim, touched = () => true) {

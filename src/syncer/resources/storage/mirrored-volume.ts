@@ -110,11 +110,11 @@ export function ownerOf({ spec }: KubeObject) {
 }
 
 /** Whether a mirrored volume or content must be created or updated. One that the tenant created is never updated. */
-export function differs(there: KubeObject | undefined, view: KubeObject): boolean {
-  if (there === undefined) return true
-  if (!isView(there)) return false
+export function differs(existing: KubeObject | undefined, view: KubeObject): boolean {
+  if (existing === undefined) return true
+  if (!isView(existing)) return false
   const same = Object.entries(view['status'] as object).every(([field, value]) =>
-    equalJson(there['status']?.[field], value),
+    equalJson(existing['status']?.[field], value),
   )
-  return !same || !equalJson(there['spec'].capacity, view['spec'].capacity)
+  return !same || !equalJson(existing['spec'].capacity, view['spec'].capacity)
 }

@@ -45,12 +45,12 @@ export function inlineOf(
 }
 
 /** Returns why a tenant-created volume or snapshot content is unusable, or undefined if it is usable. */
-export function uselessness(volume: KubeObject, operator: Operator & Pick<TenantView, 'volume'>): string | undefined {
+export function uselessness(volume: KubeObject, policy: Operator & Pick<TenantView, 'volume'>): string | undefined {
   if (volume.kind === 'VolumeSnapshotContent')
-    return resolveContent(volume, operator) === undefined
+    return resolveContent(volume, policy) === undefined
       ? 'no snapshot can bind to this content: spec.source.snapshotHandle must be the handle of a retained VolumeSnapshotContent of this virtual cluster; or create a VolumeSnapshot of a claim'
       : undefined
-  const inline = inlineOf(volume, operator)
+  const inline = inlineOf(volume, policy)
   return 'refused' in inline ? `no pod can use this volume: ${inline.refused}` : undefined
 }
 

@@ -16,14 +16,14 @@ export async function showVolume(session: Session, view: KubeObject): Promise<vo
   const { client } = session.tenant
   const name = view.metadata.name!
   const resource = getVolumeResource(ownerOf(view).kind)
-  const there = session.volume(name)
+  const existing = session.volume(name)
   const { capacity } = view['spec']
   try {
-    if (there === undefined) await client.create(resource, view)
+    if (existing === undefined) await client.create(resource, view)
     else if (capacity !== undefined)
       await client.patch(resource, name, {
         type: 'merge',
-        body: { metadata: { uid: there.metadata.uid }, spec: { capacity } },
+        body: { metadata: { uid: existing.metadata.uid }, spec: { capacity } },
       })
     await client.patch(resource, name, { type: 'merge', body: { status: view['status'] } }, { subresource: 'status' })
   } catch (error) {
