@@ -103,7 +103,7 @@ test('diffRequestedSpec applies the requested node ports, IP families and addres
     selector: { app: 'web' },
     ports: [port(80, 31111)],
   }
-  const { object } = services.toHost(service(asked), view) as { object: KubeObject }
+  const { object } = services.toHost(service(asked), view) as { object: Service }
   assert.deepEqual(askedChange(object, service(host)), { ipFamilyPolicy: 'PreferDualStack', ports: [port(80, 31111)] })
   assert.ok(collides(service(host), service({ ports: [port(1, 30080)] })))
   assert.ok(collides(service(host), service({ clusterIPs: ['10.0.0.1'] })))
