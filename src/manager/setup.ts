@@ -121,7 +121,7 @@ export function createManager({
   // An embedded host has no network but this machine: what tenants install there calls nobody outside of it.
   const reach = embedded === undefined ? given : { outside: false, ...given }
   const by = embedded === undefined ? 'cluster-ip' : 'endpoints'
-  const vacant = embedded?.vacant ?? ((address: string) => manager.syncer.isVacant(address))
+  const vacant = (address: string) => embedded?.vacant(address) ?? manager.syncer.isVacant(address)
   const listens = {
     ...(address !== undefined && { address }),
     ...(advertised[0] !== undefined && { advertiseAddress: advertised[0] }),
