@@ -1,4 +1,4 @@
-/** For tests of translations: a tenant and what it may look up. */
+/** Test fixtures for translations: a tenant and its lookups. */
 import type { Node } from '../controllers/objects.ts'
 import type { Client } from '../client/contract.ts'
 import type { KubeObject, StringMap } from '../machinery/object.ts'
@@ -31,7 +31,7 @@ export interface ViewOptions {
   readonly services?: readonly KubeObject[]
   /** Gateways of the tenant. */
   readonly gateways?: readonly KubeObject[]
-  /** Its ReferenceGrants. */
+  /** ReferenceGrants of the tenant. */
   readonly grants?: readonly KubeObject[]
   /** Classes by name, of any kind. */
   readonly classes?: Readonly<Record<string, 'host' | 'own'>>
@@ -41,15 +41,15 @@ export interface ViewOptions {
   readonly runtimes?: ReturnType<TenantView['runtimes']>
   /** Handlers of the tenant's own runtime classes, by name. */
   readonly handlers?: StringMap
-  /** Host names that Ingresses may not have. */
+  /** Hostnames that already belong to another tenant. */
   readonly taken?: readonly string[]
-  /** Services that the host has not, as `namespace/name`. */
+  /** Services that are not on the host, as `namespace/name`. */
   readonly missing?: readonly string[]
-  /** Labels that the tenant has given `node-1`, of two. */
+  /** Labels that the tenant has added to `node-1`, the first of two nodes. */
   readonly labelled?: StringMap
   /** Resources that the tenant has declared on nodes. */
   readonly ownResources?: readonly string[]
-  /** Services whose names on the host are others. */
+  /** Services that are renamed on the host. */
   readonly linked?: readonly LinkedService[]
   /** ConfigMaps and Secrets with their keys. */
   readonly keys?: Readonly<Record<string, readonly string[]>>
@@ -88,7 +88,7 @@ export function tenantView({
   const identity = { uid: '11111111-1111-4111-8111-111111111111', namespace: 'team', name: 'acme' }
   const tenant: Tenant = {
     ...identity,
-    // Translations are pure: they never ask anybody.
+    // Translations are pure and make no requests.
     client: undefined as unknown as Client,
     placement: placement({ mode, ...identity }),
     nodeView: 'needed',

@@ -1,12 +1,15 @@
-/** The labels and annotations by which host objects are recognised: written and read here only. */
+/**
+ * The labels and annotations that tie a host object to its tenant object. They are stored on hosts, and the manager
+ * and the CLI use some of them too, so their names and values must not change.
+ */
 import type { KubeObject, StringMap } from '../machinery/object.ts'
 import type { Tenant } from './types.ts'
 
-/** Keys of this domain say whose host objects are. */
+/** The prefix of all label and annotation keys that Tenantry owns. */
 export const DOMAIN = 'tenantry.dev'
 
 export const labels = {
-  /** On every host object that a syncer made; informers select by it. */
+  /** Set on every host object that a syncer creates. Host informers select by it. */
   managedBy: `${DOMAIN}/managed-by`,
   /** The id of the virtual cluster's state: see manager/state/identify.ts. */
   cluster: `${DOMAIN}/cluster-uid`,
@@ -17,23 +20,23 @@ export const annotations = {
   namespace: `${DOMAIN}/namespace`,
   name: `${DOMAIN}/name`,
   uid: `${DOMAIN}/uid`,
-  /** In which form the object was made. Absent: as release 0.1.0 did, with the tenant's keys and names as they are. */
+  /** The format version of the host object. Absent in the legacy format, which keeps the tenant's keys and names. */
   form: `${DOMAIN}/form`,
-  /** Revision of the tenant's object when it was carried: a state that is older does not know of it. */
+  /** The tenant object's resourceVersion when it was synced. A stored state with a lower revision is out of date. */
   revision: `${DOMAIN}/revision`,
-  /** Hash of what was last applied. */
+  /** Hash of the last applied configuration. */
   applied: `${DOMAIN}/applied`,
-  /** Hashes of the parts of that which others may change, too: see translate/last-applied.ts. */
+  /** Hashes of the parts that others may change too: see translate/last-applied.ts. */
   parts: `${DOMAIN}/parts`,
-  /** Keys of the tenant's labels and annotations on host objects of the first form. */
+  /** Keys of the tenant's labels and annotations on host objects in the legacy format. */
   managedLabels: `${DOMAIN}/managed-labels`,
   managedAnnotations: `${DOMAIN}/managed-annotations`,
   owner: `${DOMAIN}/owner`,
-  /** On a tenant's Node or ServiceCIDR that shows one of the host. */
+  /** Marks a tenant object, such as a Node or ServiceCIDR, that mirrors a host object. */
   view: `${DOMAIN}/view`,
 } as const
 
-/** A tenant's object that shows one of the host has the label {@link annotations.view} with this value: see from-host/objects.ts. */
+/** The value of the `tenantry.dev/view` label on objects that are copied from the host: see from-host/objects.ts. */
 export const SHOWN = 'shown'
 
 export const isShown = ({ metadata }: KubeObject): boolean => metadata.labels?.[annotations.view] === SHOWN
@@ -43,7 +46,7 @@ export const MANAGER = 'tenantry'
 /** Selects every host object of any tenant. */
 export const MANAGED_SELECTOR = `${labels.managedBy}=${MANAGER}`
 
-/** Whose a host object is. */
+/** The tenant object that a host object belongs to. */
 export interface Identity {
   readonly tenant: string
   readonly namespace: string
@@ -51,7 +54,7 @@ export interface Identity {
   readonly uid: string
 }
 
-/** Reads the identity of a host object; `undefined` when it is not ours. */
+/** Reads the identity of a host object. Returns undefined if no syncer manages the object. */
 export function identityOf(host: KubeObject): Identity | undefined {
   const { labels: l, annotations: a } = host.metadata
   if (l === undefined || a === undefined || l[labels.managedBy] !== MANAGER) return undefined
@@ -62,7 +65,7 @@ export function identityOf(host: KubeObject): Identity | undefined {
   return { tenant, namespace: a[annotations.namespace] ?? '', name, uid }
 }
 
-/** The labels and annotations that say whose the host object of `source` is. */
+/** Builds the labels and annotations that identify the host object of `source`. */
 export function marks(
   source: KubeObject,
   tenant: Tenant,

@@ -1,4 +1,4 @@
-/** The syncer of a manager: one for all its tenants. Wires caches, fair queues and workers together. */
+/** Wires the syncer's caches, fair queues and workers together. One syncer serves all tenants of a manager. */
 import type { ServiceHost } from '../apiserver/registry/services/host.ts'
 import { systemClock, type Clock } from '../client/clock.ts'
 import type { Client } from '../client/contract.ts'
@@ -47,34 +47,37 @@ import { createHooks } from './lifecycle/registry.ts'
 export interface SyncerOptions {
   readonly host: Client
   newQueue(): FairQueue<Work>
-  /** @default the process's */
+  /** @default the system clock */
   readonly clock?: Clock
-  /** What the operator lets tenants say to the host. @default `defaultRules` */
+  /** The host rules, which limit what tenants may sync to the host. @default `defaultRules` */
   readonly rules?: Partial<HostRules>
-  /** Called for work that failed; the key is tried again. */
+  /** Called when work fails. The work is retried. */
   onError?(message: string, fields: Record<string, unknown>): void
   /** Called with the time (milliseconds) that work of a tenant waited in a queue. */
   onWait?(direction: Direction, tenant: Tenant, milliseconds: number): void
-  /** Called when {@link Syncer.overheads} may be others. */
+  /** Called when {@link Syncer.overheads} may have changed. */
   onOverheads?(): void
   /** Called when a virtual cluster is no longer synced. */
   onRemove?(tenant: Tenant): void
   /**
-   * Asks for the event loop on behalf of a tenant, as its requests do, before each piece of its work. Undefined: it may go on at
-   * once. `underWay`: how many it has, with this one. @default it always may
+   * Waits for the tenant's fair share of the event loop before each work item, as its API requests do. Returns
+   * undefined if the item may start at once.
+   *
+   * @param underWay the tenant's work items in flight, including this one
+   * @default no waiting
    */
   turn?(tenant: Tenant, underWay: number): Promise<void> | undefined
-  /** Workers for each direction. The host's answers limit the way down further. @default 256, 256, 8 and 32 */
+  /** Workers per queue. The concurrency limiter restricts `down` further. @default 256, 256, 8 and 32 */
   readonly workers?: Partial<Record<Direction, number>>
-  /** Milliseconds between scans that look for what was missed. 0: none. @default 60000 */
+  /** Milliseconds between periodic resyncs. 0 disables them. @default 60000 */
   readonly scanInterval?: number
 }
 
 const WORKERS: Record<Direction, number> = { down: 256, up: 256, events: 8, requests: 32 }
 
-/** Milliseconds in one turn of the event loop in which work is begun. */
+/** Time budget for starting work in one event-loop tick. */
 const STRETCH = 4
-/** The same for what was there before a start. */
+/** The same budget for objects that existed before the tenant's sync started. */
 const REVIEW = 1
 
 export class Syncer {
@@ -169,7 +172,7 @@ export class Syncer {
       this.#down.gone(object)
     }
     const watch = new HostWatch({ client: options.host, host, projected, queues, sessions, hooksOf, onChange })
-    const onError = (error: unknown): void => options.onError?.('a scan ended early', { error: String(error) })
+    const onError = (error: unknown): void => options.onError?.('periodic resync failed', { error: String(error) })
     this.#host = host
     this.#network = new Network({
       client: options.host,
@@ -203,7 +206,7 @@ export class Syncer {
   async start(): Promise<void> {
     await Promise.all([this.#host.ready(), this.#network.ready()])
     await this.#ranges.start().catch((error: unknown) => {
-      this.#options.onError?.("the host's ranges of cluster IPs are not known yet", { error: String(error) })
+      this.#options.onError?.("cannot determine the host's Service CIDRs yet", { error: String(error) })
     })
     this.#watch.start()
     this.#retention.start()
@@ -217,11 +220,12 @@ export class Syncer {
   }
 
   /**
-   * Begins to sync a virtual cluster. Resolves when its state has been read and everything in it is enqueued.
+   * Starts syncing a virtual cluster. Resolves when its caches are filled and all its objects are queued.
    *
-   * @param anew whether nobody has used it before: what is in others waits until what is new anywhere has been done
+   * @param isNew whether the cluster has never been used. Existing objects of other clusters are queued behind the new
+   * work of all tenants.
    */
-  async add(tenant: Tenant, anew = false): Promise<void> {
+  async add(tenant: Tenant, isNew = false): Promise<void> {
     this.remove(tenant.uid)
     const queues = this.#queues
     const session = new Session(tenant, {
@@ -238,15 +242,15 @@ export class Syncer {
     this.#requests.started(tenant.uid)
     await session.ready()
     if (session.stopped) return
-    const begin = (): void => {
+    const startSync = (): void => {
       session.start(this.#eventsOf(session))
       this.#watch.revisit(session)
       session.rewall()
       if (this.#ranges.known.length > 0) queues.ranges(session)
       queues.reviewed(session)
     }
-    if (anew) begin()
-    else queues.review(begin)
+    if (isNew) startSync()
+    else queues.review(startSync)
   }
 
   #eventsOf(session: Session): SessionEvents {
@@ -271,7 +275,7 @@ export class Syncer {
     }
   }
 
-  /** Resolves when a virtual cluster has what the host shows it, or it has been tried. */
+  /** Resolves when the objects that are mirrored from the host have been written to a virtual cluster, or tried once. */
   shown(uid: string): Promise<void> {
     return this.#queues.of('up').settled(uid)
   }
@@ -281,7 +285,7 @@ export class Syncer {
     for (const direction of ['down', 'up'] as const) await this.#queues.of(direction).settled(uid)
   }
 
-  /** Stops syncing a virtual cluster; what is on the host stays. */
+  /** Stops syncing a virtual cluster. Its host objects stay. */
   remove(uid: string): void {
     const session = this.#sessions.get(uid)
     session?.stop()
@@ -297,8 +301,9 @@ export class Syncer {
   }
 
   /**
-   * States that have objects on the host, and the virtual clusters, `namespace/name`, that these say they are of. Only
-   * who may make namespaces, or objects beside a VirtualCluster, can say so.
+   * Maps each state id that has objects on the host to the virtual clusters (`namespace/name`) that these objects
+   * name. A name counts only on a cluster-scoped object or on one in the VirtualCluster's own namespace, so forging it
+   * requires permission to create those.
    */
   clustersOnHost(): Map<string, Set<string>> {
     const out = new Map<string, Set<string>>()
@@ -316,7 +321,7 @@ export class Syncer {
     return out
   }
 
-  /** The newest revision of a virtual cluster's state that its host objects were made from; 0: there is none. */
+  /** Returns the highest revision of a virtual cluster that its host objects were synced from, or 0 if there are none. */
   newestOnHost(uid: string): number {
     let newest = 0
     for (const kind of this.#host.kinds.all) {
@@ -338,7 +343,7 @@ export class Syncer {
     return withdrawPods(this.#host, uid)
   }
 
-  /** Looks at everything once more: what an event should have told and did not. */
+  /** Runs a resync now, which finds the changes that watch events have missed. */
   scan(): Promise<void> {
     return this.#scan.run()
   }
@@ -357,7 +362,7 @@ export class Syncer {
     await Promise.all(this.#workers)
   }
 
-  /** The host pod of a tenant pod, and its node: by look-up, never by name. */
+  /** Looks up the host pod of a tenant pod, and its node. The match is by identity, not only by name. */
   hostPod(
     uid: string,
     namespace: string,
@@ -367,48 +372,48 @@ export class Syncer {
     return pod && { pod, node: this.#host.nodes.get('', pod['spec'].nodeName ?? '') }
   }
 
-  /** Whether an address is that of a simulated node of the host, or of a pod there: nobody is at it. */
+  /** Whether an address belongs to a simulated host node or one of its pods, so that nothing listens on it. */
   isVacant(address: string): boolean {
     return mayBeSimulated(address) && this.#host.nodes.list().some((node) => isSimulatedAt(node, address))
   }
 
-  /** Whether the host has simulated nodes alone: then nothing leads from cluster IPs to pods. */
+  /** Whether all host nodes are simulated, in which case nothing routes cluster IPs to pods. */
   get onSimulation(): boolean {
     const nodes = this.#host.nodes.list()
     return nodes.length > 0 && nodes.every(isSimulated)
   }
 
-  /** Virtual clusters of which all is known: nobody has used the others yet, or not all has been looked at. */
+  /** Yields the virtual clusters whose initial sync is complete. Clusters that have not been used yet are left out. */
   *known(): Generator<Tenant> {
     for (const { reviewed, tenant } of this.#sessions.values()) if (reviewed) yield tenant
   }
 
-  /** How many pods of a virtual cluster run that could not be made today. */
+  /** Returns the number of a virtual cluster's running pods that the current rules would reject. */
   outdatedPods(uid: string): number {
     return this.#sessions.get(uid)?.outdatedPods.size ?? 0
   }
 
-  /** What pods of the host's runtime classes take beside their containers. */
+  /** The pod overhead of each RuntimeClass of the host. */
   get overheads(): Readonly<Record<string, StringMap>> {
     return this.#network.overheads
   }
 
-  /** What tenants may say to the host. */
+  /** The host rules in effect. */
   get rules(): HostRules {
     return this.#rules
   }
 
-  /** The host's ranges of cluster IPs, one or one of each family with a comma between them; undefined: not known. */
+  /** The host's Service CIDR, or one per IP family separated by a comma. Undefined while it is unknown. */
   get serviceRange(): string | undefined {
     return this.#ranges.known[0]?.join()
   }
 
-  /** What gives Services of a virtual cluster their addresses: for its API server. */
+  /** Returns the interface through which a virtual cluster's API server gets Service addresses from the host. */
   services(uid: string): ServiceHost {
     return this.#requests.of(uid)
   }
 
-  /** The host Service of a tenant Service: by look-up, never by name. */
+  /** Looks up the host Service of a tenant Service. The match is by identity, not only by name. */
   hostService(uid: string, namespace: string, name: string): KubeObject | undefined {
     return this.#twin('Service', uid, namespace, name)
   }
@@ -420,7 +425,7 @@ export class Syncer {
     return object !== undefined && identityOf(object)!.uid === own?.metadata.uid ? object : undefined
   }
 
-  /** Pieces of work that wait, by direction. */
+  /** Returns the length of a queue, for one tenant or for all. */
   waiting(direction: Direction, uid?: string): number {
     return this.#queues.of(direction).length(uid)
   }
@@ -434,9 +439,9 @@ export class Syncer {
       if (taken === undefined) return
       const { flow, key, item, waited, old } = taken
       const { session } = item
-      // After a start there is much of it, and most is as it should be: done without waiting for anything.
+      // A start queues many existing objects. Most are in sync and finish without I/O, so they get a smaller budget.
       if (old) for (let full = this.#reviews.full(); full !== undefined; full = this.#reviews.full()) await full
-      // Nobody waits for a namespace to be tidied.
+      // Cleanup work delays no tenant, so its wait time is not reported.
       else if (item.what !== 'namespace' && item.what !== 'reviewed')
         this.#options.onWait?.(direction, session.tenant, waited)
       const tracked = direction === 'down' && isTracked(item) && !session.stopped ? item : undefined

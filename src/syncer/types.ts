@@ -1,19 +1,19 @@
 /**
- * The syncer: carries what pods need from virtual clusters to the host cluster, and
- * brings status back. One syncer serves all virtual clusters of a manager.
+ * The syncer copies the objects that pods need from virtual clusters to the host cluster, and copies status back. One
+ * syncer serves all virtual clusters of a manager.
  *
  * Invariants:
- *  1. Level-triggered: a queue key is (tenant, kind, namespace, name); both sides are read
- *     at work time from informers.
- *  2. The identity of a host object is the tenant object's uid in its annotations; it is
- *     checked before every write and delete, which carry preconditions.
- *  3. Spec (down) and status (up) travel through queues of their own: trouble with one
- *     never blocks the other. Both are fair between tenants.
- *  4. Names on the host are made by `Placement` and read back by look-up in annotations that
- *     only this syncer writes; a host name is never taken apart.
- *  5. What a pod refers to has a name on the host that only the syncer makes: objects of others are
- *     neither read nor replaced nor in the way.
- *  6. What the host decides about an object stays: only what the tenant changed is written again.
+ *  1. The sync is level-triggered. A queue key is (tenant, kind, namespace, name), and a worker reads both sides from
+ *     informers when it takes the key.
+ *  2. A host object is identified by the tenant object's uid in its annotations. The uid is checked before every write
+ *     and delete, and both carry preconditions.
+ *  3. Spec (to the host) and status (to the tenant) have separate queues, so a failure of one never blocks the other.
+ *     Both queues are fair between tenants.
+ *  4. `Placement` generates host names. They are mapped back through annotations that only the syncer writes, and are
+ *     never parsed.
+ *  5. An object that a pod refers to has a host name that only the syncer generates, so a pod cannot read, replace or
+ *     collide with a foreign object.
+ *  6. Fields that the host sets are kept. Only fields that the tenant has changed are written again.
  */
 import type { Client, Resource } from '../client/contract.ts'
 import type { KubeObject, StringMap } from '../machinery/object.ts'
@@ -35,7 +35,7 @@ import type { TenantStorage } from './resources/storage/host-storage.ts'
 
 /** One virtual cluster, as the syncer knows it. */
 export interface Tenant {
-  /** The id of its state, which stays when the VirtualCluster is made again. */
+  /** The id of the cluster's stored state. It survives when the VirtualCluster is recreated. */
   readonly uid: string
   /** The VirtualCluster's namespace and name on the host. */
   readonly namespace: string
@@ -44,133 +44,127 @@ export interface Tenant {
   readonly placement: Placement
   /** Which host nodes the tenant sees: those that run its pods, or all. */
   readonly nodeView: 'needed' | 'all'
-  /** Whether it has nodes of its own, too, whose pods are no matter of the host: see apiserver/home.ts. @default false */
+  /** Whether the cluster also has private nodes, whose pods are not synced to the host. @default false */
   readonly mixed?: boolean
-  /** Share of the syncer's work. */
+  /** The tenant's relative share of the syncer's queues. */
   readonly weight: number
   /** Where pods reach the tenant's API server. */
   readonly api: { readonly host: string; readonly port: number }
-  /** @default defaultWalls */
+  /** The isolation settings. @default the baseline Pod Security level, without network isolation */
   readonly walls?: Walls
   /**
-   * Makes its names known to pods, and answers where they ask for them; called before a pod goes to the host.
-   * @default pods ask the host
+   * Starts the cluster's DNS server and returns its addresses. Called before a pod is created on the host.
+   * @default pods use the host's DNS
    */
   names?(): Promise<readonly string[]>
   /** The node's search domains, which pods get after those of the cluster. @default none */
   readonly searchDomains?: readonly string[]
 }
 
-/** What a translation may look up in the tenant's caches. Never the host's. */
+/** The read-only lookups that are available to a translation. All of them are answered from caches. */
 export interface TenantView {
   readonly tenant: Tenant
   readonly rules: HostRules
   readonly walls: Walls
-  /** Where its pods ask for names; none: the host is asked. */
+  /** Addresses of the cluster's DNS server. If empty, pods use the host's DNS. */
   readonly nameServers: readonly string[]
   /** Names of tenant nodes that take no new pods (cordoned, or tainted NoSchedule) for a pod with these tolerations. */
   closedNodes(tolerations: readonly Toleration[]): readonly string[]
   /** The host's nodes with the labels that the tenant has given them. */
   readonly labelledNodes: LabelledNodes
-  /** A node of the host, as the host has it. */
+  /** Returns a host node, untranslated. */
   hostNode(name: string): Node | undefined
   /** Names of the resources that the tenant has declared on nodes, and the host does not have. */
   readonly ownResources: ReadonlySet<string>
   /** The tenant's namespaces that a selector selects. */
   namespacesWith(selector: LabelSelectorObject): readonly string[]
-  /** Where the host's pods, machines and Services are. */
+  /** The address ranges of the host's pods, nodes and Services. */
   readonly hostAddresses: HostAddresses
   /** The tenant's NetworkPolicies in one of its namespaces. */
   policies(namespace: string): readonly KubeObject[]
-  /** Its API server and its name server, as the host has them. */
+  /** The host endpoints of the tenant's API server and DNS server. */
   readonly servers: readonly Server[]
-  /** Whose controller serves a class: the host's where its operator offers it, or the tenant's own. */
+  /** Returns who serves a class: the host, if it offers the class, or a controller of the tenant. */
   classOf(kind: ClassKind, name: string): 'host' | 'own' | undefined
-  /** Names of classes that the host's operator offers. */
+  /** Names of the classes that the host administrator offers. */
   offered(kind: ClassKind): readonly string[]
-  /** Priority classes that the host's operator offers. */
+  /** The PriorityClasses that the host administrator offers. */
   priorities(): readonly Priority[]
-  /** Runtime classes that the host's operator offers, by name. */
+  /** The RuntimeClasses that the host administrator offers, sorted by name. */
   runtimes(): readonly Runtime[]
   /** A class as the tenant sees it. */
   class(kind: ClassKind, name: string): KubeObject | undefined
-  /** The name of the class for objects that name none. */
+  /** Returns the name of the default class. */
   defaultClass(kind: ClassKind): string | undefined
-  /** The tenant's pod behind a name that the host has for one of its namespaces. */
+  /** Maps the name of a host pod back to the tenant's pod. `namespace` is the tenant's. */
   podOf(namespace: string, hostName: string): { readonly name: string; readonly uid: string } | undefined
-  /** A claim of the tenant's. */
+  /** Returns a PersistentVolumeClaim of the tenant. */
   claim(namespace: string, name: string): KubeObject | undefined
-  /** A volume, or the content of a snapshot, as the tenant sees it. */
+  /** Returns a PersistentVolume or VolumeSnapshotContent of the tenant. */
   volume(name: string): KubeObject | undefined
-  /** A Service of the tenant's. */
   service(namespace: string, name: string): KubeObject | undefined
-  /** A VolumeSnapshot of the tenant's. */
   snapshot(namespace: string, name: string): KubeObject | undefined
   /** The host objects that store the data of the tenant's claims and snapshots. */
   readonly storage: TenantStorage
-  /** A Gateway of the tenant's. */
   gateway(namespace: string, name: string): KubeObject | undefined
-  /** Whether a ReferenceGrant of the tenant's lets an object name one of another namespace. */
+  /** Whether a ReferenceGrant of the tenant allows a reference across namespaces. */
   granted(own: Own, target: Target): boolean
-  /** Why an Ingress or route may not have its host names. */
-  hostnameRefusal(object: KubeObject, twin: KubeObject | undefined): string | undefined
-  /** Keys of the taints that nodes of the host have. */
+  /** Returns why an Ingress or route may not use its hostnames, or undefined if it may. */
+  hostnameRefusal(object: KubeObject, host: KubeObject | undefined): string | undefined
+  /** Keys of the taints on host nodes. */
   hostTaints(): readonly string[]
-  /** The name on the host of an object that the host has of this tenant. */
+  /** Returns the host name of a tenant object, or undefined while it is not on the host. */
   hostName(kind: 'Service' | 'Gateway', namespace: string, name: string): string | undefined
-  /** Services of a tenant's namespace that have another name on the host, as the host has them. */
+  /** Returns the Services of a tenant namespace that are renamed on the host, with their host specs. */
   linkedServices(namespace: string): readonly LinkedService[]
-  /** What a ConfigMap or Secret of the tenant has, now. */
+  /** Returns the current data keys of a ConfigMap or Secret of the tenant. */
   keysOf(kind: 'ConfigMap' | 'Secret', namespace: string, name: string): readonly string[]
-  /** Whether the tenant has a copy of a Secret that was made for a host object, as both are now. */
+  /** Whether the tenant has an up-to-date copy of a Secret that was generated for a host object. */
   hasCopy(namespace: string, made: Made, host: KubeObject): boolean
-  /** Why no endpoint of the tenant may be at an address; undefined: it may. Addresses are looked up before. */
+  /** Returns why an endpoint may not use an address, or undefined if it may. The address must be resolved first. */
   addressRefusal(address: string): string | undefined
 }
 
-/** A translation, or the reason why this object may not go to the host (a sentence for an event). */
+/** The result of translating a tenant object. Reasons and warnings become event messages. */
 export type Translation =
   | {
       readonly object: KubeObject
-      /** Annotations of the syncer's own that the host object needs. */
+      /** Annotations that the syncer itself needs on the host object. */
       readonly annotations?: StringMap
-      /** What the host gets otherwise than the tenant wrote it: sentences for events. */
+      /** Warnings about the parts that reach the host differently from how the tenant wrote them. */
       readonly told?: readonly string[]
     }
-  /** What is on the host stays as it is. */
+  /** The object is rejected. An existing host object stays unchanged. */
   | { readonly refused: string }
-  /** What is on the host goes. Without a reason nobody has to know: what it needs will come. */
+  /** An existing host object is deleted. The reason is undefined if the object only waits for a dependency. */
   | { readonly absent: string | undefined }
 
-/** A Secret that the host's program makes for an object. */
+/** A Secret that a host controller generates for a synced object. */
 export interface Made {
   readonly name: string
   /** Its name on the host. */
   readonly host: string
 }
 
-/** What goes back to the tenant. All parts are optional and independent. */
+/** The changes to apply in the virtual cluster. All parts are optional and independent. */
 export interface Upward {
   /** Bind the tenant pod to this node first. */
   readonly bind?: string
   /** The new status, when it differs. */
   readonly status?: object
-  /** The same as a strategic merge patch, where the tenant decides parts of it too. */
+  /** The new status as a strategic merge patch, for kinds whose status the tenant partly owns. */
   readonly statusPatch?: object
   /** A merge patch of the main object, when fields that the host decides differ. */
   readonly patch?: object
   /** Annotations that the tenant object gets. */
   readonly annotations?: StringMap
-  /** Secrets to be copied to the tenant, if they are there. */
+  /** Generated Secrets to copy to the tenant, if they exist. */
   readonly made?: readonly Made[]
-  /** The view of a volume, or of the content of a snapshot, that has to be there before. */
+  /** A mirrored PersistentVolume or VolumeSnapshotContent that must exist before the other changes. */
   readonly volume?: KubeObject
 }
 
-/**
- * Whether the tenant has changed a part since it was last written; `undefined`: the host object does not say.
- * @default it never does
- */
+/** Whether the tenant has changed a part since it was last written. Undefined if the host object does not record it. */
 export type Touched = (part: string) => boolean | undefined
 
 export interface SubresourceChange {
@@ -178,61 +172,67 @@ export interface SubresourceChange {
   readonly body: Record<string, unknown>
 }
 
-/** A kind that goes down. Pure functions; one file per kind in kinds/. */
+/**
+ * The translation of a synced kind, as pure functions. Each kind has one in resources/. Steps that need state or I/O
+ * are lifecycle hooks: see lifecycle/hooks.ts.
+ */
 export interface Descriptor {
   readonly kind: string
   readonly resource: Resource
-  /** Versions in which clusters may serve it, the best first. @default that of the resource */
+  /** API versions in which a cluster may serve the kind, the preferred one first. @default the resource's version */
   readonly versions?: readonly string[]
-  /** Tells the syncer's own objects from those to which controllers of the host copy its labels. @default all are */
+  /** Label selector that excludes objects to which host controllers copy the syncer's labels. @default none */
   readonly selector?: string
-  /** Whether an object is of those that go to the host. @default all are */
+  /** Whether an object is synced to the host. @default all objects are */
   wanted?(object: KubeObject): boolean
   /**
-   * Whether two objects alone decide if they are as they should be: `wanted` and `toTenant` look at nothing else, and there
-   * are no `addresses`. Scans pass over such a pair until one of them changes.
+   * Set if the tenant object and the host object alone decide whether they are in sync: `wanted` and `toTenant` read
+   * nothing else, and there are no `addresses`. A resync skips such a pair until one of the two changes.
    */
   readonly paired?: true
-  /** What an object needs on the host under its name there: `Service/namespace/name`. */
+  /** Objects whose host names the translation needs, as `Service/namespace/name`. */
   references?(object: KubeObject): readonly string[]
-  /** ConfigMaps and Secrets that have to be on the host for it: `Secret/namespace/name`. */
+  /** ConfigMaps and Secrets that must be synced for the object, as `Secret/namespace/name`. */
   uses?(object: KubeObject, view: TenantView): readonly string[]
-  /** Addresses that it leads to. */
+  /** IP addresses to which the object routes traffic. */
   addresses?(object: KubeObject): readonly string[]
   /**
-   * The host object that this tenant object should have. Annotations, the syncer's own metadata, and labels but for
-   * those that the host's controllers read are the engine's matter.
+   * Returns the desired host object. The engine adds annotations, the syncer's metadata, and all labels except those
+   * that host controllers read.
    *
-   * @param host what the host has, if it has it
+   * @param host the current host object, if there is one
    */
   toHost(object: KubeObject, view: TenantView, host?: KubeObject): Translation
   /**
-   * The parts of the body that can change, by name; without this, the whole body is one. They tell whether the tenant has
-   * changed something. What others change is put right once, unless `change` leaves out what the tenant has not touched.
+   * Splits the mutable body into named parts, whose hashes show what the tenant has changed. By default the whole body
+   * is one part. A change by others is reverted once, unless `change` omits the parts that the tenant has not touched.
    */
   parts?(desired: KubeObject, object: KubeObject): Readonly<Record<string, unknown>>
-  /** The changed fields as a patch of the host object; `undefined`: nothing to write. Metadata is the engine's matter. */
+  /** Returns the changed fields as a patch of the host object, or undefined if there are none. Excludes metadata. */
   change(
     desired: KubeObject,
     host: KubeObject,
     touched?: Touched,
   ): { readonly type: 'merge' | 'strategic'; readonly body: Record<string, unknown> } | undefined
-  /** Whether the host object has to be made anew to be what is desired, which harms nobody yet. */
+  /** Whether the host object must be recreated to reach the desired state, and that is still harmless. */
   outdated?(desired: KubeObject, host: KubeObject, touched: Touched): boolean
-  /** Changes that the host takes under subresources alone, as strategic merge patches. */
+  /** Changes that the host accepts only through subresources, as strategic merge patches. */
   subresources?(desired: KubeObject, host: KubeObject, touched: Touched): readonly SubresourceChange[]
   /**
-   * What may still be written of an object or patch that the host refused, and what had to be left out of it.
-   * `undefined`: nothing.
+   * Reduces an object or patch that the host has rejected. Returns the rest and messages for the omitted parts, or
+   * undefined if nothing can be omitted.
    */
   lesser?(
     body: Record<string, unknown>,
     refusal: StatusError,
   ): { readonly body: Record<string, unknown>; readonly left: readonly string[] } | undefined
-  /** The part of the status that the tenant decides, as a strategic merge patch of the host's status. */
+  /** Returns the tenant-owned part of the status, as a strategic merge patch of the host's status. */
   statusChange?(object: KubeObject, host: KubeObject): Record<string, unknown> | undefined
-  /** The status of an object whose host object has gone and is not made again; undefined: it is, or the status says so. */
+  /**
+   * Returns the status of an object whose host object is gone for good. Undefined if the host object can be recreated,
+   * or the status already reports the loss.
+   */
   lost?(object: KubeObject, view: TenantView): object | undefined
-  /** What the tenant object should take over from the host object. */
+  /** Returns the changes that the tenant object takes over from the host object. */
   toTenant?(object: KubeObject, host: KubeObject, view: TenantView): Upward
 }

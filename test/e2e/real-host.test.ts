@@ -112,7 +112,7 @@ function realHost(
         const messages = await tenant.run(['get', 'events', '-o', 'jsonpath={.items[*].message}', '--field-selector=reason=NotCarried,involvedObject.name=modern']) // prettier-ignore
         return messages !== '' && messages
       })
-      assert.match(told, new RegExp(`does not keep these fields.*: ${field}$`))
+      assert.match(told, new RegExp(`dropped these fields.*: ${field}$`))
     })
   })
 }

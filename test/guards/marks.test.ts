@@ -67,6 +67,6 @@ suite('a tenant’s pod is not taken for another’s by', () => {
     test(`the annotation ${key}, which it is told`, async () => {
       const { name, twin } = await made({ annotations: { [key]: value } })
       assert.equal(twin.metadata.annotations![key], undefined)
-      await world.told(name, new RegExp(`programs of the host do not see these.*${key.replaceAll('.', '\\.')}`))
+      await world.told(name, new RegExp(`hidden from host controllers.*${key.replaceAll('.', '\\.')}`))
     })
 })

@@ -465,7 +465,7 @@ async function connections(host: HttpsClient, tenant: string, resizes: boolean):
   })
   if (!resizes)
     await eventually('the tenant hears what the host cannot do', async () =>
-      (await own.run('get events --field-selector involvedObject.name=far')).includes('does not let a Pod'),
+      (await own.run('get events --field-selector involvedObject.name=far')).includes('of an existing Pod'),
     )
   await own.try('logs far')
   await own.try(['get', '--raw', '/api/v1/namespaces/default/services/bare:80/proxy/'])

@@ -22,7 +22,7 @@ async function toldOf(tenant: Client, name: string): Promise<string> {
     const { items } = await tenant.list(resources.events, at)
     return items.find(
       ({ reason, message: text, involvedObject }) =>
-        involvedObject.name === name && reason === 'NotCarried' && /does not keep/.test(text as string),
+        involvedObject.name === name && reason === 'NotCarried' && /dropped these fields/.test(text as string),
     )
   })
   return message as string

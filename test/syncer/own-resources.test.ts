@@ -94,7 +94,7 @@ suite('resources of the tenant’s own', () => {
     )
     assert.match(
       explained!.holds.join(),
-      /^the virtual cluster places it, for example\.com\/seat of its own: 0\/1 nodes/,
+      /^the pod waits for the scheduler of the virtual cluster, .* resources example\.com\/seat: 0\/1 nodes/,
     )
     assert.equal((await onHost()).length, 3, 'plain, early and one of them')
     for (const { metadata } of left) await remove(metadata.name!)

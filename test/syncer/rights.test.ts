@@ -60,7 +60,7 @@ test('without the rights to network policies and ingresses', async () => {
   })
   assert.equal(
     event['message'],
-    'the operator of the host cluster has not given its manager the right to NetworkPolicy of networking.k8s.io',
+    'the host administrator has not granted the manager RBAC permissions for NetworkPolicy of networking.k8s.io',
   )
   const pod: KubeObject = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { terminationGracePeriodSeconds: 0, containers: [{ name: 'c', image: 'c' }] } } // prettier-ignore
   await tenant.create(resources.pods, pod, at)

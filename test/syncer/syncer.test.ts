@@ -191,7 +191,9 @@ for (const mode of ['namespaces', 'single'] as const) {
       await tenant.client.create(resources.configmaps, configMap('taken', { whose: 'tenant' }), at)
       await tenant.client.create(resources.pods, pod('user', uses('taken')), at)
       await eventually('an event says so', async () =>
-        (await eventsOf('taken')).some((e) => /^SyncError: .* is not this object's; it is left alone$/.test(e)),
+        (await eventsOf('taken')).some((e) =>
+          /^SyncError: .* does not belong to this object, so it is left unchanged/.test(e),
+        ),
       )
       const there = await host.client.get(resources.configmaps, foreign.metadata.name!, { namespace })
       assert.equal(there['data'].whose, 'host')

@@ -1,4 +1,4 @@
-/** What happens on the host, and which work it makes for whom. */
+/** Turns the events of the host's informers into work for tenants. */
 import type { Client } from '../../client/contract.ts'
 import { follow } from '../../client/follow.ts'
 import { resources } from '../../client/resources.ts'
@@ -21,22 +21,22 @@ export interface HostWatchOptions {
   readonly host: Host
   readonly projected: Projected
   readonly queues: Queues
-  /** By tenant. */
+  /** By tenant uid. */
   readonly sessions: ReadonlyMap<string, Session>
   readonly hooksOf: HooksOf
-  /** Called with an object of ours that has come or gone. */
+  /** Called when a managed host object is added or deleted, and when a terminating Namespace or ServiceAccount changes. */
   readonly onChange: (object: KubeObject, gone: boolean) => void
 }
 
-/** Objects whose events may wait: most events of a host are about others' objects, which never come. */
+/** Limit on unknown objects whose Events are buffered. Most host Events are about foreign objects, which never appear. */
 const MAX_EARLY = 200
-/** Events about one of them that may wait. */
+/** Limit on buffered Events per object. */
 const MAX_ABOUT = 10
 
 export class HostWatch {
   readonly #options: HostWatchOptions
   readonly #stops: (() => void)[] = []
-  /** Events that came before the host told of what they are about, by its uid; the newest last. */
+  /** Events that arrived before their involved object was in the cache, by its uid, the newest last. */
   readonly #early = new Map<string, KubeObject[]>()
 
   constructor(options: HostWatchOptions) {
@@ -50,7 +50,7 @@ export class HostWatch {
     for (const kind of ['Namespace', 'ServiceAccount'] as const)
       this.#stops.push(
         host.informers[kind].onEvent(({ type, object }) => {
-          // Of those that go it is news how far they are.
+          // A purge follows the progress of terminating objects.
           if (type !== 'update' || object.metadata.deletionTimestamp !== undefined) onChange(object, type === 'delete')
         }),
       )
@@ -62,7 +62,7 @@ export class HostWatch {
     for (const stop of this.#stops.splice(0)) stop()
   }
 
-  /** Looks at everything that the host has of a tenant: it may have changed, or lost its twin, while nobody watched. */
+  /** Queues all host objects of a tenant: either side may have changed or been deleted while the tenant was not synced. */
   revisit(session: Session): void {
     const { host } = this.#options
     const { uid } = session.tenant
@@ -71,7 +71,7 @@ export class HostWatch {
     if (session.seesAll) for (const node of host.nodes.list()) this.#options.queues.node(session, node.metadata.name!)
   }
 
-  /** Looks whether the host namespaces of a tenant are still needed. */
+  /** Queues a check of whether each host namespace of a tenant is still needed. */
   namespaces(session: Session): void {
     for (const namespace of this.#options.host.ofTenant('Namespace', session.tenant.uid)) {
       const identity = identityOf(namespace)
@@ -79,7 +79,7 @@ export class HostWatch {
     }
   }
 
-  /** @param lost whether the object, or its twin, is not there any more, or may not be */
+  /** @param lost whether the host object or its tenant object is, or may be, gone */
   changed(kind: SyncedKind, object: KubeObject, lost: boolean): void {
     const { queues, projected, sessions } = this.#options
     const identity = identityOf(object)
@@ -125,8 +125,8 @@ export class HostWatch {
   }
 
   /**
-   * Whether a tenant has changed or deleted an object, or has no use for it any more, since its twin was made: whoever looked at
-   * the cache then saw none, or the one before.
+   * Whether the tenant object was changed, deleted or became unwanted while its host object was being created. The
+   * sync of that change could not see the new host object in the cache.
    */
   #isOutrun(session: Session, kind: SyncedKind, host: KubeObject): boolean {
     const { namespace, name } = identityOf(host)!
@@ -146,7 +146,8 @@ export class HostWatch {
         const isOther = !equalJson(before, event.type === 'delete' ? [] : extendedOf(event.object))
         for (const session of sessions.values()) {
           if (session.seesAll || session.nodes.get(name) !== undefined) queues.node(session, name)
-          // A name that the host has is its own on all nodes.
+          // A resource name that any host node has belongs to the host on all nodes, so declared resources are
+          // rechecked.
           if (isOther) for (const { metadata } of session.nodes.declaring) queues.node(session, metadata.name!)
         }
       }),
@@ -154,7 +155,7 @@ export class HostWatch {
   }
 
   #watchEvents(): void {
-    // Those that are older than this process were brought before, or are past. A host has many, and most are others'.
+    // Only new Events are followed, without a cache: older ones were copied or are stale, and most are foreign.
     this.#stops.push(follow(this.#options.client, resources.events, { unmanaged: true }, (event) => this.#tell(event)))
   }
 
@@ -169,7 +170,7 @@ export class HostWatch {
     if (session !== undefined) queues.event(session, kind, event, about)
   }
 
-  /** Events have a watch of their own, which may be ahead of the others. */
+  /** Buffers an Event. Events have their own watch, which may be ahead of the informer of the involved object. */
   #keep(event: KubeObject, uid: string | undefined): void {
     if (uid === undefined) return
     const all = this.#early.get(uid) ?? []
@@ -186,15 +187,18 @@ export class HostWatch {
   }
 }
 
-/** What the syncer noted of what it wrote last. */
+/** Returns the last-applied hash. */
 const appliedTo = ({ metadata }: KubeObject): string | undefined => metadata.annotations?.[annotations.applied]
 
-/** Whether a syncer wrote it. Its tenant may have put back meanwhile what it was, which the cache showed all the time. */
+/**
+ * Whether the update is a syncer's write. The tenant may have reverted its change meanwhile, and the sync of that
+ * revert would have found the stale cache up to date.
+ */
 function rewritten(old: KubeObject, now: KubeObject): boolean {
   return appliedTo(now) !== undefined && appliedTo(now) !== appliedTo(old)
 }
 
-/** Whether somebody else changed what the tenant alone decides, or the marks by which an object is known. */
+/** Whether another client has changed the tenant-owned body or the last-applied hash. */
 function edited(old: KubeObject, now: KubeObject): boolean {
   if (now.metadata.deletionTimestamp !== undefined) return false
   return appliedTo(now) !== appliedTo(old) || !sameBody(old, now)

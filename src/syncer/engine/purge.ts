@@ -1,4 +1,4 @@
-/** Takes what a virtual cluster has on the host away. */
+/** Deletes all host objects of a virtual cluster. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -9,7 +9,7 @@ import { labels } from '../identity.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import type { HooksOf } from '../lifecycle/hooks.ts'
 
-/** Milliseconds before the host is asked again while the caches do not show yet what it has, at first. */
+/** Initial delay before the host is listed again while the caches are behind it. */
 const BEHIND = 100
 
 type Kind = SyncedKind | 'Namespace' | 'ServiceAccount'
@@ -19,7 +19,7 @@ export class Purges {
   readonly #host: Host
   readonly #hooksOf: HooksOf
   readonly #all: readonly Kind[]
-  /** Called when something of a cluster has come to the host, or gone from it. */
+  /** By cluster: wakes its purge when one of its host objects is added or deleted. */
   readonly #waiting = new Map<string, () => void>()
 
   constructor(host: Host, hooksOf: HooksOf) {
@@ -30,20 +30,20 @@ export class Purges {
 
   /** Deletes everything of a cluster from the host and waits until it is gone. */
   async purge(uid: string, signal?: AbortSignal): Promise<void> {
-    /** Uids of what was deleted, which may take its time. */
-    const asked = new Set<string>()
+    /** Uids of the objects whose deletion has been requested and may still be in progress. */
+    const requested = new Set<string>()
     for (let pause = BEHIND; ; pause = Math.min(pause * 2, 10_000)) {
       signal?.throwIfAborted()
-      // What was being made when the cluster was removed comes into being yet.
+      // Creations that were in flight when the cluster was removed may still succeed.
       await this.#host.settled(uid)
       while (!this.#unseen(uid)) {
-        await this.#delete((kind) => this.#host.ofTenant(kind, uid), asked)
-        await this.#change(uid, asked, signal)
+        await this.#delete((kind) => this.#host.ofTenant(kind, uid), requested)
+        await this.#change(uid, requested, signal)
         signal?.throwIfAborted()
       }
       // Most virtual clusters never had a pod here.
       if (!this.#host.wrote(uid)) return
-      // Caches may be behind what this process wrote: the host itself has the last word.
+      // The caches may not show this process's latest writes yet, so the host is listed directly.
       const left = new Map<Kind, KubeObject[]>()
       for (const kind of this.#all) {
         signal?.throwIfAborted()
@@ -54,7 +54,7 @@ export class Purges {
         )
       }
       if ([...left.values()].every((objects) => objects.length === 0)) return this.#host.forget(uid)
-      await this.#delete((kind) => left.get(kind)!, asked)
+      await this.#delete((kind) => left.get(kind)!, requested)
       await sleep(pause, undefined, { ref: false })
     }
   }
@@ -64,11 +64,11 @@ export class Purges {
     return kind === 'ServiceAccount' ? resources.serviceaccounts : this.#host.resource(kind)
   }
 
-  async #delete(objectsOf: ObjectsOf, asked: Set<string>): Promise<void> {
-    for (const [kind, doomed] of this.#selectDeletions(objectsOf, asked)) {
+  async #delete(objectsOf: ObjectsOf, requested: Set<string>): Promise<void> {
+    for (const [kind, due] of this.#selectDeletions(objectsOf, requested)) {
       const { gracefulPurge } = this.#hooksOf(kind)
-      await Promise.all(doomed.map((one) => gracefulPurge?.delete(one) ?? this.#host.delete(this.#resource(kind), one)))
-      for (const { metadata } of doomed) asked.add(metadata.uid!)
+      await Promise.all(due.map((one) => gracefulPurge?.delete(one) ?? this.#host.delete(this.#resource(kind), one)))
+      for (const { metadata } of due) requested.add(metadata.uid!)
     }
   }
 
@@ -76,13 +76,13 @@ export class Purges {
    * Selects what to delete now. A host namespace takes its contents with it, but is deleted only after the pods are gone: the
    * host's namespace controller would sleep for half of the longest grace period, however fast the pods stop.
    */
-  #selectDeletions(objectsOf: ObjectsOf, asked: ReadonlySet<string>): [Kind, KubeObject[]][] {
+  #selectDeletions(objectsOf: ObjectsOf, requested: ReadonlySet<string>): [Kind, KubeObject[]][] {
     const own = new Set(objectsOf('Namespace').map(({ metadata }) => metadata.name!))
     const graceful = this.#all.filter((kind) => this.#hooksOf(kind).gracefulPurge !== undefined)
     const occupied = new Set(graceful.flatMap((kind) => objectsOf(kind)).map(({ metadata }) => metadata.namespace!))
     const isDue = (kind: Kind, object: KubeObject): boolean => {
       const { uid, name, namespace = '', deletionTimestamp } = object.metadata
-      if (asked.has(uid!)) return false
+      if (requested.has(uid!)) return false
       const { gracefulPurge } = this.#hooksOf(kind)
       if (gracefulPurge !== undefined) return gracefulPurge.needsDeletion(object)
       return deletionTimestamp === undefined && (kind === 'Namespace' ? !occupied.has(name!) : !own.has(namespace))
@@ -90,31 +90,31 @@ export class Purges {
     return this.#all.map((kind) => [kind, objectsOf(kind).filter((object) => isDue(kind, object))])
   }
 
-  /** An object has come to the host, or gone from it. */
+  /** Must be called when a host object is added or deleted. */
   changed(object: KubeObject): void {
     this.#waiting.get(object.metadata.labels?.[labels.cluster] ?? '')?.()
   }
 
-  /** Resolves when the caches show nothing of a cluster, or something that was not deleted yet. */
-  async #change(uid: string, asked: ReadonlySet<string>, signal?: AbortSignal): Promise<void> {
+  /** Resolves when the caches hold no object of a cluster, or hold one whose deletion is now due. */
+  async #change(uid: string, requested: ReadonlySet<string>, signal?: AbortSignal): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
     const check = (): void => {
-      if (this.#unseen(uid) || this.#fresh(uid, asked)) resolve()
+      if (this.#unseen(uid) || this.#fresh(uid, requested)) resolve()
     }
-    let looking = false
-    // Much goes in one moment, and is looked at once.
-    const soon = (): void => {
-      if (looking) return
-      looking = true
+    let scheduled = false
+    // Deletions come in bursts, so they are checked once per tick.
+    const scheduleCheck = (): void => {
+      if (scheduled) return
+      scheduled = true
       setImmediate(() => {
-        looking = false
+        scheduled = false
         check()
       })
     }
     const aborted = (): void => resolve()
     if (signal?.aborted === true) return
     signal?.addEventListener('abort', aborted)
-    this.#waiting.set(uid, soon)
+    this.#waiting.set(uid, scheduleCheck)
     try {
       check()
       await promise
@@ -124,18 +124,18 @@ export class Purges {
     }
   }
 
-  #fresh(uid: string, asked: ReadonlySet<string>): boolean {
-    const deletions = this.#selectDeletions((kind) => this.#host.ofTenant(kind, uid), asked)
+  #fresh(uid: string, requested: ReadonlySet<string>): boolean {
+    const deletions = this.#selectDeletions((kind) => this.#host.ofTenant(kind, uid), requested)
     return deletions.some(([, objects]) => objects.length > 0)
   }
 
-  /** Whether the caches show nothing of a cluster. */
+  /** Whether the caches hold no object of a cluster. */
   #unseen(uid: string): boolean {
     return this.#all.every((kind) => this.#host.ofTenant(kind, uid).every((object) => isOver(kind, object)))
   }
 }
 
-/** Nobody is given a name of a namespace again, so that its empty shell is waited for by nobody. */
+/** A purge does not wait for an empty namespace that is stuck terminating, because its name is never reused. */
 function isOver(kind: Kind, object: KubeObject): boolean {
   return kind === 'Namespace' && isHollow(object)
 }

@@ -14,7 +14,7 @@ function session(limit = 1): Session {
   return made as Session
 }
 
-test('a thing waits once in each direction, whoever names it', () => {
+test('Queues holds a key once per direction, however often it is added', () => {
   const queues = new Queues(() => createFairQueue())
   const one = session()
   queues.object('down', one, 'Pod', 'n', 'p')
@@ -30,7 +30,7 @@ test('a thing waits once in each direction, whoever names it', () => {
   queues.close()
 })
 
-test('what waits for a while is the same thing as what is to be done at once', async () => {
+test('Queues uses the same key for delayed and immediate work', async () => {
   const queues = new Queues(() => createFairQueue())
   const one = session()
   queues.edited(one, 'ConfigMap', 'n', 'c')
@@ -43,7 +43,7 @@ test('what waits for a while is the same thing as what is to be done at once', a
   queues.close()
 })
 
-test('when a pod no longer waits for the scheduler, the next of its tenant is looked at', async () => {
+test('releasePendingSlot queues the next parked pod of the tenant', async () => {
   const queues = new Queues(() => createFairQueue())
   const one = session()
   one.window.enter('n/first')

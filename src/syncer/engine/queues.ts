@@ -1,4 +1,4 @@
-/** What is to be done for tenants: fair queues by direction, and the keys under which work waits in them. */
+/** The syncer's work queues, one per direction and each fair between tenants, and the keys of their work items. */
 import type { FairQueue } from '../../client/queue.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { SyncedKind } from '../resources/registry.ts'
@@ -9,7 +9,7 @@ import { trustKey, type TrustUse } from '../resources/projected/trust-use.ts'
 
 export type Direction = 'down' | 'up' | 'events' | 'requests'
 
-/** One piece of work. Only names, but for events: state is read when the work is done. */
+/** A work item. Except for Events it holds only names, and the worker reads the current state. */
 export type Work =
   | {
       readonly what: 'object'
@@ -21,7 +21,7 @@ export type Work =
   | { readonly what: 'node'; readonly session: Session; readonly name: string }
   | { readonly what: 'ranges'; readonly session: Session }
   | { readonly what: 'classes'; readonly session: Session }
-  /** Everything that a start found has been looked at. */
+  /** Marks the end of a tenant's initial sync. */
   | { readonly what: 'reviewed'; readonly session: Session }
   | { readonly what: 'volume'; readonly session: Session; readonly name: string }
   | { readonly what: 'namespace'; readonly session: Session; readonly name: string }
@@ -32,18 +32,18 @@ export type Work =
       readonly what: 'event'
       readonly session: Session
       readonly kind: SyncedKind
-      /** Of the host: it is kept nowhere else. */
+      /** The host Event, which no cache holds. */
       readonly event: KubeObject
       readonly about: KubeObject
     }
-  /** Something that a request of the tenant waits for. Never rejects. */
+  /** Work that an API request of the tenant waits for. Never rejects. */
   | { readonly what: 'request'; readonly session: Session; readonly run: () => Promise<void> }
 
-/** Milliseconds after which somebody else's change of a host object is looked at. */
+/** Delay before a host object that another client has edited is synced. */
 const EDIT_PAUSE = 500
-/** Milliseconds after which it is looked whether a host namespace is still needed. */
+/** Delay before the check of whether a host namespace is still needed. */
 const NAMESPACE_PAUSE = 20
-/** Events of one tenant that may wait: they are news, and what is behind them is in the objects. */
+/** Limit on queued Events per tenant. Dropping more is safe, because the objects' status has the same information. */
 const MAX_EVENTS = 1000
 
 export class Queues {
@@ -58,12 +58,12 @@ export class Queues {
     this.#queues = { down: newQueue(), up: newQueue(), events: newQueue(), requests: newQueue() }
   }
 
-  /** What the workers of a direction take from. */
+  /** Returns the queue of a direction. */
   of(direction: Direction): FairQueue<Work> {
     return this.#queues[direction]
   }
 
-  /** What is added meanwhile was there before: what is new, of whichever tenant, goes first. */
+  /** Runs `run`, and queues the work that it adds at low priority, behind the new work of all tenants. */
   review(run: () => void): void {
     this.#reviewing = true
     try {
@@ -84,13 +84,13 @@ export class Queues {
     this.#add(this.#queues[direction], session.tenant.uid, `${kind}/${namespace}/${name}`, work)
   }
 
-  /** The same again after so many milliseconds. */
+  /** Queues an object after `delay` milliseconds. */
   later(direction: Direction, work: Work & { readonly what: 'object' }, delay: number): void {
     const { session, kind, namespace, name } = work
     this.#queues[direction].addAfter(session.tenant.uid, `${kind}/${namespace}/${name}`, work, delay)
   }
 
-  /** Does something in the tenant's turn. */
+  /** Runs `work` when the tenant's turn in the request queue comes. */
   request<T>(session: Session, work: () => Promise<T>): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       const run = () => work().then(resolve, reject)
@@ -98,7 +98,10 @@ export class Queues {
     })
   }
 
-  /** Somebody else changed a host object: what is the tenant's is put right, though not in a fight without end. */
+  /**
+   * Queues an object that another client has edited on the host. The delay limits the rate if the two keep reverting
+   * each other.
+   */
   edited(session: Session, kind: SyncedKind, namespace: string, name: string): void {
     const work = { what: 'object', session, kind, namespace, name } as const
     this.#queues.down.addAfter(session.tenant.uid, `${kind}/${namespace}/${name}`, work, EDIT_PAUSE)
@@ -118,7 +121,7 @@ export class Queues {
   }
 
   /**
-   * Looks whether a host namespace is still needed, once for much that goes in one moment.
+   * Queues a check of whether a host namespace is still needed. The delay merges a burst of deletions into one check.
    *
    * @param delay milliseconds
    */
@@ -127,22 +130,22 @@ export class Queues {
     this.#queues.down.addAfter(session.tenant.uid, `Namespace/${name}`, work, delay)
   }
 
-  /** Shows the tenant the host's ranges of cluster IPs. */
+  /** Queues the mirroring of the host's Service CIDRs. */
   ranges(session: Session): void {
     this.#add(this.#queues.up, session.tenant.uid, 'ServiceCIDR', { what: 'ranges', session })
   }
 
-  /** Shows the tenant the classes that the host offers. */
+  /** Queues the mirroring of the host's classes, CRDs and `fromHost` objects. */
   classes(session: Session): void {
     this.#add(this.#queues.up, session.tenant.uid, 'Classes', { what: 'classes', session })
   }
 
-  /** Notes when what waits on the way down has been done. */
+  /** Queues the marker that ends a tenant's initial sync. */
   reviewed(session: Session): void {
     this.#add(this.#queues.down, session.tenant.uid, 'Reviewed', { what: 'reviewed', session })
   }
 
-  /** Looks whether a tenant's view of a volume is still needed. */
+  /** Queues a check of whether a mirrored volume is still needed. */
   volume(session: Session, name: string): void {
     this.#add(this.#queues.up, session.tenant.uid, `PersistentVolume/${name}`, { what: 'volume', session, name })
   }

@@ -1,4 +1,4 @@
-/** Looks at everything once more, from time to time: what an event should have told and did not. */
+/** Periodically compares all tenant objects with the host, to find the changes that watch events have missed. */
 import { setImmediate as yieldToOthers } from 'node:timers/promises'
 import { every, type Clock } from '../../client/clock.ts'
 import { Stretches } from '../../client/stretches.ts'
@@ -15,9 +15,9 @@ import type { Session } from '../tenant/session.ts'
 import { renew, type Projected } from '../resources/projected/projected.ts'
 import type { HooksOf } from '../lifecycle/hooks.ts'
 
-/** Milliseconds of a scan in one turn of the event loop: it is in nobody's way. */
+/** Time budget of a resync in one event-loop tick, small enough not to delay other work. */
 const STRETCH = 0.5
-/** Objects between looks at the clock. */
+/** The time budget is checked once per this many objects. */
 const BETWEEN = 8
 
 export interface ScanOptions {
@@ -27,9 +27,9 @@ export interface ScanOptions {
   readonly watch: HostWatch
   readonly projected: Projected
   readonly queues: Queues
-  /** By tenant. */
+  /** By tenant uid. */
   readonly sessions: ReadonlyMap<string, Session>
-  /** Called when a scan of the timer ended early. */
+  /** Called when a periodic resync fails. */
   readonly onError: (error: unknown) => void
 }
 
@@ -66,36 +66,36 @@ export class Scan {
     }
   }
 
-  /** One scan, now. */
+  /** Runs one resync now. */
   async run(): Promise<void> {
     const { host, hooksOf, network, watch, projected, queues, sessions } = this.#options
     await Promise.all([host.look(), network.look()])
-    let looked = 0
+    let visited = 0
     for (const session of sessions.values()) {
       if (this.#stopped) return
-      // Somebody may have installed definitions.
+      // CRDs may have been installed on the host since the last resync.
       if (givesDefinitions(session.rules)) queues.classes(session)
       for (const kind of host.kinds.all) {
-        const twins = host.statesOfTenant(kind, session.tenant.uid)
-        const there = new Set(twins.map(({ revision }) => revision))
+        const hostStates = host.statesOfTenant(kind, session.tenant.uid)
+        const hostRevisions = new Set(hostStates.map(({ revision }) => revision))
         const known = session.pairs.of(kind)
         const pairs: Revisions = new Map()
         for (const { revision, read } of statesOf(session.informers[kind])) {
-          const full = ++looked % BETWEEN === 0 ? this.#stretches.full() : undefined
+          const full = ++visited % BETWEEN === 0 ? this.#stretches.full() : undefined
           if (full !== undefined) {
             await full
             if (session.stopped) break
           }
           const before = known.get(revision)
-          if (before !== undefined && there.has(before)) pairs.set(revision, before)
+          if (before !== undefined && hostRevisions.has(before)) pairs.set(revision, before)
           else this.#look(session, kind, read(), pairs)
         }
         const paired = new Set(pairs.values())
-        for (const { revision, read } of twins) {
-          const twin = paired.has(revision) ? undefined : read()
-          const identity = twin && identityOf(twin)
+        for (const { revision, read } of hostStates) {
+          const hostObject = paired.has(revision) ? undefined : read()
+          const identity = hostObject && identityOf(hostObject)
           if (identity !== undefined && session.get(kind, identity.namespace, identity.name) === undefined)
-            watch.changed(kind, twin!, true)
+            watch.changed(kind, hostObject!, true)
         }
         session.pairs.set(kind, pairs)
       }
@@ -106,31 +106,31 @@ export class Scan {
     }
   }
 
-  /** Has something done about a tenant's object, or notes that it and its twin are as they should be. */
+  /** Queues a tenant object that is out of sync, or records in `pairs` that it is in sync. */
   #look(session: Session, kind: SyncedKind, object: KubeObject | undefined, pairs: Revisions): void {
     if (object === undefined) return
     const { host, queues } = this.#options
     const { namespace = '', name } = object.metadata
-    const twin = host.find(kind, session.tenant, namespace, name!)
-    const direction = directionOf(session, kind, object, twin)
+    const hostObject = host.find(kind, session.tenant, namespace, name!)
+    const direction = directionOf(session, kind, object, hostObject)
     if (direction !== undefined) queues.object(direction, session, kind, namespace, name!)
-    else if (twin !== undefined && session.kinds.of(kind).paired === true)
-      pairs.set(revisionOf(object), revisionOf(twin))
+    else if (hostObject !== undefined && session.kinds.of(kind).paired === true)
+      pairs.set(revisionOf(object), revisionOf(hostObject))
   }
 }
 
-/** Where something is to be done about a tenant's object; undefined: it and its twin are as they should be. */
+/** Returns the direction in which a tenant object needs a sync, or undefined if it is in sync. */
 function directionOf(
   session: Session,
   kind: SyncedKind,
   object: KubeObject,
-  twin: KubeObject | undefined,
+  hostObject: KubeObject | undefined,
 ): 'down' | 'up' | undefined {
   const { uid } = object.metadata
-  if (!session.wanted(kind, object)) return twin === undefined ? undefined : 'down'
-  if (twin === undefined || identityOf(twin)!.uid !== uid) return 'down'
+  if (!session.wanted(kind, object)) return hostObject === undefined ? undefined : 'down'
+  if (hostObject === undefined || identityOf(hostObject)!.uid !== uid) return 'down'
   const addresses = session.kinds.of(kind).addresses?.(object) ?? []
   if (addresses.length > 0 && session.isDue(addresses)) return 'down'
-  const upward = session.kinds.of(kind).toTenant?.(object, twin, session)
+  const upward = session.kinds.of(kind).toTenant?.(object, hostObject, session)
   return upward !== undefined && Object.keys(upward).length > 0 ? 'up' : undefined
 }

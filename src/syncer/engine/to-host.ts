@@ -26,7 +26,7 @@ export interface DownOptions {
   readonly namespaces: Namespaces
   readonly hooksOf: HooksOf
   readonly complain: Complain
-  /** Finds out where addresses are that an object leads to. */
+  /** Resolves who owns the addresses to which an object routes traffic. */
   look(session: Session, addresses: readonly string[]): Promise<void>
 }
 
@@ -35,7 +35,7 @@ export class Down {
   readonly #host: Host
   readonly #namespaces: Namespaces
   readonly #complain: Complain
-  /** What was written last, or put right of others' changes, by the host object's uid: the same is not written twice. */
+  /** Hash of the last patch or repair, by the host object's uid. The same patch is not sent twice. */
   readonly #mended = new Map<string, string>()
 
   constructor(options: DownOptions) {
@@ -55,12 +55,12 @@ export class Down {
     const places = wanted ? this.#host.places(kind, tenant, namespace, name, object.metadata.uid) : []
     if (!wanted) hooks.onUnwanted?.(session, namespace, name)
     const both = ([0, 1] as const).map((rank) => hostName(kind, tenant, namespace, name, rank))
-    const at = (place: string) => this.#host.at(kind, tenant, namespace, name, place)
-    // What is made meanwhile, because the one place is taken, is not in the other one by mistake.
-    const misplaced = both.filter((place) => !places.includes(place)).map(at)
+    const at = (candidate: string) => this.#host.at(kind, tenant, namespace, name, candidate)
+    // Read before the sync, so that an object that it creates under the fallback name is not deleted as misplaced.
+    const misplaced = both.filter((candidate) => !places.includes(candidate)).map(at)
     let outcome: Outcome
-    for (const place of places) {
-      const next = await this.#syncPlace({ session, kind, object: object!, hostName: place }, at(place))
+    for (const candidate of places) {
+      const next = await this.#syncPlace({ session, kind, object: object!, hostName: candidate }, at(candidate))
       if (typeof outcome !== 'object') outcome = next
     }
     for (const host of misplaced) if (host !== undefined) await this.#remove(kind, host)
@@ -71,9 +71,10 @@ export class Down {
     await this.#host.delete(this.#host.resource(kind), host, this.#options.hooksOf(kind).removeOptions)
   }
 
-  async #syncPlace(place: SyncTarget, host: KubeObject | undefined): Promise<Outcome> {
-    const { session, kind, object } = place
-    // A new object under an old name: the twin goes first, its deletion brings us back here.
+  async #syncPlace(target: SyncTarget, host: KubeObject | undefined): Promise<Outcome> {
+    const { session, kind, object } = target
+    // The tenant has recreated the object. The old host object is deleted first, and its deletion queues this key
+    // again.
     if (host !== undefined && identityOf(host)!.uid !== object.metadata.uid) {
       await this.#remove(kind, host)
       return REPLACING
@@ -85,17 +86,17 @@ export class Down {
       if (hooks.onTenantDeleting !== undefined) await hooks.onTenantDeleting(session, object, host)
       return undefined
     }
-    if (host === undefined) return hooks.aroundCreate?.(place, this.#create) ?? this.#create(place)
-    if (host.metadata.deletionTimestamp === undefined) return this.#update(place, host)
+    if (host === undefined) return hooks.aroundCreate?.(target, this.#create) ?? this.#create(target)
+    if (host.metadata.deletionTimestamp === undefined) return this.#update(target, host)
     return hooks.followsHostDeletion === true ? undefined : REPLACING
   }
 
-  readonly #create = async (place: SyncTarget): Promise<Outcome> => {
-    const { session, kind, object } = place
+  readonly #create = async (target: SyncTarget): Promise<Outcome> => {
+    const { session, kind, object } = target
     const { namespace = '' } = object.metadata
     const hooks = this.#options.hooksOf(kind)
     if (hooks.beforeTranslate !== undefined) await hooks.beforeTranslate(session)
-    const translation = this.#translate(place)
+    const translation = this.#translate(target)
     const { object: desired } = translation
     if (translation.absent === true) await tellLost(session, kind, object)
     if (desired === undefined) return findTranslationBlocker(session, kind, object, translation)
@@ -110,49 +111,52 @@ export class Down {
     else if (namespace !== '') await this.#namespaces.ensure(session, namespace)
     if (session.stopped) return undefined
     try {
-      await this.#insist(place, desired, async (body) => {
-        const made = await this.#host.create(this.#host.resource(kind), body as unknown as KubeObject)
-        const lost = dropped(body['spec'], made['spec'], 'spec')
+      await this.#insist(target, desired, async (body) => {
+        const created = await this.#host.create(this.#host.resource(kind), body as unknown as KubeObject)
+        const lost = dropped(body['spec'], created['spec'], 'spec')
         if (lost.length > 0) this.#complain(session, object, 'NotCarried', notKept(lost))
-        return made
+        return created
       })
       hooks.afterCreate?.(session, object)
       return 'created'
     } catch (error) {
       if (!isReason(error, 'AlreadyExists')) throw error
-      return this.#taken(place, desired, error)
+      return this.#taken(target, desired, error)
     }
   }
 
-  /** The place is taken: by our own write that the cache does not show yet, or by somebody else's object. */
-  async #taken(place: SyncTarget, desired: KubeObject, error: unknown): Promise<Outcome> {
-    const { session, kind, object } = place
+  /**
+   * Handles AlreadyExists: the name is taken by an earlier write that the cache does not show yet, or by a foreign
+   * object.
+   */
+  async #taken(target: SyncTarget, desired: KubeObject, error: unknown): Promise<Outcome> {
+    const { session, kind, object } = target
     const { name, namespace } = desired.metadata as { name: string; namespace: string }
-    const there = await this.#host.client.get(this.#host.resource(kind), name, { namespace })
-    const identity = identityOf(there)
+    const existing = await this.#host.client.get(this.#host.resource(kind), name, { namespace })
+    const identity = identityOf(existing)
     if (identity?.tenant === session.tenant.uid) {
       if (identity.uid === object.metadata.uid) return 'created'
-      // The twin of an object that had this name before is on its way out.
+      // The host object of an earlier tenant object with this name is still being deleted.
       throw new BlockedError(REPLACING, error)
     }
     const { namespace: of = '' } = object.metadata
     const other = hostName(kind, session.tenant, of, object.metadata.name!, 1)
     const usual = hostName(kind, session.tenant, of, object.metadata.name!, 0)
-    // The readable name is another's: there is one that nobody else makes.
-    if (name === usual && other !== usual && !REFERRED.has(kind)) return this.#create({ ...place, hostName: other })
-    const message = `${kind} ${namespace}/${name} on the host is not this object's; it is left alone`
+    // A foreign object has the readable name. Only the syncer generates the fallback name.
+    if (name === usual && other !== usual && !REFERRED.has(kind)) return this.#create({ ...target, hostName: other })
+    const message = `${kind} ${namespace}/${name} already exists on the host and does not belong to this object, so it is left unchanged; rename this object, or ask the host administrator to remove that one`
     throw new BlockedError({ reason: 'SyncError', message }, error)
   }
 
-  async #update(place: SyncTarget, host: KubeObject): Promise<Outcome> {
-    const { session, kind, object } = place
+  async #update(target: SyncTarget, host: KubeObject): Promise<Outcome> {
+    const { session, kind, object } = target
     const hooks = this.#options.hooksOf(kind)
     if (hooks.mustRemove?.(session, object, host) === true) {
       await this.#remove(kind, host)
       return undefined
     }
     hooks.beforeUpdate?.(session, object, host)
-    const translation = this.#translate(place, host)
+    const translation = this.#translate(target, host)
     const { object: desired } = translation
     if (translation.absent === true) await this.#remove(kind, host)
     if (desired === undefined) return findTranslationBlocker(session, kind, object, translation)
@@ -162,7 +166,7 @@ export class Down {
       return undefined
     }
     try {
-      await this.#write(place, descriptor, desired, host)
+      await this.#write(target, descriptor, desired, host)
       return undefined
     } catch (error) {
       // The host rejects the new access control, so the open version of the route must not stay published.
@@ -170,7 +174,7 @@ export class Down {
       if (isRejected && lacksRestriction(desired, host)) await this.#remove(kind, host)
       throw error
     } finally {
-      // Trouble with the spec is none of the status.
+      // The status is written even if the spec was rejected.
       const status = descriptor.statusChange?.(object, host)
       if (status !== undefined)
         await this.#host.patch(
@@ -183,33 +187,33 @@ export class Down {
     }
   }
 
-  /** One request for all that the tenant changed. */
-  async #write(place: SyncTarget, descriptor: Descriptor, own: KubeObject, host: KubeObject): Promise<void> {
-    const { session, kind, object } = place
+  /** Writes all of the tenant's changes in one patch, apart from subresources. */
+  async #write(target: SyncTarget, descriptor: Descriptor, own: KubeObject, host: KubeObject): Promise<void> {
+    const { session, kind, object } = target
     const hooks = this.#options.hooksOf(kind)
     const desired = hooks.isGenerated?.(object.metadata.name!) === true ? own : keepHostAdditions(kind, own, host)
     const touched = touchedSince(desired, host)
-    const trouble = await this.#writeSubresources(place, descriptor.subresources?.(desired, host, touched) ?? [], host)
+    const failure = await this.#writeSubresources(target, descriptor.subresources?.(desired, host, touched) ?? [], host)
     let change = descriptor.change(desired, host, touched)
     if (change !== undefined && isApplied(desired, host) && this.#insists(host, change.body)) {
-      this.#reportOverwritten(place, change.body, host)
+      this.#reportOverwritten(target, change.body, host)
       change = undefined
     }
     if (change !== undefined && hooks.beforePatch !== undefined)
-      if ((await hooks.beforePatch(place, host, change.body)) === 'defer') return
+      if ((await hooks.beforePatch(target, host, change.body)) === 'defer') return
     const missingOwner = hooks.findMissingOwner?.(session, object, host)
     const owner = missingOwner === undefined ? undefined : { ownerReferences: [await missingOwner] }
     const all = metadataChange(desired, host, change !== undefined || owner !== undefined)
-    // What was not written is not noted as such, and tried again.
-    const metadata = trouble === undefined ? all : withoutNotes(all, desired, host)
+    // After a failed subresource write, the last-applied hashes stay unchanged so that the write is retried.
+    const metadata = failure === undefined ? all : withoutNotes(all, desired, host)
     const body = { ...change?.body, metadata: { ...metadata, ...owner, uid: host.metadata.uid } }
-    const news = change !== undefined || metadata !== undefined || owner !== undefined
-    // Who makes it again what it was before the tenant changed it wants it so.
-    if (news && (isApplied(desired, host) || !this.#insists(host, [object.metadata.resourceVersion, body]))) {
+    const hasChanges = change !== undefined || metadata !== undefined || owner !== undefined
+    // If the same patch is needed twice, the host has reverted it on purpose, and it is not sent again.
+    if (hasChanges && (isApplied(desired, host) || !this.#insists(host, [object.metadata.resourceVersion, body]))) {
       try {
         // The patch and its record of what the syncer owns are valid only for the host object that they were computed from.
         const guarded = { ...body, metadata: { ...body.metadata, resourceVersion: host.metadata.resourceVersion } }
-        await this.#insist(place, guarded, (now) =>
+        await this.#insist(target, guarded, (now) =>
           this.#host.patch(this.#host.resource(kind), host, change?.type ?? 'merge', now),
         )
       } catch (error) {
@@ -217,45 +221,51 @@ export class Down {
         throw error
       }
     }
-    if (trouble !== undefined) throw trouble
+    if (failure !== undefined) throw failure
   }
 
-  /** Answers what went wrong: it keeps nothing else from the host. */
+  /** Returns an error instead of throwing it, so that the other changes are still written. */
   async #writeSubresources(
     { session, kind, object }: SyncTarget,
     changes: readonly SubresourceChange[],
     host: KubeObject,
   ): Promise<Error | undefined> {
-    let trouble: Error | undefined
+    let failure: Error | undefined
     for (const { name, body } of changes) {
       try {
         const { uid } = host.metadata
         await this.#host.patch(this.#host.resource(kind), host, 'strategic', { metadata: { uid }, ...body }, name)
       } catch (error) {
         if (isReason(error, 'NotFound') && UNSERVED.test((error as Error).message)) {
-          const why = `the host's version of Kubernetes does not let a ${kind} that is there have other ${FIELDS_OF[name]}`
+          const why = `the host's Kubernetes version cannot change the ${FIELDS_OF[name]} of an existing ${kind}`
           this.#complain(session, object, 'NotCarried', why)
-        } else trouble = error as Error
+        } else failure = error as Error
       }
     }
-    return trouble
+    return failure
   }
 
-  /** Writes an object or a patch. What the host refuses of it and it can do without is left out, which the tenant is told. */
+  /** Writes an object or a patch. If the host rejects an optional part, retries without it and records a warning. */
   async #insist(
-    place: SyncTarget,
+    target: SyncTarget,
     whole: object,
     write: (body: Record<string, unknown>) => Promise<KubeObject>,
   ): Promise<void> {
-    const { session, kind, object } = place
+    const { session, kind, object } = target
     for (let body = whole as Record<string, unknown>; ;) {
       try {
-        this.#reportOverwritten(place, body, await write(body))
+        this.#reportOverwritten(target, body, await write(body))
         return
       } catch (error) {
         const lesser = error instanceof StatusError ? session.kinds.of(kind).lesser?.(body, error) : undefined
         if (lesser === undefined) throw error
-        for (const why of lesser.left) this.#complain(session, object, 'SyncError', `not as asked on the host: ${why}`)
+        for (const why of lesser.left)
+          this.#complain(
+            session,
+            object,
+            'SyncError',
+            `the host rejected a part of the object, which is synced without it: ${why}`,
+          )
         body = lesser.body
       }
     }
@@ -269,7 +279,7 @@ export class Down {
     this.#complain(session, object, 'ChangedByHost', message)
   }
 
-  /** Whether somebody on the host wants it otherwise than the tenant, who did not change it: it was put right before. */
+  /** Whether the same patch was sent before, which means that the host keeps reverting it. Remembers the patch. */
   #insists(host: KubeObject, body: object): boolean {
     const text = hash('sha256', JSON.stringify(body), 'base64url')
     if (this.#mended.get(host.metadata.uid!) === text) return true
@@ -277,7 +287,7 @@ export class Down {
     return false
   }
 
-  /** A host object has gone. */
+  /** Drops the state of a deleted host object. */
   gone(host: KubeObject): void {
     this.#mended.delete(host.metadata.uid!)
   }
@@ -296,18 +306,18 @@ export class Down {
 }
 
 function notKept(fields: readonly string[]): string {
-  return `the host does not keep these fields, its version of Kubernetes may be too old for them: ${listed(fields)}`
+  return `the host dropped these fields, which its Kubernetes version may not support: ${listed(fields)}`
 }
 
-/** What a server says that does not know a subresource. */
+/** The error of an API server that does not serve a subresource. */
 const UNSERVED = /could not find the requested resource/
-/** What subresources change. */
+/** The field that each subresource changes. */
 const FIELDS_OF: Readonly<Record<string, string>> = {
   ephemeralcontainers: 'ephemeralContainers',
   resize: 'resources',
 }
 
-/** Says on an object that what the host had of it is gone, where that cannot be made again. */
+/** Reports in the tenant object's status that its host object is gone, for kinds that cannot be recreated. */
 async function tellLost(session: Session, kind: SyncedKind, object: KubeObject): Promise<void> {
   const status = session.kinds.of(kind).lost?.(object, session)
   if (status === undefined) return

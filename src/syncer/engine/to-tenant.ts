@@ -1,4 +1,4 @@
-/** The way up: brings what the host decided back to the tenant. */
+/** Syncs status, other host-owned fields and Events of one host object to its tenant object. */
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
@@ -24,7 +24,7 @@ export class Up {
     this.#complain = complain
   }
 
-  /** Returns whether the way down has to look at the object too. */
+  /** Returns `down` if the object also needs a sync to the host. */
   async sync(session: Session, kind: SyncedKind, namespace: string, name: string): Promise<'down' | undefined> {
     const object = session.get(kind, namespace, name)
     const host = this.#host.find(kind, session.tenant, namespace, name)
@@ -46,7 +46,7 @@ export class Up {
     if (upward.bind !== undefined && (await hooks.bind?.(session, object, host, upward.bind)) === false)
       return undefined
     try {
-      // The spec holds what the tenant decides, too: a list that was changed meanwhile is not written over.
+      // The patch carries a resourceVersion, so that it cannot overwrite a list that the tenant has changed meanwhile.
       if (upward.volume !== undefined) await showVolume(session, upward.volume)
       if (upward.patch !== undefined || upward.annotations !== undefined) {
         const { resourceVersion } = object.metadata
@@ -66,7 +66,7 @@ export class Up {
     return undefined
   }
 
-  /** A patch carries the tenant uid: an object that was made anew under the name is not touched. */
+  /** The patch carries the tenant object's uid, so that it cannot change a recreated object of the same name. */
   async #patch(
     session: Session,
     kind: SyncedKind,
@@ -86,7 +86,7 @@ export class Up {
       .catch(ignoreGone)
   }
 
-  /** Brings one host event to the tenant whose object it is about. */
+  /** Copies a host Event to the tenant that owns the involved object. */
   async syncEvent(session: Session, event: KubeObject, host: KubeObject, kind: SyncedKind): Promise<void> {
     const before = this.#hooksOf(kind).beforeEventCopy?.(session, event, host)
     if (before !== undefined) await before
@@ -107,7 +107,7 @@ export class Up {
 
 const isDeleting = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp !== undefined
 
-/** The object is gone; the cache will say so. */
+/** A deletion needs no handling here, because the informer reports it. */
 function ignoreGone(error: unknown): void {
   if (!isReason(error, 'NotFound')) throw error
 }

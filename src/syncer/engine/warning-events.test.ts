@@ -10,7 +10,7 @@ const pod = (name: string, uid: string): KubeObject => ({
   metadata: { name, namespace: 'n', uid },
 })
 
-test('it is an event in the namespace of the object, of this second', () => {
+test('buildWarningEvent puts the event in the namespace of the object, with a timestamp in seconds', () => {
   const event = complaint(pod('p', 'u'), 'NotSynced', 'no host paths', now)
   assert.deepEqual(event['involvedObject'], { apiVersion: 'v1', kind: 'Pod', name: 'p', namespace: 'n', uid: 'u' })
   assert.deepEqual(
@@ -20,7 +20,7 @@ test('it is an event in the namespace of the object, of this second', () => {
   assert.deepEqual([event['firstTimestamp'], event['lastTimestamp']], ['2026-01-02T03:04:05Z', '2026-01-02T03:04:05Z'])
 })
 
-test('the same said twice has one name; another object, reason or message has another', () => {
+test('buildWarningEvent derives the event name from the object, reason and message', () => {
   const name = (object: KubeObject, reason: Complaint, message: string, at = now): string =>
     complaint(object, reason, message, at).metadata.name!
   const first = name(pod('p', 'u'), 'NotSynced', 'm')
@@ -35,6 +35,6 @@ test('the same said twice has one name; another object, reason or message has an
   }
 })
 
-test('the name of an object with the longest name is not too long', () => {
+test('buildWarningEvent keeps the event name valid for the longest object name', () => {
   assert.ok(complaint(pod('p'.repeat(253), 'u'), 'NotSynced', 'm', now).metadata.name!.length <= 253)
 })

@@ -1,20 +1,20 @@
-/** What the syncer has to say about a tenant's own object. */
+/** The events that the syncer records on tenant objects. */
 import { createHash } from 'node:crypto'
 import type { KubeObject } from '../../machinery/object.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 import type { Session } from '../tenant/session.ts'
 
-/** Reasons of its events, with what they mean. docs/reference/conditions-and-events.md is made of it. */
+/** The event reasons and their meanings. docs/reference/conditions-and-events.md is generated from them. */
 export const COMPLAINTS = {
   ChangedByHost: 'of type Normal: admission or a controller of the host has replaced the values that the message names',
-  NotSynced: 'the object is not on the host; the message says what keeps it back, and what to do',
+  NotSynced: 'the object is not on the host; the message gives the cause and the fix',
   NotCarried: 'the object is on the host without the part that the message names',
   Outdated:
     'the pod or claim stays, but the host administrator has since tightened the rules or limits, or the pod has an old address of its API server or DNS server',
   QuotaExceeded: 'on the ResourceQuota and the VirtualCluster: the quota was lowered below what is in use',
   SyncDelayed:
     'the object, or its latest change, has waited for the host for more than 3 seconds; the message says for what',
-  SyncError: 'the host refuses it, or has something else in its place; it is tried again',
+  SyncError: 'the host rejects the object, or a foreign object has its name; the syncer retries',
 } as const
 
 export type Complaint = keyof typeof COMPLAINTS
@@ -47,7 +47,7 @@ export function complaint(
   return {
     apiVersion: 'v1',
     kind: 'Event',
-    // Of what has no namespace it is told in this one.
+    // Events about cluster-scoped objects go to the default namespace.
     metadata: { name: `${name!.slice(0, 200).replace(/[-.]+$/, '')}.${hash}`, namespace: namespace ?? 'default' },
     involvedObject: {
       apiVersion: object.apiVersion ?? 'v1',

@@ -1,8 +1,9 @@
 /**
- * Where the host's pods, machines and Services are, for the walls around tenants' networks.
+ * Determines the addresses of the host's pods, nodes and Services, for network isolation.
  *
- * Ranges are those that nodes are given for their pods, rounded up, so that a new node seldom changes a policy. Where a node
- * has none, or pods are elsewhere, as with network plug-ins that give addresses themselves, every private range may have pods.
+ * The pod ranges are the nodes' pod CIDRs, widened so that a new node seldom changes a policy. If no node has a pod
+ * CIDR, or a pod is outside them (some network plug-ins assign addresses themselves), every private range counts as a
+ * pod range.
  */
 import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -13,44 +14,44 @@ import { isReason } from '../../machinery/status.ts'
 import { podAddresses } from '../policy/endpoint-addresses.ts'
 
 export interface HostAddresses {
-  /** Ranges in which pods are, the tenant's own and those of others. */
+  /** The CIDRs that contain pods of any tenant or of the host. */
   readonly pods: readonly string[]
-  /** In these ranges the addresses of machines: what comes in by a node port or load balancer may have one. */
+  /** Node addresses within `pods`. Traffic from a node port or load balancer may have one as its source. */
   readonly nodes: readonly string[]
-  /** Addresses of machines and API servers, and the ranges of Services. */
+  /** The addresses of nodes and API servers, and the Service CIDRs. */
   readonly own: readonly string[]
 }
 
 export const PRIVATE = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'] as const
-/** Bits that the whole network of a cluster's pods has at most, by what is usual. */
+/** The prefix length to which the pod network is widened, which is the usual size of a cluster's. */
 const WIDTH = { IPv4: 16, IPv6: 56 } as const
-/** Nodes whose addresses one policy names: an object of the host has a largest size. */
+/** Limit on the nodes that one policy lists, because host objects have a maximum size. */
 const MOST_NODES = 1000
 
 const whole = (address: string): string => `${address}/${address.includes(':') ? 128 : 32}`
 
 export interface Found {
   readonly nodes: readonly KubeObject[]
-  /** Ranges of Services. */
+  /** The Service CIDRs. */
   readonly services: readonly string[]
   /** Addresses of API servers. */
   readonly servers: readonly string[]
-  /** Addresses of pods that are there. */
+  /** Addresses of existing pods. */
   readonly pods: readonly string[]
 }
 
-export function hostAddresses({ nodes, services, servers, pods: there }: Found): HostAddresses {
+export function hostAddresses({ nodes, services, servers, pods: podIPs }: Found): HostAddresses {
   const given = nodes.map(({ spec }) => (spec?.podCIDRs ?? [spec?.podCIDR ?? '']).filter(Boolean) as string[])
-  // A node that is new may have none yet.
+  // A new node may have no pod CIDR yet.
   const ranges = networks(given.flat())
-  const known = ranges.length > 0 && there.every((address) => ranges.some((range) => isInRange(address, range)))
+  const known = ranges.length > 0 && podIPs.every((address) => ranges.some((range) => isInRange(address, range)))
   const pods = known ? ranges : [...PRIVATE, ...ranges.filter((range) => !PRIVATE.some((one) => contains(one, range)))]
-  const machines = nodes
+  const nodeIPs = nodes
     .flatMap(({ status }) => (status?.addresses ?? []) as { type: string; address: string }[])
     .filter(({ type, address }) => type.endsWith('IP') && address !== '')
     .map(({ address }) => whole(address))
-  const taken = new Set(there)
-  const gates = nodes.slice(0, MOST_NODES).flatMap((node, i) => [
+  const taken = new Set(podIPs)
+  const gateways = nodes.slice(0, MOST_NODES).flatMap((node, i) => [
     ...listTunnelAddresses(node)
       .filter((address) => !taken.has(address))
       .map(whole),
@@ -63,10 +64,10 @@ export function hostAddresses({ nodes, services, servers, pods: there }: Found):
   ])
   return {
     pods,
-    nodes: [...new Set([...machines.slice(0, MOST_NODES).filter((one) => !taken.has(one.split('/')[0]!)), ...gates])]
+    nodes: [...new Set([...nodeIPs.slice(0, MOST_NODES).filter((one) => !taken.has(one.split('/')[0]!)), ...gateways])]
       .filter((one) => pods.some((range) => contains(range, one)))
       .sort(),
-    own: [...new Set([...machines, ...services, ...servers.map(whole)])].sort(),
+    own: [...new Set([...nodeIPs, ...services, ...servers.map(whole)])].sort(),
   }
 }
 
@@ -97,7 +98,7 @@ function listAddresses(block: string): string[] {
   return /\/(?:31|127)$/.test(block) ? [first, firstAddress(block)] : [first]
 }
 
-/** An odd address and the one before it. */
+/** Returns the block of an odd address and the address before it. */
 function pair(address: string): string {
   const end = address.includes(':') ? 127 : 31
   return spanning([`${address}/${end}`])
@@ -118,15 +119,15 @@ export interface HostAddressBookOptions {
   readonly nodes: Informer
   /** Pods of tenants on the host. */
   readonly pods: Informer
-  /** Ranges of the host's Services. */
+  /** The host's Service CIDRs. */
   ranges(): readonly string[]
-  /** Called when something has moved. */
+  /** Called when the addresses change. */
   onChange(): void
-  /** Logs a warning for the host's operator. */
+  /** Logs a warning for the host administrator. */
   warn(message: string): void
 }
 
-/** Those of one host, followed. */
+/** Keeps the {@link HostAddresses} of a host up to date. */
 export class HostAddressBook {
   readonly #options: HostAddressBookOptions
   #servers: readonly string[] = []
@@ -165,7 +166,7 @@ export class HostAddressBook {
 
   start(): void {
     const { nodes, pods } = this.#options
-    const said = (node: KubeObject) => [
+    const addressFields = (node: KubeObject) => [
       node['spec']?.podCIDRs,
       node['status']?.addresses,
       listTunnelAddresses(node),
@@ -173,7 +174,8 @@ export class HostAddressBook {
     ]
     this.#stops.push(
       nodes.onEvent((event) => {
-        if (event.type !== 'update' || !equalJson(said(event.old), said(event.object))) this.#refresh()
+        if (event.type !== 'update' || !equalJson(addressFields(event.old), addressFields(event.object)))
+          this.#refresh()
       }),
       // An opened address that a pod gets is closed at once; the next scan opens it again after the pod has gone.
       pods.onEvent((event) => {
@@ -187,11 +189,11 @@ export class HostAddressBook {
     for (const stop of this.#stops.splice(0)) stop()
   }
 
-  /** Looks where the host's API servers are. */
+  /** Rereads the addresses of the host's API servers. */
   async look(): Promise<void> {
     const where = { namespace: 'default', labelSelector: 'kubernetes.io/service-name=kubernetes' }
     const slices = await this.#options.client.list(resources.endpointslices, where).catch((error: unknown) => {
-      // With rights in some namespaces only nobody tells.
+      // A manager with permissions in only some namespaces cannot read them.
       if (isReason(error, 'Forbidden')) return { items: [] }
       throw error
     })

@@ -1,30 +1,30 @@
 /**
- * What the manager answers for a virtual cluster at addresses of the host: its API server and its names. Tenants know them by
- * cluster IPs and usual ports; behind them is this process at ports of its own, which policies of the host see.
+ * The host endpoints of each virtual cluster's API server and DNS server. Tenants use cluster IPs and the standard
+ * ports. The host's NetworkPolicies see the manager's addresses and ports behind them.
  */
 import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { annotations, DOMAIN } from '../identity.ts'
 
-/** On a Service of the manager's and its EndpointSlices: `api` or `dns`. */
+/** Label on a control plane Service and its EndpointSlices: `api` or `dns`. */
 export const ANSWERS = `${DOMAIN}/answers`
-/** On such an EndpointSlice: the cluster IPs of its Service, which gets them again if somebody deletes it. */
+/** Annotation on such an EndpointSlice: the cluster IPs of its Service, which are restored if the Service is deleted. */
 export const ADDRESSES = `${DOMAIN}/addresses`
 
-/** One port of an API server or name server. */
+/** One port of an API server or DNS server. */
 export interface Server {
   readonly answers: 'api' | 'dns'
   readonly protocol: 'TCP' | 'UDP'
   readonly portName: string
-  /** Where tenants' pods ask. */
+  /** The addresses that tenant pods connect to. */
   readonly clusterIPs: readonly string[]
-  /** Where that leads to. */
+  /** The endpoint addresses behind the cluster IPs. */
   readonly addresses: readonly string[]
   readonly port: number
 }
 
-/** Whose they are: namespace and name of the VirtualCluster. */
+/** The namespace and name of a VirtualCluster. */
 export interface Owner {
   readonly namespace: string
   readonly name: string
@@ -49,7 +49,8 @@ export class Servers {
     const out: Server[] = []
     for (const slice of this.#slices.byIndex(BY_OWNER, `${namespace}/${name}`) as Slice[]) {
       const { labels, annotations: notes } = slice.metadata
-      // Tenants' objects can be in the same namespace, but have no such label.
+      // Only slices in the VirtualCluster's namespace count. Tenant objects may be there too, but never have the
+      // label.
       if (slice.metadata.namespace !== namespace) continue
       const addresses = (slice.endpoints ?? []).flatMap((endpoint) => endpoint.addresses)
       for (const { name: portName, protocol, port } of slice.ports ?? [])
@@ -65,7 +66,7 @@ export class Servers {
     return out
   }
 
-  /** Calls back when those of a virtual cluster are elsewhere. Returns the way to stop. */
+  /** Calls `handler` when the endpoints of a virtual cluster change. Returns a function that unsubscribes. */
   onChange(handler: (owner: string) => void): () => void {
     return this.#slices.onEvent(({ object }) => {
       const owner = object.metadata.annotations?.[annotations.cluster]

@@ -1,6 +1,6 @@
 /**
- * Whether somebody else has something in a host namespace: quota, policies, role bindings, a volume, labels of its own. What
- * is put into every namespace does not count, because it comes back with the namespace.
+ * Detects whether a host namespace holds foreign objects (a quota, policies, role bindings, a claim) or has foreign
+ * labels. Objects that the host puts into every namespace do not count, because they return with the namespace.
  */
 import { ruleAllows, type PolicyRule } from '../../apiserver/authz/rule.ts'
 import type { Client, Resource } from '../../client/contract.ts'
@@ -10,15 +10,15 @@ import { isReason, StatusError } from '../../machinery/status.ts'
 import { DOMAIN, labels, MANAGER } from '../identity.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
-/** Milliseconds for which the host's list of resources is good. */
+/** How long the host's API discovery is cached. */
 const FRESH = 60_000
-/** Measures of what is there: nothing of its own. */
+/** This API group only reports on other objects. */
 const MEASURES = 'metrics.k8s.io'
-/** A namespace that has what the host puts into each. */
+/** The namespace that shows which objects the host puts into every namespace. */
 const USUAL = 'default'
-/** Records about objects, which nobody put there. */
+/** Resources that controllers derive from other objects. */
 const RECORDS = new Set(['events', 'endpoints', 'endpointslices', 'leases', 'controllerrevisions'])
-/** What the manager has the right to see. Of the rest it looks at what its account was given besides. */
+/** Resources that the manager's own role may list. Others are listed only if its account has extra permissions. */
 const SEEN = new Set([
   'pods', 'services', 'configmaps', 'secrets', 'serviceaccounts', 'persistentvolumeclaims', 'resourcequotas', 'limitranges',
   'networkpolicies', 'rolebindings', 'poddisruptionbudgets',
@@ -30,9 +30,9 @@ const REVIEWS: Resource = {
   kind: 'SelfSubjectRulesReview',
   namespaced: false,
 }
-/** Rules are the manager's own already. */
+/** The reviewed rules already apply to the manager, so the user does not matter. */
 const NOBODY = { name: '', groups: [] }
-/** Secrets that the host makes for each service account. */
+/** Types of the Secrets that the host generates for each ServiceAccount. */
 const OF_ACCOUNTS = new Set(['kubernetes.io/service-account-token', 'kubernetes.io/dockercfg'])
 
 interface ApiResource {
@@ -53,8 +53,8 @@ export class Inhabitants {
   }
 
   /**
-   * What cannot be seen now may be there: then the answer is yes. The host ends no namespace while one of its APIs does not
-   * answer, whatever that is for.
+   * Returns true also when the namespace cannot be inspected, because it may hold foreign objects. The host could not
+   * finish deleting it anyway while any of its APIs is unavailable.
    */
   async any(namespace: KubeObject): Promise<boolean> {
     try {
@@ -73,13 +73,13 @@ export class Inhabitants {
     }
   }
 
-  /** What the manager may do there: to try would leave a refusal for each kind in the host's audit log. */
+  /** Returns the manager's permissions in a namespace. Trying each kind would fill the host's audit log with denials. */
   async #rules(namespace: string): Promise<readonly PolicyRule[]> {
     const { status } = await this.#host.create(REVIEWS, { metadata: {}, spec: { namespace } })
     return (status as { resourceRules?: readonly PolicyRule[] }).resourceRules ?? []
   }
 
-  /** Whether somebody has put labels or annotations on a namespace that not every one has. */
+  /** Whether a namespace has labels or annotations that not every namespace has. */
   async #isMarked({ metadata }: KubeObject): Promise<boolean> {
     const usual = await this.#host.get(known.namespaces, USUAL)
     return (['labels', 'annotations'] as const).some((section) =>
@@ -94,13 +94,13 @@ export class Inhabitants {
     try {
       ;({ items } = await this.#host.list(resource, { namespace, limit: 100 }))
     } catch (error) {
-      // It was taken away since, or cannot be listed by namespace.
+      // The resource was removed after discovery, or cannot be listed by namespace.
       if (isReason(error, 'NotFound') || isReason(error, 'MethodNotAllowed')) return false
       throw error
     }
     for (const item of items) {
       if (item.metadata.labels?.[labels.managedBy] === MANAGER || OF_ACCOUNTS.has(item['type'] as string)) continue
-      // It goes and comes with its owner.
+      // An owned object is deleted and recreated with its owner.
       if ((item.metadata.ownerReferences ?? []).length > 0) continue
       const query = { namespace: USUAL, fieldSelector: `metadata.name=${item.metadata.name!}` }
       if ((await this.#host.list(resource, query)).items.length === 0) return true

@@ -1,4 +1,4 @@
-/** The host side of the syncer: caches of what is ours, and writes with preconditions. */
+/** The syncer's access to the host: caches of the managed objects, and rate-limited writes with preconditions. */
 import type { Clock } from '../../client/clock.ts'
 import type { CachedState, Client, DeleteQuery, Informer, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -32,13 +32,13 @@ import type { HostRules } from '../policy/host-rules.ts'
 import { HostStorage, isStorageKind } from '../resources/storage/host-storage.ts'
 
 const BY_CLUSTER = 'cluster'
-/** Pods of the first form by what they refer to: `ConfigMap/namespace/name`. */
+/** Index of legacy pods by the objects that they refer to: `ConfigMap/namespace/name`. */
 const BY_REFERENCE = 'reference'
-/** Pods of earlier releases that lack labels which selectors now use, by host namespace and by tenant. */
+/** Index of legacy pods that lack labels which selectors now use, by host namespace and by tenant. */
 const UNLABELLED = 'unlabelled'
 const BY_ADDRESS = 'address'
 
-/** Services that have not their own name here, by tenant and its namespace. */
+/** Index of the Services that are renamed on the host, by tenant and tenant namespace. */
 const RENAMED = 'renamed'
 
 /** Kinds that pods and claims refer to by name. */
@@ -54,7 +54,7 @@ export interface HostOptions {
   readonly limiter: Limiter
   readonly clock: Pick<Clock, 'now' | 'steady'>
   readonly rules: HostRules
-  /** The id of the only virtual cluster that matters. @default all do */
+  /** Restricts the caches to the virtual cluster with this state id. @default all clusters */
   readonly cluster?: string
 }
 
@@ -65,15 +65,15 @@ export class Host {
   readonly nodes: Informer
   readonly storage: HostStorage
   readonly #limiter: Limiter
-  /** Clusters for which something was made here, until they are purged. */
+  /** Clusters for which this process has created objects, until they are purged. */
   readonly #wrote = new Set<string>()
-  /** Creations under way, by cluster. */
+  /** Creations in flight, by cluster. */
   readonly #creating = new Map<string, Set<Promise<unknown>>>()
-  /** Of kinds that a host may not have, or not for us. */
+  /** Informers of the kinds that the host may not serve, or may forbid. */
   readonly #optional = new Map<SyncedKind, OptionalInformer>()
-  /** Until a node changes. */
+  /** Cached until a node changes. */
   #taints: readonly string[] | undefined
-  /** Until a node has others. */
+  /** Cached until a node's extended resources change. */
   #resources: ReadonlySet<string> | undefined
 
   constructor({ client, limiter, clock, rules, cluster }: HostOptions) {
@@ -81,25 +81,25 @@ export class Host {
     this.client = client
     this.kinds = kinds
     this.#limiter = limiter
-    const whose = (selector: string) => (cluster === undefined ? selector : `${selector},${labels.cluster}=${cluster}`)
-    const ours = (resource: Resource, unmanaged = false) => {
-      const informer = client.informer(resource, { labelSelector: whose(MANAGED_SELECTOR), unmanaged })
+    const scoped = (selector: string) => (cluster === undefined ? selector : `${selector},${labels.cluster}=${cluster}`)
+    const managed = (resource: Resource, unmanaged = false) => {
+      const informer = client.informer(resource, { labelSelector: scoped(MANAGED_SELECTOR), unmanaged })
       informer.addIndex(BY_CLUSTER, (object) => [object.metadata.labels?.[labels.cluster] ?? ''])
       return informer
     }
     const optional = (kind: SyncedKind): Informer => {
       if (!mayGo(kind, rules)) return NOTHING
       const { resource, versions } = kinds.of(kind)
-      const informer = new OptionalInformer(client, resource, whose(selectorOf(resource)), versions)
+      const informer = new OptionalInformer(client, resource, scoped(selectorOf(resource)), versions)
       informer.addIndex(BY_CLUSTER, (object) => [object.metadata.labels?.[labels.cluster] ?? ''])
       this.#optional.set(kind, informer)
       return informer
     }
     this.informers = {
-      Pod: ours(resources.pods, true),
-      Service: ours(resources.services),
-      ConfigMap: ours(resources.configmaps),
-      Secret: ours(resources.secrets),
+      Pod: managed(resources.pods, true),
+      Service: managed(resources.services),
+      ConfigMap: managed(resources.configmaps),
+      Secret: managed(resources.secrets),
       PodDisruptionBudget: optional('PodDisruptionBudget'),
       PersistentVolumeClaim: optional('PersistentVolumeClaim'),
       EndpointSlice: optional('EndpointSlice'),
@@ -109,8 +109,8 @@ export class Host {
       ResourceClaim: optional('ResourceClaim'),
       ...(Object.fromEntries(GATEWAY_KINDS.map((kind) => [kind, optional(kind)])) as Record<(typeof GATEWAY_KINDS)[number], Informer>), // prettier-ignore
       ...Object.fromEntries(kinds.custom.map((kind) => [kind, optional(kind)])),
-      Namespace: ours(resources.namespaces),
-      ServiceAccount: ours(resources.serviceaccounts),
+      Namespace: managed(resources.namespaces),
+      ServiceAccount: managed(resources.serviceaccounts),
     }
     this.storage = new HostStorage(this.informers)
     this.informers.EndpointSlice.addIndex(BY_ADDRESS, (slice) => endpointSlices.addresses!(slice))
@@ -153,32 +153,32 @@ export class Host {
     await Promise.all([...Object.values(this.informers), this.nodes].map((i) => i.ready()))
   }
 
-  /** Looks again which kinds the host has for us. */
+  /** Checks again which optional kinds the host serves and permits. */
   async look(): Promise<void> {
     for (const informer of this.#optional.values()) await informer.look()
   }
 
-  /** In the version that the host serves. */
+  /** Returns the resource of a kind, in the version that the host serves. */
   resource(kind: SyncedKind): Resource {
     return this.#optional.get(kind)?.resource ?? this.kinds.of(kind).resource
   }
 
-  /** Why the host takes no object of a kind; undefined: it does. */
+  /** Returns why a kind is unavailable on the host, or undefined if it is available. */
   missing(kind: SyncedKind): string | undefined {
     return this.#optional.get(kind)?.missing
   }
 
-  /** Whether what is not in the cache of a kind is not on the host either. */
+  /** Whether the cache of a kind is authoritative: an object that it lacks is not on the host. */
   knows(kind: SyncedKind): boolean {
     return this.missing(kind) === undefined && this.informers[kind].synced
   }
 
-  /** Endpoints that tenants have at an address. */
+  /** Returns the managed EndpointSlices that list an address. */
   endpointsAt(address: string): KubeObject[] {
     return this.informers.EndpointSlice.byIndex(BY_ADDRESS, address)
   }
 
-  /** The host object of a tenant object: in one of its places, with its identity. */
+  /** Finds the host object of a tenant object under either of its possible names, and checks its identity. */
   find(kind: SyncedKind, tenant: Tenant, namespace: string, name: string): KubeObject | undefined {
     if (isStorageKind(kind)) return this.storage.find(kind, tenant, namespace, name)
     for (const rank of [0, 1] as const) {
@@ -188,7 +188,7 @@ export class Host {
     return undefined
   }
 
-  /** The host object of this name if it is the tenant object's. A copy elsewhere that claims to be it is not. */
+  /** Returns the host object named `hostName` if it belongs to the tenant object. Copies under other names never match. */
   at(kind: SyncedKind, tenant: Tenant, namespace: string, name: string, hostName: string): KubeObject | undefined {
     const object = this.informers[kind].get(tenant.placement.namespace(namespace), hostName)
     const identity = object && identityOf(object)
@@ -197,8 +197,8 @@ export class Host {
   }
 
   /**
-   * The host names under which a tenant object is wanted, if it is wanted at all. Pods of the first form refer to the
-   * readable one, as long as they live.
+   * Returns the host names that a wanted tenant object must have. Legacy pods refer to the readable name of a
+   * ConfigMap or Secret, so that copy is kept while they exist.
    */
   places(kind: SyncedKind, tenant: Tenant, namespace: string, name: string, uid = ''): readonly string[] {
     if (isStorageKind(kind)) return [this.storage.chooseName(kind, tenant, namespace, name, uid)]
@@ -208,34 +208,34 @@ export class Host {
     return this.isReferred(kind, tenant.placement.namespace(namespace), second) ? [first, second] : [first]
   }
 
-  /** Whether a pod of the first form refers to a host object. */
+  /** Whether a legacy pod refers to a host object. */
   isReferred(kind: SyncedKind, namespace: string, name: string): boolean {
     return this.informers.Pod.byIndex(BY_REFERENCE, `${kind}/${namespace}/${name}`).length > 0
   }
 
-  /** Pods of earlier releases that lack labels which selectors now use. @param scope a host namespace or a tenant's uid */
+  /** Returns the legacy pods that lack labels which selectors now use. @param scope a host namespace or a tenant's uid */
   unlabelled(scope: string): KubeObject[] {
     return this.informers.Pod.byIndex(UNLABELLED, scope)
   }
 
-  /** Services of a tenant's namespace that do not have their own name here. */
+  /** Returns the Services of a tenant namespace that are renamed on the host. */
   renamedServices(tenant: string, namespace: string): LinkedService[] {
     return this.informers.Service.byIndex(RENAMED, `${tenant}/${namespace}`)
       .map((service) => ({ name: identityOf(service)!.name, spec: service['spec'] as KubeObject['spec'] }))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  /** Everything of a tenant, of one kind. */
+  /** Returns a tenant's host objects of one kind. */
   ofTenant(kind: SyncedKind | 'Namespace' | 'ServiceAccount', tenant: string): KubeObject[] {
     return this.informers[kind].byIndex(BY_CLUSTER, tenant)
   }
 
-  /** The same, for who may not have to look inside. */
+  /** Returns the same objects as revisions, which are decoded only when read. */
   statesOfTenant(kind: SyncedKind, tenant: string): CachedState[] {
     return statesOf(this.informers[kind], BY_CLUSTER, tenant)
   }
 
-  /** Whether nothing of ours is left in a host namespace. */
+  /** Whether a host namespace holds no synced object. */
   empty(namespace: string): boolean {
     return this.kinds.all.every((kind) => this.informers[kind].list(namespace).length === 0)
   }
@@ -243,31 +243,31 @@ export class Host {
   async create(resource: Resource, object: KubeObject): Promise<KubeObject> {
     const cluster = object.metadata.labels![labels.cluster]!
     this.#wrote.add(cluster)
-    const under = this.#limited(`create ${resource.resource}`, () =>
+    const creation = this.#limited(`create ${resource.resource}`, () =>
       this.client.create(resource, object, { ...where(object), unmanaged: resource === resources.pods }),
     )
     let all = this.#creating.get(cluster)
     if (all === undefined) this.#creating.set(cluster, (all = new Set()))
-    all.add(under)
+    all.add(creation)
     try {
-      return await under
+      return await creation
     } finally {
-      all.delete(under)
+      all.delete(creation)
       if (all.size === 0) this.#creating.delete(cluster)
     }
   }
 
-  /** Whether this process made something for a cluster. */
+  /** Whether this process has created an object for a cluster. */
   wrote(cluster: string): boolean {
     return this.#wrote.has(cluster)
   }
 
-  /** A cluster is gone. */
+  /** Drops the state of a purged cluster. */
   forget(cluster: string): void {
     this.#wrote.delete(cluster)
   }
 
-  /** Resolves when no creation for a cluster is under way. */
+  /** Resolves when no creation for a cluster is in flight. */
   async settled(cluster: string): Promise<void> {
     for (let all = this.#creating.get(cluster); all !== undefined; all = this.#creating.get(cluster))
       await Promise.allSettled(all)
@@ -286,22 +286,22 @@ export class Host {
     )
   }
 
-  /** What the host's API itself has of a cluster, of one kind; caches may be behind. */
+  /** Lists a cluster's objects of one resource from the host's API server, bypassing the caches. */
   async left(resource: Resource, cluster: string): Promise<KubeObject[]> {
     const selector = `${selectorOf(resource)},${labels.cluster}=${cluster}`
     try {
       return (await this.client.list(resource, { labelSelector: selector })).items
     } catch (error) {
-      // Every host has the core kinds for us; where it lacks another, nobody has to wait for what is left of it.
+      // Core kinds are always available. An optional kind that is not served or is forbidden has nothing to wait for.
       if (resource.group !== '' && (isReason(error, 'NotFound') || isReason(error, 'Forbidden'))) return []
       throw error
     }
   }
 
   /**
-   * Deletes exactly this object: another of the same name is left alone. Gone already is fine.
+   * Deletes the object with this uid, never a recreated one. Succeeds if the object is already gone.
    *
-   * @param query `unchanged`: only if it is as it was read; a conflict is an error then
+   * @param query with `unchanged`, the resourceVersion must match too, and a conflict is thrown
    */
   async delete(
     resource: Resource,
@@ -322,23 +322,23 @@ export class Host {
     }
   }
 
-  /** `kind`: writes that take alike. */
+  /** @param kind a group of writes with similar latency */
   async #limited<T>(kind: string, call: () => Promise<T>): Promise<T> {
     await this.#limiter.acquire()
     const start = performance.now()
-    let trouble = false
+    let overloaded = false
     try {
       return await call()
     } catch (error) {
-      trouble = !(error instanceof StatusError) || error.code === 429 || error.code >= 500
+      overloaded = !(error instanceof StatusError) || error.code === 429 || error.code >= 500
       throw error
     } finally {
-      this.#limiter.release(performance.now() - start, trouble, kind)
+      this.#limiter.release(performance.now() - start, overloaded, kind)
     }
   }
 }
 
-/** Selects what the syncer made of a resource. */
+/** Returns the label selector for the syncer's own objects of a resource. */
 function selectorOf(resource: Resource): string {
   const own = KINDS.map((kind): Descriptor => descriptors[kind]).find(
     (one) => one.resource.resource === resource.resource && one.resource.group === resource.group,
@@ -346,7 +346,7 @@ function selectorOf(resource: Resource): string {
   return own === undefined ? MANAGED_SELECTOR : `${MANAGED_SELECTOR},${own}`
 }
 
-/** The name that an object usually has on the host (0), or the other one that it may have (1). */
+/** Returns an object's usual host name (rank 0) or its fallback name (rank 1). */
 export function hostName(
   kind: SyncedKind,
   { placement }: Tenant,
@@ -354,7 +354,7 @@ export function hostName(
   name: string,
   rank: 0 | 1,
 ): string {
-  // Names that no tenant's object has are none on a host either.
+  // Isolation policies have names that are invalid for tenant objects, and therefore on the host too.
   if (kind === 'NetworkPolicy' && isWallPolicy(name))
     return placement.made(namespace, `${name.replace(':', '-')}${rank === 0 ? '' : '-again'}`)
   const sealed = SEALED.has(kind) === (rank === 0)
@@ -362,7 +362,7 @@ export function hostName(
   return placement.sealed(namespace, name, kind === 'Service' ? 63 : undefined)
 }
 
-/** What a host pod of the first form refers to, in its namespace. */
+/** Returns the ConfigMaps and Secrets that a legacy host pod refers to, as `Kind/namespace/name`. */
 export function formerReferences(pod: KubeObject): string[] {
   const { configMaps, secrets } = referencesOf(pod)
   const namespace = pod.metadata.namespace!

@@ -1,4 +1,4 @@
-/** How far a namespace of the host is that was deleted. */
+/** Reads the progress of a terminating host namespace from its conditions. */
 import type { KubeObject } from '../../machinery/object.ts'
 
 function holds({ metadata, status }: KubeObject, condition: string): boolean | undefined {
@@ -7,12 +7,12 @@ function holds({ metadata, status }: KubeObject, condition: string): boolean | u
   return found && found['status'] === 'True'
 }
 
-/** Whether something on the host keeps it from its end, and may for long. */
+/** Whether finalizers or an unavailable API block the termination, possibly for a long time. */
 export function isHeldUp(namespace: KubeObject): boolean {
   return ['DeletionDiscoveryFailure', 'FinalizersRemaining'].some((one) => holds(namespace, `Namespace${one}`) === true)
 }
 
-/** Whether nothing is in it any more: it is there only because an API of the host does not answer. */
+/** Whether the namespace is empty, and remains only because an API of the host is unavailable. */
 export function isHollow(namespace: KubeObject): boolean {
   return (
     holds(namespace, 'NamespaceDeletionDiscoveryFailure') === true &&

@@ -1,12 +1,12 @@
 /**
- * The host namespaces of tenants, and what each needs before a pod can be there.
+ * Creates and deletes the host namespaces of tenants, and the ServiceAccount that pods need in each.
  *
- * A host namespace is made when something of a tenant's namespace first goes to the host, and lives as long as that: what
- * the host's operator put into it stays in force whatever the tenant deletes and makes again. When the tenant's namespace
- * is gone, it goes, unless something of others is in it; then it waits for a tenant's namespace of that name, or for the
- * end of the virtual cluster.
+ * A host namespace is created when the first object of a tenant namespace is synced. It is deleted once the tenant
+ * namespace is gone, unless it holds foreign objects. In that case it stays until the virtual cluster is deleted, and
+ * a tenant namespace of the same name reuses it. A tenant therefore cannot shed a quota or policy of the host
+ * administrator by recreating its namespace.
  *
- * What the host puts into every namespace does not count as others'. So nobody sheds a quota by deleting.
+ * Objects that the host puts into every namespace do not count as foreign, because they return with the namespace.
  */
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
@@ -17,20 +17,20 @@ import { annotations, labels, MANAGER } from '../identity.ts'
 import { Inhabitants } from './foreign-objects.ts'
 import type { Session } from '../tenant/session.ts'
 
-/** Milliseconds after which a host namespace that had something of others in it is looked at again. */
+/** A host namespace that held foreign objects is not inspected again for this long. */
 const LOOK_AGAIN = 60 * 60_000
 
 export class Namespaces {
   readonly #host: Host
   readonly #steady: () => number
   readonly #inhabitants: Inhabitants
-  /** What is being made: everybody who needs it waits for the same call. */
+  /** Creations in flight. Concurrent callers share one request. */
   readonly #making = new Map<string, Promise<KubeObject>>()
-  /** Namespaces of virtual clusters with placement `single`, which are not the syncer's. */
+  /** The namespaces of virtual clusters with placement `single`, which the syncer does not own. */
   readonly #shared = new WeakMap<Session, Promise<KubeObject>>()
-  /** Until when a host namespace is left alone, by its uid. */
+  /** The earliest time of the next inspection, by the host namespace's uid. */
   readonly #kept = new Map<string, number>()
-  /** Tenants for whom a host namespace is being looked through: one at a time. */
+  /** Tenants with an inspection in progress. Each tenant gets one at a time. */
   readonly #looking = new Set<string>()
 
   constructor(host: Host, steady: () => number) {
@@ -39,7 +39,7 @@ export class Namespaces {
     this.#inhabitants = new Inhabitants(host.client, steady)
   }
 
-  /** The host namespace of a tenant's namespace, made if it is not there. */
+  /** Returns the host namespace of a tenant namespace, and creates it if necessary. */
   async ensure(session: Session, namespace: string): Promise<KubeObject> {
     const { placement } = session.tenant
     const name = placement.namespace(namespace)
@@ -61,37 +61,37 @@ export class Namespaces {
   }
 
   /**
-   * What a pod needs in its host namespace: an account to run as. Answers the pod's owner there. Drains and autoscalers
-   * take pods without one for lost when they are evicted; the namespace is the one owner that nobody deletes by accident
-   * while its pods should stay.
+   * Ensures the host namespace and ServiceAccount of a pod, and returns the pod's owner reference. Drains and
+   * autoscalers treat a pod without an owner as lost on eviction. The namespace is the only owner that is never
+   * deleted by accident while its pods should stay.
    */
   async ensureForPod(session: Session, namespace: string): Promise<OwnerReference> {
     const { metadata } = await this.ensure(session, namespace)
     const { placement } = session.tenant
     if (session.rules.serviceAccount === undefined) {
-      const there = this.#host.informers.ServiceAccount.get(metadata.name!, placement.account)
-      if (there === undefined || there.metadata.deletionTimestamp !== undefined)
+      const existing = this.#host.informers.ServiceAccount.get(metadata.name!, placement.account)
+      if (existing === undefined || existing.metadata.deletionTimestamp !== undefined)
         await this.#once(`ServiceAccount/${metadata.name!}`, () => this.#makeAccount(session, metadata.name!))
     }
     return { apiVersion: 'v1', kind: 'Namespace', name: metadata.name!, uid: metadata.uid!, controller: true }
   }
 
-  /** Why there can be no host namespace now for a tenant's; undefined: there can, or soon. */
+  /** Returns why the host namespace cannot be created for now, or undefined if it exists or soon can. */
   obstacle({ tenant }: Session, namespace: string): string | undefined {
     if (tenant.placement.mode === 'single') return undefined
-    const there = this.#host.informers.Namespace.get('', tenant.placement.namespace(namespace))
-    return there !== undefined && isHeldUp(there)
-      ? 'the host has not finished removing the namespace of before, because one of its APIs does not answer or something in it is not gone yet; this waits for that'
+    const existing = this.#host.informers.Namespace.get('', tenant.placement.namespace(namespace))
+    return existing !== undefined && isHeldUp(existing)
+      ? 'the host has not finished removing an earlier namespace of this name, because one of its APIs is unavailable or finalizers remain; the object is synced once that namespace is gone'
       : undefined
   }
 
   async #once(key: string, make: () => Promise<KubeObject>): Promise<KubeObject> {
-    let making = this.#making.get(key)
-    if (making === undefined) {
-      making = make().finally(() => this.#making.delete(key))
-      this.#making.set(key, making)
+    let creation = this.#making.get(key)
+    if (creation === undefined) {
+      creation = make().finally(() => this.#making.delete(key))
+      this.#making.set(key, creation)
     }
-    return making
+    return creation
   }
 
   async #make({ tenant }: Session, namespace: string, name: string): Promise<KubeObject> {
@@ -112,10 +112,13 @@ export class Namespaces {
       return await this.#host.create(resources.namespaces, object)
     } catch (error) {
       if (!isReason(error, 'AlreadyExists')) throw error
-      const there = await this.#host.client.get(resources.namespaces, name)
-      if (there.metadata.labels?.[labels.cluster] !== tenant.uid || there.metadata.deletionTimestamp !== undefined)
+      const existing = await this.#host.client.get(resources.namespaces, name)
+      if (
+        existing.metadata.labels?.[labels.cluster] !== tenant.uid ||
+        existing.metadata.deletionTimestamp !== undefined
+      )
         throw error
-      return there
+      return existing
     }
   }
 
@@ -140,8 +143,8 @@ export class Namespaces {
   }
 
   /**
-   * Takes the host namespace away when the tenant's is gone and nothing is in it. Answers after how many milliseconds
-   * somebody should ask again.
+   * Deletes the host namespace if the tenant namespace is gone and nothing is left in it. Returns the milliseconds
+   * after which to call again, if that is needed.
    */
   async tidy(session: Session, namespace: string): Promise<number | undefined> {
     const { placement, uid } = session.tenant
@@ -165,7 +168,7 @@ export class Namespaces {
     }
   }
 
-  /** A host object has gone. */
+  /** Drops the state of a deleted host object. */
   gone(object: KubeObject): void {
     this.#kept.delete(object.metadata.uid!)
   }

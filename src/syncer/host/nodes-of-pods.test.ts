@@ -4,7 +4,7 @@ import { eventually } from '../../../test/support/eventually.ts'
 import { createCluster, resources } from '../../index.ts'
 import { NodesOfPods } from './nodes-of-pods.ts'
 
-test('a node has its address as long as one of its pods knows it', async () => {
+test('NodesOfPods keeps the address of a node while one of its pods reports it', async () => {
   await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
   const at = { namespace: 'default' }
   const { client } = cluster

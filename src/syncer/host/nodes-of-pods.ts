@@ -1,4 +1,4 @@
-/** The host's nodes as far as pods tell of them, for a syncer that may not see nodes. */
+/** Derives the host's nodes from pods, for a syncer without permission to read nodes. */
 import type { Clock } from '../../client/clock.ts'
 import { Cache } from '../../client/informer/cache.ts'
 import type { Informer, InformerEvent } from '../../client/contract.ts'
@@ -8,14 +8,14 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 const BY_NODE = 'node-of-pod'
-/** Milliseconds for which a node is known after its last pod: another one may come. */
+/** How long a node is kept after its last pod, because another pod may follow. */
 const LINGER = 60_000
 
 export class NodesOfPods implements Informer {
   readonly #pods: Informer
   readonly #clock: Pick<Clock, 'now' | 'steady'>
   readonly #cache = new Cache<KubeObject>(warn)
-  /** Since when nodes have no pod, the longest first. */
+  /** The time since which each node has had no pod, the oldest first. */
   readonly #idle = new Map<string, number>()
 
   constructor(pods: Informer, clock: Pick<Clock, 'now' | 'steady'>) {
@@ -30,7 +30,7 @@ export class NodesOfPods implements Informer {
 
   #look(name: string): void {
     const pods = this.#pods.byIndex(BY_NODE, name)
-    // One that has come a moment ago does not know where it is.
+    // A pod that was just scheduled has no host IP yet.
     const pod = pods.find((one) => addressesOf(one).length > 0) ?? pods[0]
     const known = this.#cache.get('', name)
     if (pod === undefined) {
@@ -85,19 +85,19 @@ function nodeOf(pod: KubeObject): [string] | undefined {
   return name === undefined || name === '' ? undefined : [name]
 }
 
-/** Of its node. */
+/** Returns the addresses of a pod's node. */
 function addressesOf({ status }: KubeObject): readonly { readonly ip: string }[] {
   return status?.hostIPs ?? (status?.hostIP === undefined ? [] : [{ ip: status.hostIP }])
 }
 
-/** Says nothing that is not known: no capacity, no version, no labels but those that every node has. */
+/** Builds a Node from known facts only: it has no capacity or version, and only the labels that every node has. */
 function nodeFrom(name: string, pod: KubeObject, since: string): KubeObject {
   const ready = {
     type: 'Ready',
     status: 'True',
     lastTransitionTime: since,
     reason: 'PodsRunThere',
-    message: 'nothing is known of this node but what its pods tell',
+    message: 'this node is derived from its pods, because the manager has no permission to read host nodes',
   }
   return {
     apiVersion: 'v1',

@@ -22,12 +22,12 @@ const definition: KubeObject = {
 }
 const at = { namespace: 'default' }
 
-suite('kinds that a host may not have', () => {
+suite('OptionalInformer', () => {
   let host: HostCluster
   before(async () => void (host = await createCluster({ nodes: 0 })))
   after(() => host[Symbol.asyncDispose]())
 
-  test('empty until the host serves it, and when it does no longer', async () => {
+  test('is empty while the host does not serve the resource', async () => {
     const informer = new OptionalInformer(host.client, gadgets, 'ours=yes')
     const seen: string[] = []
     informer.addIndex('name', ({ metadata }) => [metadata.name!])
@@ -50,7 +50,7 @@ suite('kinds that a host may not have', () => {
     assert.deepEqual(seen, ['add a', 'delete a'])
   })
 
-  test('a host that cannot say whether it has it is asked again', async () => {
+  test('retries when the availability check fails', async () => {
     await using gateway = new Gateway(host.kubeconfig)
     await gateway.start()
     let asked = 0
@@ -66,7 +66,7 @@ suite('kinds that a host may not have', () => {
     }
   })
 
-  test('empty until there is a right to it', async () => {
+  test('is empty until the resource is permitted', async () => {
     await host.client.create(resources.serviceaccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'low' } }, at) // prettier-ignore
     const request = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest', metadata: {}, spec: {} }
     const { status } = await host.client.create(resources.serviceaccounts, request, { ...at, name: 'low', subresource: 'token' }) // prettier-ignore
@@ -77,7 +77,7 @@ suite('kinds that a host may not have', () => {
       await informer.ready()
       assert.equal(
         informer.missing,
-        'the operator of the host cluster has not given its manager the right to EndpointSlice of discovery.k8s.io',
+        'the host administrator has not granted the manager RBAC permissions for EndpointSlice of discovery.k8s.io',
       )
     } finally {
       await client.close()

@@ -1,16 +1,16 @@
 /**
- * The cache of a resource that a host may not serve, or not to us: empty as long as that is so. Looked at again from time to
- * time, because operators install definitions and give rights later.
+ * An informer for a resource that a cluster may not serve, or may forbid. It is empty while the resource is
+ * unavailable. Availability is checked again periodically, because administrators install CRDs and grant permissions
+ * later.
  *
- * A host that lacks a kind, or the right to it, lacks only that: objects of it get an event that says so, and go to the
- * host when it is there.
+ * A missing resource affects only its own kind: the objects get an event, and are synced once it is available.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Client, Informer, InformerEvent, Resource } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'
 
-/** A cache of what nobody asks for. */
+/** An informer that is always empty, for kinds that are not synced. */
 export const NOTHING: Informer = {
   ready: () => Promise.resolve(),
   synced: true,
@@ -21,67 +21,67 @@ export const NOTHING: Informer = {
   onEvent: () => () => undefined,
 }
 
-/** Milliseconds before a cluster that could not say whether it has a resource is asked again, at first. */
+/** Initial delay before a failed availability check is retried. */
 const AGAIN = 1000
 
 type Handler = (event: InformerEvent) => void
 
 export class OptionalInformer implements Informer {
   readonly #client: Client
-  /** One for each version, the best first. */
+  /** One resource per version, the preferred one first. */
   readonly #versions: readonly Resource[]
   readonly #labelSelector: string
   readonly #asked: () => boolean
   readonly #indexes = new Map<string, (object: KubeObject) => readonly string[]>()
   readonly #handlers = new Map<Handler, (() => void) | undefined>()
-  /** The real one, while the cluster has the resource for us. */
+  /** The underlying informer, while the resource is available. */
   #inner: { readonly informer: Informer; readonly end: AbortController } | undefined
   #resource: Resource
   #missing: string | undefined
-  /** The cluster has not said whether it has the resource: what is open may wait for what never comes. */
+  /** The last availability check failed, so the underlying informer may never sync. */
   #unsure = false
   #first: Promise<void> | undefined
 
   /**
-   * @param versions in which the resource may be served instead of its own @default none
-   * @param asked whether the cluster is to be asked for it at all @default always
+   * @param versions the versions to try instead of the resource's own @default none
+   * @param isEnabled whether to check for the resource at all @default always
    */
   constructor(
     client: Client,
     resource: Resource,
     labelSelector: string,
     versions: readonly string[] = [],
-    asked: () => boolean = () => true,
+    isEnabled: () => boolean = () => true,
   ) {
     this.#client = client
-    this.#asked = asked
+    this.#asked = isEnabled
     this.#resource = resource
     this.#versions = versions.length === 0 ? [resource] : versions.map((version) => ({ ...resource, version }))
     this.#labelSelector = labelSelector
   }
 
-  /** Why the host has nothing of the kind for tenants, as a sentence; undefined: it has. */
+  /** Why the resource is unavailable, as a message. Undefined if it is available. */
   get missing(): string | undefined {
     return this.#missing
   }
 
-  /** In the version that is served. */
+  /** The resource, in the version that is served. */
   get resource(): Resource {
     return this.#resource
   }
 
-  /** Asks the cluster whether it has the resource for us. */
+  /** Checks whether the cluster serves and permits the resource. */
   async look(): Promise<void> {
     for (const resource of this.#asked() ? this.#versions : []) {
       const code = await this.#try(resource)
       this.#unsure = code !== 404 && code !== 403 && code !== 200
       if (code === 404) continue
-      // Whatever else is wrong passes; the informer waits for that by itself.
+      // Other errors are transient, and the informer retries by itself.
       if (code !== 403 && code !== 200 && this.#missing !== undefined) return
       const { kind, group } = resource
       this.#missing =
         code === 403
-          ? `the operator of the host cluster has not given its manager the right to ${kind} of ${group}`
+          ? `the host administrator has not granted the manager RBAC permissions for ${kind} of ${group}`
           : undefined
       if (code === 403 || this.#resource !== resource) this.#close()
       this.#resource = resource
@@ -93,7 +93,7 @@ export class OptionalInformer implements Informer {
     this.#close()
   }
 
-  /** Answers 200, or the code of the refusal. */
+  /** Returns the HTTP status of a list request, or 0 if there was no response. */
   async #try(resource: Resource): Promise<number> {
     try {
       await this.#client.list(resource, { labelSelector: this.#labelSelector, limit: 1 })

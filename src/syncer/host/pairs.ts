@@ -2,12 +2,12 @@ import type { CachedState, Informer } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 
-/** Revisions of host objects by those of their tenant objects. */
+/** Maps the revision of a tenant object to the revision of its host object. */
 export type Revisions = Map<number, number>
 
 /**
- * What a tenant and its host have of each other and is as it should be, known by revisions alone: as long as both are what
- * they were, nobody has to look inside.
+ * The pairs of tenant and host objects that a resync found in sync. While both revisions are unchanged, later resyncs
+ * need not decode the objects.
  */
 export class Pairs {
   readonly #byKind = new Map<SyncedKind, Revisions>()
@@ -16,7 +16,7 @@ export class Pairs {
     return this.#byKind.get(kind) ?? NONE
   }
 
-  /** Takes what is known from now on in the place of what was. */
+  /** Replaces the pairs of a kind. */
   set(kind: SyncedKind, pairs: Revisions): void {
     if (pairs.size > 0) this.#byKind.set(kind, pairs)
     else this.#byKind.delete(kind)
@@ -25,10 +25,10 @@ export class Pairs {
 
 const NONE: ReadonlyMap<number, number> = new Map()
 
-/** NaN, which is no pair's, for an object that has none. */
+/** Returns NaN, which matches no pair, for an object without a resourceVersion. */
 export const revisionOf = ({ metadata }: KubeObject): number => Number(metadata.resourceVersion)
 
-/** The states of a cache, or of those of its objects whose index gave `value`. */
+/** Returns the cached states of all objects, or of those with `value` in an index. */
 export function statesOf(informer: Informer, index?: string, value = ''): CachedState[] {
   if (informer.states !== undefined) return informer.states(index, value)
   const objects = index === undefined ? informer.list() : informer.byIndex(index, value)

@@ -50,7 +50,7 @@ function findPodDependency(view: TenantView, pod: KubeObject): Blocker {
   if (awaited.length > 0) {
     const conditions: readonly KubeObject[] = pod['status']?.conditions ?? []
     const why = conditions.find(({ type }) => type === 'PodScheduled')?.['message'] as string | undefined
-    const what = `the virtual cluster places it, for ${awaited.join(', ')} of its own`
+    const what = `the pod waits for the scheduler of the virtual cluster, because it requests the tenant-defined resources ${awaited.join(', ')}`
     return delayed(why === undefined ? what : `${what}: ${why}`)
   }
   const created: readonly KubeObject[] = pod['status']?.resourceClaimStatuses ?? []

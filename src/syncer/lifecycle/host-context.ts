@@ -1,4 +1,7 @@
-/** What translations of Services, policies and Ingresses have to know of the host, and who is looked at again when that changes. */
+/**
+ * Watches the host state that translations depend on (addresses, classes, CRDs, hostnames), and queues the affected
+ * objects when it changes.
+ */
 import type { Client } from '../../client/contract.ts'
 import type { StringMap } from '../../machinery/object.ts'
 import { Classes } from '../from-host/classes.ts'
@@ -23,15 +26,15 @@ export interface NetworkOptions {
   readonly host: Host
   readonly rules: HostRules
   readonly queues: Queues
-  /** By tenant. */
+  /** By tenant uid. */
   readonly sessions: ReadonlyMap<string, Session>
-  /** Ranges of the host's Services. */
+  /** The host's Service CIDRs. */
   ranges(): readonly string[]
-  /** Called when the host's classes are others. */
+  /** Called when the host's classes change. */
   onClasses?(): void
-  /** Logs a warning for the host's operator. */
+  /** Logs a warning for the host administrator. */
   warn?(message: string): void
-  /** Milliseconds since some moment. */
+  /** Monotonic milliseconds. */
   steady(): number
 }
 
@@ -57,16 +60,17 @@ export class Network {
   readonly #servers: Servers
   readonly #classes: Classes
   readonly #definitions: Definitions
-  /** Where the operator shows something. */
+  /** Undefined unless the host rules have `fromHost` entries. */
   readonly #shown: Shown | undefined
-  /** Where the operator wants host names to be one's alone. */
+  /** Undefined unless the host rules set `exclusiveHosts`. */
   readonly #hostnames: Hostnames | undefined
   readonly #stops: (() => void)[] = []
 
   constructor(options: NetworkOptions) {
     const { client, host, rules, ranges, steady } = options
     this.#options = options
-    // Who sees some namespaces only cannot tell whose an address is: the operator has to say what is outside.
+    // A client that is limited to some namespaces cannot tell who owns an address, so the host rules must list the
+    // external ranges explicitly.
     const unseen = client.namespaces !== undefined && rules.endpoints === defaultRules.endpoints
     this.#addresses = new Addresses({
       client,
@@ -141,12 +145,12 @@ export class Network {
     for (const stop of this.#stops.splice(0)) stop()
   }
 
-  /** Something of the host is at other addresses. */
+  /** Updates the isolation policies of all tenants after host addresses have changed. */
   #rewall(): void {
     for (const session of this.#options.sessions.values()) session.rewall()
   }
 
-  /** Looks again what the host has for us. */
+  /** Rereads the host state that no watch reports. */
   async look(): Promise<void> {
     await this.#book.look()
     await this.#classes.look()
@@ -158,7 +162,7 @@ export class Network {
     return this.#classes.overheads
   }
 
-  /** What a session asks. */
+  /** Returns the host lookups for a tenant's session. */
   sideOf(tenant: Tenant): Side {
     const { host } = this.#options
     if (tenant.walls?.networkPolicy !== undefined) this.#book.warnOfPlugin()
@@ -177,16 +181,16 @@ export class Network {
       offered: (kind, rules) => this.#classes.offered(kind, rules),
       priorities: (rules) => this.#classes.priorities(rules),
       runtimes: (rules) => this.#classes.runtimes(rules),
-      hostnameRefusal: (ingress, twin) => this.#hostnames?.refusal(tenant.uid, ingress, twin),
+      hostnameRefusal: (ingress, hostObject) => this.#hostnames?.refusal(tenant.uid, ingress, hostObject),
     }
   }
 
-  /** Finds out where addresses are that an object of a tenant leads to. */
+  /** Resolves who owns the addresses to which a tenant object routes traffic. */
   find({ uid }: Tenant, addresses: readonly string[]): Promise<void> {
     return this.#addresses.look(uid, addresses)
   }
 
-  /** Shows a tenant the classes that the host offers. */
+  /** Mirrors the host's CRDs, offered classes and `fromHost` objects into a virtual cluster. */
   async syncClasses({ tenant, caches, rules, namespaces }: Session): Promise<void> {
     if (this.#definitions.given) {
       await this.#definitions.sync(tenant)
@@ -196,7 +200,7 @@ export class Network {
     await this.#shown?.sync(tenant, (name) => name === '' || namespaces.get('', name) !== undefined)
   }
 
-  /** A tenant is gone. */
+  /** Drops the state of a removed tenant. */
   forget(uid: string): void {
     this.#addresses.forget(uid)
   }

@@ -1,4 +1,4 @@
-/** The kinds that go down, by name. */
+/** The translations of all synced kinds, by kind. */
 import type { Descriptor } from '../types.ts'
 import { withGenerationCheck } from '../translate/generation.ts'
 import { budgets } from './disruption-budget.ts'
@@ -41,13 +41,13 @@ export const descriptors = {
 export type SyncedKind = keyof typeof descriptors
 export const KINDS = Object.keys(descriptors) as readonly SyncedKind[]
 
-/** All that one syncer carries. */
+/** The kinds that one syncer syncs. */
 export interface Kinds {
   readonly all: readonly SyncedKind[]
-  /** Custom resources that the host's operator has chosen. */
+  /** The custom resources that the host rules list. */
   readonly custom: readonly SyncedKind[]
   of(kind: SyncedKind): Descriptor
-  /** The kind of an object that an event is about. */
+  /** Returns the synced kind of an Event's `involvedObject`. */
   named(reference: { readonly apiVersion?: string; readonly kind?: string }): SyncedKind | undefined
 }
 
@@ -63,7 +63,7 @@ function withCustom(rules: CustomRules): Kinds {
   const all: Record<string, Descriptor> = { ...descriptors }
   for (const [definition, rule] of Object.entries(rules))
     all[definition] = withGenerationCheck(withAnnotationChecks(customKind(definition, rule)))
-  // What is known by its definition stands in every record of kinds, as those above do.
+  // A custom resource uses its CRD name as its kind, in every record that is keyed by kind.
   const custom = Object.keys(rules) as SyncedKind[]
   return {
     all: [...KINDS, ...custom],
@@ -77,19 +77,19 @@ function withCustom(rules: CustomRules): Kinds {
   }
 }
 
-/** Kinds of the Gateway API: clusters have them when somebody has installed it. */
+/** The Gateway API kinds. A cluster serves them only if their CRDs are installed. */
 export const GATEWAY_KINDS = ['Gateway', 'HTTPRoute', 'GRPCRoute', 'TLSRoute', 'TCPRoute', 'ReferenceGrant'] as const
-/** Kinds that are nobody's matter here where the host's operator offers nothing for them. */
+/** Kinds that are synced only if the host rules offer a class or Gateway for them. */
 const OFFERED: Readonly<Partial<Record<SyncedKind, (rules: HostRules) => boolean>>> = {
   ...Object.fromEntries(GATEWAY_KINDS.map((kind) => [kind, offersGateways])),
   VolumeSnapshot: ({ volumeSnapshotClasses }) => volumeSnapshotClasses.length > 0,
   ResourceClaim: ({ deviceClasses }) => deviceClasses.length > 0,
 }
-/** Whether objects of a kind may go to the host at all. */
+/** Whether the host rules enable the sync of a kind. */
 export const mayGo = (kind: SyncedKind, rules: HostRules): boolean => OFFERED[kind]?.(rules) ?? true
 
-/** What names other objects by classes, host names and grants, which may change without it. */
+/** Kinds whose translation depends on classes, hostnames and grants, which change independently of the object. */
 export const LED_KINDS = ['Ingress', 'Gateway', 'HTTPRoute', 'GRPCRoute', 'TLSRoute', 'TCPRoute'] as const
 
-/** Kinds of which only those go to the host that something there refers to. */
+/** Kinds whose objects are synced only while a synced object refers to them. */
 export const REFERRED: ReadonlySet<SyncedKind> = new Set<SyncedKind>(['ConfigMap', 'Secret'])

@@ -7,16 +7,16 @@ import { kindsOf, REFERRED, type SyncedKind } from './registry.ts'
 
 export interface Translated {
   readonly object: KubeObject | undefined
-  /** What the tenant has to know of it. */
+  /** Warnings for the tenant. Without `object`, the reason why there is none. */
   readonly told: readonly string[]
-  /** Whether what is on the host goes. */
+  /** Whether an existing host object is deleted. */
   readonly absent?: boolean
 }
 
 /**
- * The host object that a tenant's object should have, if it may have one, and what the tenant has to know of it.
+ * Returns the desired host object of a tenant object, if it may have one, and the warnings for the tenant.
  *
- * @param host what the host has now
+ * @param host the current host object
  */
 export function translated(view: TenantView, kind: SyncedKind, source: KubeObject, host?: KubeObject): Translated {
   const descriptor = kindsOf(view.rules).of(kind)
@@ -41,5 +41,5 @@ function notReplaced(keys: readonly string[]): string {
 }
 
 function notCarried(keys: readonly string[]): string {
-  return `programs of the host do not see these annotations and labels, because its operator has not allowed them: ${listed(keys)}`
+  return `these annotations and labels are hidden from host controllers, because the host rules do not allow them: ${listed(keys)}`
 }

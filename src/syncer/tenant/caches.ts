@@ -1,4 +1,4 @@
-/** What the syncer sees of one tenant: caches of all that can go to its host, and who in them depends on what. */
+/** A tenant's informers for all synced kinds, with indexes of the dependencies between objects. */
 import type { Client, Informer, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -21,19 +21,19 @@ import { PodsOnHost } from './pods-on-host.ts'
 import type { HostRules } from '../policy/host-rules.ts'
 import { SNAPSHOTS, volumeSnapshotContents } from '../resources/storage/snapshot-api.ts'
 
-/** Index of objects by what they need on the host, see {@link Descriptor.references}. */
+/** Index of objects by the objects that they refer to: see {@link Descriptor.references}. */
 const BY_REFERENCE = 'reference'
 /** Index of EndpointSlices that tenants write, by their addresses. */
 const BY_ADDRESS = 'address'
 /** Index of policies whose translation names namespaces. */
 const CHOOSING = 'choosing'
-/** Index of Ingresses and routes by their host names, see {@link hostKeys}. */
+/** Index of Ingresses and routes by their hostnames: see {@link hostKeys}. */
 const BY_HOST = 'host'
 
-/** Kinds whose objects need others on the host under their names there. */
+/** Kinds whose translation needs the host names of other objects. */
 const REFERRING = KINDS.filter((kind) => (descriptors[kind] as Descriptor).references !== undefined)
 
-/** Classes of kinds that virtual clusters may not have. */
+/** The classes of optional kinds, each with the kind that uses it. */
 const CLASSES_OF: Readonly<Partial<Record<ClassKind, SyncedKind>>> = {
   GatewayClass: 'Gateway',
   VolumeSnapshotClass: 'VolumeSnapshot',
@@ -48,41 +48,44 @@ export class Caches {
   /** VolumeSnapshotContents. */
   readonly contents: Informer
   readonly #kinds: Kinds
-  /** Of kinds that a virtual cluster may not have. */
+  /** Informers of the kinds that a virtual cluster may not serve. */
   readonly #optional: ReadonlyMap<string, OptionalInformer>
 
   /**
-   * @param offered whether the host has classes of a kind for this tenant, now
-   * @param mixed whether some pods are on nodes of the virtual cluster's own
+   * @param offered whether the host currently offers this tenant a class of the kind
+   * @param mixed whether some pods run on private nodes
    */
   constructor(client: Client, rules: HostRules, offered: (kind: ClassKind) => boolean, mixed = false) {
     const kinds = kindsOf(rules)
     this.#kinds = kinds
     const { of } = kinds
     const optional = new Map<string, OptionalInformer>()
-    const late = (key: string, resource: Resource, versions?: readonly string[]): Informer => {
-      // Hosts without snapshots cost virtual clusters nothing.
-      const asked = resource.group === SNAPSHOTS ? () => offered('VolumeSnapshotClass') : undefined
-      const informer = new OptionalInformer(client, resource, '', versions, asked)
+    const watchOptional = (key: string, resource: Resource, versions?: readonly string[]): Informer => {
+      // Virtual clusters are not checked for the snapshot API unless the host offers snapshots.
+      const isEnabled = resource.group === SNAPSHOTS ? () => offered('VolumeSnapshotClass') : undefined
+      const informer = new OptionalInformer(client, resource, '', versions, isEnabled)
       optional.set(key, informer)
       return informer
     }
-    const isLate = (kind: SyncedKind): boolean => [...GATEWAY_KINDS, 'VolumeSnapshot', ...kinds.custom].includes(kind)
+    const isOptional = (kind: SyncedKind): boolean =>
+      [...GATEWAY_KINDS, 'VolumeSnapshot', ...kinds.custom].includes(kind)
     const objects = (kind: SyncedKind): Informer => {
-      // Without an offer what a tenant has of such kinds is its own controllers' matter.
+      // A kind that the host does not offer is left to the tenant's own controllers.
       if (!mayGo(kind, rules)) return NOTHING
       const { resource, versions } = of(kind)
       if (kind === 'Pod' && mixed) return new PodsOnHost(client.informer(resource), client.informer(resources.nodes))
-      return isLate(kind) ? late(kind, resource, versions) : client.informer(resource)
+      return isOptional(kind) ? watchOptional(kind, resource, versions) : client.informer(resource)
     }
     const classes = (kind: ClassKind): Informer => {
-      const goes = CLASSES_OF[kind]
-      if (goes === undefined) return client.informer(classResource(kind))
-      return mayGo(goes, rules) ? late(kind, classResource(kind)) : NOTHING
+      const usedBy = CLASSES_OF[kind]
+      if (usedBy === undefined) return client.informer(classResource(kind))
+      return mayGo(usedBy, rules) ? watchOptional(kind, classResource(kind)) : NOTHING
     }
     this.informers = Object.fromEntries(kinds.all.map((kind) => [kind, objects(kind)])) as Record<SyncedKind, Informer>
     this.classes = Object.fromEntries(CLASS_KINDS.map((kind) => [kind, classes(kind)])) as Record<ClassKind, Informer>
-    this.contents = mayGo('VolumeSnapshot', rules) ? late('VolumeSnapshotContent', volumeSnapshotContents) : NOTHING
+    this.contents = mayGo('VolumeSnapshot', rules)
+      ? watchOptional('VolumeSnapshotContent', volumeSnapshotContents)
+      : NOTHING
     this.#optional = optional
     for (const kind of REFERRING) this.informers[kind].addIndex(BY_REFERENCE, of(kind).references!)
     for (const kind of LED_KINDS) this.informers[kind].addIndex(BY_HOST, hostKeys)
@@ -95,33 +98,33 @@ export class Caches {
     await Promise.all(all.map((one) => one.ready()))
   }
 
-  /** Looks again which kinds the virtual cluster has. */
+  /** Checks again which optional kinds the virtual cluster serves. */
   async look(): Promise<void> {
     for (const informer of this.#optional.values()) await informer.look()
   }
 
-  /** In the version that the virtual cluster serves. */
+  /** Returns the resource of a kind, in the version that the virtual cluster serves. */
   resource(kind: SyncedKind): Resource {
     return this.#optional.get(kind)?.resource ?? this.#kinds.of(kind).resource
   }
 
-  /** Calls back for each object that needs another one on the host. */
+  /** Visits each object that refers to a Service or Gateway. */
   dependents(kind: 'Service' | 'Gateway', namespace: string, name: string, visit: Visit): void {
     for (const one of REFERRING)
       for (const object of this.informers[one].byIndex(BY_REFERENCE, `${kind}/${namespace}/${name}`)) visit(one, object)
   }
 
-  /** EndpointSlices of the tenant's own that lead to an address. */
+  /** Returns the tenant-written EndpointSlices that list an address. */
   endpointsAt(address: string): KubeObject[] {
     return this.informers.EndpointSlice.byIndex(BY_ADDRESS, address)
   }
 
-  /** What has a host name that is found under a key. */
+  /** Visits the Ingresses and routes that have a hostname with this index key. */
   named(key: string, visit: Visit): void {
     for (const kind of LED_KINDS) for (const object of this.informers[kind].byIndex(BY_HOST, key)) visit(kind, object)
   }
 
-  /** What is translated otherwise when namespaces have other labels. */
+  /** Visits the objects whose translation depends on namespace labels. */
   choosing(visit: Visit): void {
     for (const policy of this.informers.NetworkPolicy.byIndex(CHOOSING, 'yes')) visit('NetworkPolicy', policy)
     for (const kind of LED_KINDS)

@@ -1,4 +1,4 @@
-/** What of a change in a tenant concerns the host. */
+/** Decides which changes of tenant objects need a sync to the host. */
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { SyncedKind } from '../resources/registry.ts'
@@ -12,7 +12,7 @@ export function sameBody(old: KubeObject, now: KubeObject): boolean {
   )
 }
 
-/** Whether a change concerns the host: status, managed fields and revisions alone do not. */
+/** Whether a change needs a sync. Changes of only status, managed fields or resourceVersion usually do not. */
 export function specChanged(kind: SyncedKind, old: KubeObject, now: KubeObject): boolean {
   if (old.metadata.uid !== now.metadata.uid || old.metadata.deletionTimestamp !== now.metadata.deletionTimestamp)
     return true
@@ -23,7 +23,7 @@ export function specChanged(kind: SyncedKind, old: KubeObject, now: KubeObject):
   )
     return true
   if (kind === 'Pod' && decidesStatus(old, now)) return true
-  // Claims of templates are made when the pod is there.
+  // Claims from templates are created after the pod, and named in its status.
   if (kind === 'Pod' && !equalJson(old['status']?.resourceClaimStatuses, now['status']?.resourceClaimStatuses))
     return true
   if (kind === 'PodDisruptionBudget')
@@ -37,23 +37,23 @@ export function specChanged(kind: SyncedKind, old: KubeObject, now: KubeObject):
   return !sameBody(old, now)
 }
 
-/** Whether a pod needs what it needed before: at most the host's scheduler has given it a node. */
+/** Whether a pod's references are unchanged, because at most the host's scheduler has assigned it a node. */
 export function isOnlyBound(old: KubeObject, now: KubeObject): boolean {
   const [before, after] = [old['spec'], now['spec']]
   if (before === after) return true
   if (isBoundHere(old) || isBoundHere(now)) return false
-  // What a binding does not change it leaves as it is, the same values.
+  // A binding reuses the values of all other fields, so comparing by reference is enough.
   return Object.keys({ ...before, ...after }).every((field) => field === 'nodeName' || before[field] === after[field])
 }
 
-/** The new spec without the node that the way up has just written. */
+/** Returns the new spec without a nodeName that the syncer itself has just bound. */
 function bound(old: KubeObject, now: KubeObject): unknown {
   if (old['spec'].nodeName !== undefined || now['spec'].nodeName === undefined || isOwnScheduler(now['spec']))
     return now['spec']
   return { ...now['spec'], nodeName: undefined }
 }
 
-/** Whether conditions changed of which readiness gates make the tenant the owner. */
+/** Whether the conditions of a pod with readiness gates have changed. The tenant owns the conditions of those gates. */
 function decidesStatus(old: KubeObject, now: KubeObject): boolean {
   return now['spec'].readinessGates !== undefined && !equalJson(old['status']?.conditions, now['status']?.conditions)
 }

@@ -1,4 +1,4 @@
-/** The pods of a virtual cluster that has nodes of its own, too, without those that are there: the syncer knows nothing of them. */
+/** A pod informer for a virtual cluster with private nodes. It hides the pods that run on those nodes from the syncer. */
 import { isHome } from '../../apiserver/home.ts'
 import type { Informer, InformerEvent } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -14,7 +14,7 @@ export class PodsOnHost implements Informer {
 
   readonly #has = (pod: KubeObject): boolean => !isHome(pod, (name) => this.#nodes.get('', name))
 
-  /** Without the nodes nobody can tell. */
+  /** The filter needs the node cache too. */
   async ready(): Promise<void> {
     await Promise.all([this.#pods.ready(), this.#nodes.ready()])
   }
@@ -40,7 +40,7 @@ export class PodsOnHost implements Informer {
     this.#pods.addIndex(index, of)
   }
 
-  /** A pod that somebody puts on a node of the virtual cluster's own leaves the host. */
+  /** A pod that is bound to a private node is reported as deleted, which removes it from the host. */
   onEvent(handler: (event: InformerEvent) => void): () => void {
     return this.#pods.onEvent((event) => {
       const is = this.#has(event.object)

@@ -5,7 +5,7 @@ import { Usage } from './reference-counter.ts'
 
 const things = ['a', 'b', 'c', 'd', '__proto__']
 
-test('counts as the plain way does', () => {
+test('ReferenceCounter agrees with a naive count', () => {
   const step = fc.tuple(fc.constantFrom('p1', 'p2', 'p3', 'constructor'), fc.subarray(things))
   fc.assert(
     fc.property(fc.array(step), (steps) => {

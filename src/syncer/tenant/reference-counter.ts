@@ -1,32 +1,32 @@
-/** Counts who uses what: which objects are referred to by at least one pod. */
+/** Counts references, to tell which objects at least one pod or other user refers to. */
 export class Usage {
   readonly #byUser = new Map<string, ReadonlySet<string>>()
   readonly #count = new Map<string, number>()
 
-  /** Sets what `user` uses now. Returns the things that became used or unused. */
-  set(user: string, things: ReadonlySet<string>): string[] {
+  /** Replaces the references of `user`. Returns the keys that gained their first reference or lost their last. */
+  set(user: string, keys: ReadonlySet<string>): string[] {
     const before = this.#byUser.get(user)
     const changed: string[] = []
-    for (const thing of things) {
-      if (before?.has(thing)) continue
-      const count = (this.#count.get(thing) ?? 0) + 1
-      this.#count.set(thing, count)
-      if (count === 1) changed.push(thing)
+    for (const key of keys) {
+      if (before?.has(key)) continue
+      const count = (this.#count.get(key) ?? 0) + 1
+      this.#count.set(key, count)
+      if (count === 1) changed.push(key)
     }
-    for (const thing of before ?? []) {
-      if (things.has(thing)) continue
-      const count = this.#count.get(thing)! - 1
+    for (const key of before ?? []) {
+      if (keys.has(key)) continue
+      const count = this.#count.get(key)! - 1
       if (count === 0) {
-        this.#count.delete(thing)
-        changed.push(thing)
-      } else this.#count.set(thing, count)
+        this.#count.delete(key)
+        changed.push(key)
+      } else this.#count.set(key, count)
     }
-    if (things.size > 0) this.#byUser.set(user, things)
+    if (keys.size > 0) this.#byUser.set(user, keys)
     else this.#byUser.delete(user)
     return changed
   }
 
-  has(thing: string): boolean {
-    return this.#count.has(thing)
+  has(key: string): boolean {
+    return this.#count.has(key)
   }
 }

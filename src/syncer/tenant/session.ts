@@ -1,4 +1,4 @@
-/** One tenant inside the syncer: what its changes enqueue. */
+/** Turns the events of one tenant's informers into work for the syncer. */
 import type { Informer, InformerEvent } from '../../client/contract.ts'
 import { isTerminal } from '../../controllers/pods.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -29,7 +29,7 @@ import { OutdatedPods } from '../resources/pod/outdated.ts'
 import { isOnlyBound, specChanged } from './changes.ts'
 import { CLASSED, NOWHERE, View, type HostSide } from './view.ts'
 
-/** Where a session's changes go. */
+/** The work that a session can queue. */
 export interface SessionEvents {
   down(kind: SyncedKind, namespace: string, name: string): void
   up(kind: SyncedKind, namespace: string, name: string): void
@@ -37,14 +37,14 @@ export interface SessionEvents {
   trust(use: TrustUse): void
   certificate(use: CertificateUse): void
   node(name: string, delay: number): void
-  /** All nodes of the host. */
+  /** Queues all nodes of the host. */
   nodes(delay: number): void
   namespace(name: string): void
-  /** The tenant has made a volume itself. */
+  /** The tenant has created a PersistentVolume itself. */
   ownVolume(volume: KubeObject): void
-  /** A view of a volume may not be needed any more. */
+  /** A mirrored volume may no longer be needed. */
   volume(name: string): void
-  /** Classes in the tenant are not as they were. */
+  /** Classes or other mirrored objects have changed in the virtual cluster. */
   classes(): void
 }
 
@@ -52,15 +52,15 @@ export class Session extends View {
   readonly outdatedPods = new OutdatedPods()
   readonly bundles: Bundles
   readonly certificates: CertificateRequests
-  /** Whether all that was there at its start has been looked at. */
+  /** Whether the initial sync is complete. */
   reviewed = false
-  /** Pieces of its work that have begun and not ended. */
+  /** The number of the tenant's work items in flight. */
   underWay = 0
   readonly #stops: (() => void)[] = []
   #stopped = false
-  /** Whether what comes is news. */
+  /** False while the informers replay the existing objects. */
   #started = false
-  /** Once the caches are filled. */
+  /** Set once the caches are filled. */
   #events: SessionEvents | undefined
 
   constructor(tenant: Tenant, host: HostSide) {
@@ -69,7 +69,7 @@ export class Session extends View {
     this.certificates = new CertificateRequests(tenant.client, (use) => this.#events?.certificate(use))
   }
 
-  /** After `stop`: what is still under way must write nothing more. */
+  /** True after `stop`. Work that is still in flight must not write any more. */
   get stopped(): boolean {
     return this.#stopped
   }
@@ -80,7 +80,7 @@ export class Session extends View {
     await Promise.all([caches, ...nodes.informers, namespaces, volumes].map((cache) => cache.ready()))
   }
 
-  /** Reports everything there is and every change. The caches must be filled. */
+  /** Reports all existing objects, and then every change. The caches must be filled. */
   start(events: SessionEvents): void {
     this.#events = events
     this.#watchPods(events)
@@ -129,12 +129,12 @@ export class Session extends View {
       this.nodes.watch({
         node: (name, delay) => {
           events.node(name, delay)
-          // Requests for certificates name it.
+          // PodCertificateRequests name the node.
           if (!this.certificates.any) return
           for (const pod of this.informers.Pod.byIndex('node', name)) certificateUses(pod).forEach(events.certificate)
         },
         all: events.nodes,
-        // What waits for the host's scheduler may have other nodes now.
+        // Unscheduled pods may now be allowed on other nodes.
         choice: () => {
           for (const { metadata } of this.informers.Pod.byIndex('node', NOWHERE))
             events.down('Pod', metadata.namespace!, metadata.name!)
@@ -143,13 +143,13 @@ export class Session extends View {
     )
   }
 
-  /** Looks at the wall around the network of a namespace. */
+  /** Queues the isolation policies of a namespace. */
   #wall(events: SessionEvents, namespace: string): void {
     if (this.walls.networkPolicy === undefined) return
     for (const name of Object.keys(WALL_POLICIES)) events.down('NetworkPolicy', namespace, name)
   }
 
-  /** Looks at the walls around the network of all namespaces that have pods, and at the policies within. */
+  /** Queues the isolation policies of all namespaces that have pods, and the tenant's own NetworkPolicies. */
   rewall(): void {
     if (this.walls.networkPolicy === undefined || this.#events === undefined) return
     const namespaces = new Set(this.informers.Pod.list().map(({ metadata }) => metadata.namespace!))
@@ -158,14 +158,14 @@ export class Session extends View {
       this.#events.down('NetworkPolicy', metadata.namespace!, metadata.name!)
   }
 
-  /** Pods wait for claims that get volumes of the tenant's own. */
+  /** Queues the pods that use a claim, which wait until it is bound to a tenant-created volume. */
   #lookAtUsers({ metadata: { namespace, name } }: KubeObject, events: SessionEvents): void {
     for (const { metadata, spec } of this.informers.Pod.list(namespace!))
       if ((spec.volumes ?? []).some((volume: KubeObject) => volume['persistentVolumeClaim']?.claimName === name))
         events.down('Pod', namespace!, metadata.name!)
   }
 
-  /** Views of volumes come and go with their claims. */
+  /** Mirrored volumes are created and deleted with their claims. */
   #watchVolumes(events: SessionEvents): void {
     const { PersistentVolumeClaim: claims, VolumeSnapshot: snapshots } = this.informers
     const changed = ({ type, object }: InformerEvent): void => {
@@ -202,7 +202,7 @@ export class Session extends View {
           this.walls.quota !== undefined && event.type === 'update' && !isTerminal(event.old) && isTerminal(pod)
         if (over || event.type !== 'update' || specChanged('Pod', event.old, pod)) events.down('Pod', namespace, name)
         const node = pod['spec'].nodeName as string | undefined
-        // Tokens and certificates of its own say where it runs.
+        // Pod-bound tokens and certificates name the pod's node.
         if (event.type === 'update' && node !== event.old['spec'].nodeName) {
           for (const use of tokenUses(pod)) if (use.pod !== undefined) events.token(use)
           certificateUses(pod).forEach(events.certificate)
@@ -213,49 +213,49 @@ export class Session extends View {
     )
   }
 
-  /** Keeps the reference graph; what became needed or unneeded is looked at again. */
+  /** Updates the references of a pod, and queues the objects that became needed or unneeded. */
   #count(namespace: string, pod: KubeObject, gone: boolean, events: SessionEvents): void {
-    const things = new Set<string>()
-    const homeless = isBoundHere(pod) && this.hostNode(pod['spec'].nodeName as string) === undefined
-    // What is there keeps what it was made with.
-    const stays = homeless || (!wasOnHost(pod) && withheld(pod, this) !== undefined)
+    const keys = new Set<string>()
+    const hasUnknownNode = isBoundHere(pod) && this.hostNode(pod['spec'].nodeName as string) === undefined
+    // A pod that cannot be synced refers to nothing. A pod that is already on the host keeps its references.
+    const stays = hasUnknownNode || (!wasOnHost(pod) && withheld(pod, this) !== undefined)
     if (!gone && !stays) {
       const references = referencesOf(pod)
-      for (const name of references.configMaps) things.add(`ConfigMap/${namespace}/${name}`)
-      for (const name of references.secrets) things.add(`Secret/${namespace}/${name}`)
-      for (const use of trustUses(pod)) things.add(`Trust/${namespace}/${trustKey(use)}`)
-      for (const use of tokenUses(pod)) things.add(`Token/${namespace}/${tokenKey(use)}`)
-      for (const use of certificateUses(pod)) things.add(`Certificate/${namespace}/${certificateKey(use)}`)
+      for (const name of references.configMaps) keys.add(`ConfigMap/${namespace}/${name}`)
+      for (const name of references.secrets) keys.add(`Secret/${namespace}/${name}`)
+      for (const use of trustUses(pod)) keys.add(`Trust/${namespace}/${trustKey(use)}`)
+      for (const use of tokenUses(pod)) keys.add(`Token/${namespace}/${tokenKey(use)}`)
+      for (const use of certificateUses(pod)) keys.add(`Certificate/${namespace}/${certificateKey(use)}`)
     }
-    for (const thing of this.usage.set(`${namespace}/${pod.metadata.name!}`, things)) {
-      const slash = thing.indexOf('/', thing.indexOf('/') + 1)
-      const rest = thing.slice(slash + 1)
-      if (thing.startsWith('Token/')) events.token(parseTokenKey(namespace, rest))
-      else if (thing.startsWith('Certificate/')) {
+    for (const key of this.usage.set(`${namespace}/${pod.metadata.name!}`, keys)) {
+      const slash = key.indexOf('/', key.indexOf('/') + 1)
+      const rest = key.slice(slash + 1)
+      if (key.startsWith('Token/')) events.token(parseTokenKey(namespace, rest))
+      else if (key.startsWith('Certificate/')) {
         const use = parseCertificateKey(namespace, rest)
-        this.certificates.want(use, this.usage.has(thing))
+        this.certificates.want(use, this.usage.has(key))
         events.certificate(use)
-      } else if (thing.startsWith('Trust/')) {
+      } else if (key.startsWith('Trust/')) {
         const use = parseTrustKey(rest)
-        this.bundles.want(use, this.usage.has(thing))
+        this.bundles.want(use, this.usage.has(key))
         events.trust(use)
-      } else events.down(thing.startsWith('ConfigMap/') ? 'ConfigMap' : 'Secret', namespace, rest)
+      } else events.down(key.startsWith('ConfigMap/') ? 'ConfigMap' : 'Secret', namespace, rest)
     }
   }
 
-  /** The same for an object of another kind. */
+  /** Updates the references of an object that is not a pod. */
   #use(kind: SyncedKind, object: KubeObject, gone: boolean, events: SessionEvents): void {
     const { uses } = this.kinds.of(kind)
     if (uses === undefined) return
-    const things = new Set(gone ? [] : uses(object, this))
+    const keys = new Set(gone ? [] : uses(object, this))
     const user = `${kind}/${object.metadata.namespace ?? ''}/${object.metadata.name!}`
-    for (const thing of this.usage.set(user, things)) {
-      const [used, namespace, name] = thing.split('/') as ['ConfigMap' | 'Secret', string, string]
+    for (const key of this.usage.set(user, keys)) {
+      const [used, namespace, name] = key.split('/') as ['ConfigMap' | 'Secret', string, string]
       events.down(used, namespace, name)
     }
   }
 
-  /** Classes are others: what names one may go to the host, or has to leave it. */
+  /** Queues the objects that name a class, after classes have changed: they may be newly allowed or rejected. */
   reclassify(): void {
     const events = this.#events
     if (events === undefined) return

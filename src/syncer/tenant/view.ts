@@ -1,4 +1,4 @@
-/** What the syncer knows of one tenant, and of the host for it. */
+/** The lookups for one tenant, in its own caches and in the host's. */
 import { isClusterDnsService } from '../../apiserver/registry/services/cluster-dns.ts'
 import { newestDefault } from '../../apiserver/admission/defaults/class.ts'
 import type { Informer } from '../../client/contract.ts'
@@ -33,13 +33,13 @@ import { Usage } from './reference-counter.ts'
 import { defaultWalls, rulesWithin, type Walls } from '../policy/isolation.ts'
 import { Window } from '../throttle/pending-pods.ts'
 
-/** What a session asks about the host. */
+/** The host lookups that a session needs. */
 export interface HostSide {
   readonly rules: HostRules
   readonly nodes: Informer
-  /** Keys of the taints that nodes of the host have. */
+  /** Keys of the taints on host nodes. */
   taints(): readonly string[]
-  /** Names of the extended resources that they have. */
+  /** Names of the extended resources on host nodes. */
   resources(): ReadonlySet<string>
   servers(): readonly Server[]
   storage(): TenantStorage
@@ -54,8 +54,8 @@ export interface HostSide {
   offered(kind: ClassKind, rules: HostRules): readonly string[]
   priorities(rules: HostRules): readonly Priority[]
   runtimes(rules: HostRules): readonly Runtime[]
-  hostnameRefusal(ingress: KubeObject, twin: KubeObject | undefined): string | undefined
-  /** Whether the host has to be asked where one of these addresses is. */
+  hostnameRefusal(ingress: KubeObject, host: KubeObject | undefined): string | undefined
+  /** Whether the owner of one of these addresses must be resolved again. */
   isDue(addresses: readonly string[]): boolean
 }
 
@@ -65,10 +65,10 @@ export const TOLERANT = 'tolerant'
 /** Index of pods that name a runtime class and have not been on the host. */
 export const CLASSED = 'classed'
 
-/** New pods of a tenant that may wait for the host's scheduler at once. */
+/** Limit on a tenant's new pods that wait for the host's scheduler at once. */
 export const WINDOW = 64
 
-/** Where pods are that have no node, in the index of them by node. */
+/** The key of unscheduled pods in the index by node. */
 export const NOWHERE = ''
 
 export class View implements TenantView {
@@ -82,11 +82,11 @@ export class View implements TenantView {
   readonly namespaces: Informer
   readonly volumes: Informer
   readonly usage = new Usage()
-  /** Pairs that a scan found to be as they should be, see {@link Pairs}. */
+  /** The objects that the last resync found in sync. */
   readonly pairs = new Pairs()
-  /** Pods that the host has not looked at yet. */
+  /** The pods that the host's scheduler has not processed yet. */
   readonly window = new Window(WINDOW)
-  /** Known after {@link View.nameIt}. */
+  /** Empty until the cluster's DNS server has been started for the first pod. */
   nameServers: readonly string[] = []
   readonly #host: HostSide
 
@@ -111,21 +111,21 @@ export class View implements TenantView {
     )
   }
 
-  /** Has the names served that pods ask for. */
+  /** Starts the cluster's DNS server, and records its addresses. */
   async nameIt(): Promise<void> {
     if (this.nameServers.length === 0) this.nameServers = (await this.tenant.names?.()) ?? []
   }
 
   get(kind: SyncedKind, namespace: string, name: string): KubeObject | undefined {
     if (kind === 'NetworkPolicy' && isWallPolicy(name)) {
-      // Of two caches either may be first.
-      const lived = this.namespaces.get('', namespace) !== undefined || this.informers.Pod.list(namespace).length > 0
-      return lived && this.walls.networkPolicy !== undefined ? wallPolicy(namespace, name, this.tenant.uid) : undefined
+      // Either cache may report a new namespace first.
+      const exists = this.namespaces.get('', namespace) !== undefined || this.informers.Pod.list(namespace).length > 0
+      return exists && this.walls.networkPolicy !== undefined ? wallPolicy(namespace, name, this.tenant.uid) : undefined
     }
     return this.informers[kind].get(namespace, name)
   }
 
-  /** Whether this object has a place on the host at all. */
+  /** Whether an object belongs on the host. */
   wanted(kind: SyncedKind, object: KubeObject): boolean {
     const { namespace, name } = object.metadata
     if (kind === 'Pod') return true
@@ -152,12 +152,12 @@ export class View implements TenantView {
   }
 
   hasCopy(namespace: string, made: Made, { metadata }: KubeObject): boolean {
-    const notes = this.get('Secret', namespace, made.name)?.metadata.annotations
-    if (notes?.[annotations.revision] !== metadata.resourceVersion) return false
-    // Earlier releases copied no labels.
-    if (notes?.[COPIED_KEYS_ANNOTATION] === undefined) return false
+    const recorded = this.get('Secret', namespace, made.name)?.metadata.annotations
+    if (recorded?.[annotations.revision] !== metadata.resourceVersion) return false
+    // A copy in the legacy format has no labels.
+    if (recorded?.[COPIED_KEYS_ANNOTATION] === undefined) return false
     const source = this.#host.secretVersion(metadata.namespace!, made.host)
-    return source === undefined || notes?.[SOURCE] === source
+    return source === undefined || recorded?.[SOURCE] === source
   }
 
   addressRefusal(address: string): string | undefined {
@@ -178,8 +178,8 @@ export class View implements TenantView {
   }
 
   classOf(kind: ClassKind, name: string): 'host' | 'own' | undefined {
-    const there = this.caches.classes[kind].get('', name)
-    if (there !== undefined && !isView(there)) return 'own'
+    const existing = this.caches.classes[kind].get('', name)
+    if (existing !== undefined && !isView(existing)) return 'own'
     return this.offered(kind).includes(name) ? 'host' : undefined
   }
 
@@ -223,8 +223,8 @@ export class View implements TenantView {
     return this.volumes.get('', name) ?? this.caches.contents.get('', name)
   }
 
-  hostnameRefusal(ingress: KubeObject, twin: KubeObject | undefined): string | undefined {
-    return this.#host.hostnameRefusal(ingress, twin)
+  hostnameRefusal(ingress: KubeObject, host: KubeObject | undefined): string | undefined {
+    return this.#host.hostnameRefusal(ingress, host)
   }
 
   service(namespace: string, name: string): KubeObject | undefined {

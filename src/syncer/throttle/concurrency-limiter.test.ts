@@ -39,7 +39,7 @@ async function load(l: Limiter, clock: { now: number }, answers: number, takes: 
   return limits
 }
 
-test('no more than the limit at once, in the order of asking', async () => {
+test('ConcurrencyLimiter admits at most the limit, in order of arrival', async () => {
   const { limiter: l } = limiter({ initial: 2 })
   const order: number[] = []
   for (let i = 0; i < 5; i++) void l.acquire().then(() => order.push(i))
@@ -58,7 +58,7 @@ test('no more than the limit at once, in the order of asking', async () => {
   assert.deepEqual(order, [0, 1, 2, 3, 4, 9])
 })
 
-test('trouble halves once for a round trip, and never below the least', () => {
+test('ConcurrencyLimiter halves the limit once per round trip, down to the minimum', () => {
   const { clock, limiter: l } = limiter({ initial: 32, min: 2 })
   for (let i = 0; i < 10; i++) l.release(5, true, 'x')
   assert.equal(l.limit, 16)
@@ -69,7 +69,7 @@ test('trouble halves once for a round trip, and never below the least', () => {
   assert.equal(l.limit, 2)
 })
 
-test('webhooks of the host that take their time are no reason for fewer writes', async () => {
+test('ConcurrencyLimiter restores the limit when latency does not depend on concurrency', async () => {
   const { clock, limiter: l } = limiter()
   assert.ok((await load(l, clock, 500, () => 5)).every((limit) => limit >= 32))
   const before = l.limit
@@ -85,7 +85,7 @@ test('webhooks of the host that take their time are no reason for fewer writes',
   assert.ok((await load(other.limiter, other.clock, 500, () => 600)).every((limit) => limit >= 32))
 })
 
-test('answers that take longer the more there are mean fewer writes', async () => {
+test('ConcurrencyLimiter lowers the limit when latency grows with concurrency', async () => {
   const { clock, limiter: l } = limiter()
   await load(l, clock, 200, () => 5)
   // 40 a second, whatever is asked.
@@ -94,7 +94,7 @@ test('answers that take longer the more there are mean fewer writes', async () =
   assert.ok(Math.min(...limits) >= 8, String(Math.min(...limits)))
 })
 
-test('one slow answer, or slow answers of another kind, change nothing', () => {
+test('ConcurrencyLimiter ignores a single slow response, and slow responses of another kind', () => {
   const { clock, limiter: l } = limiter({ initial: 32 })
   for (let i = 0; i < 100; i++) {
     clock.now += 100
@@ -105,7 +105,7 @@ test('one slow answer, or slow answers of another kind, change nothing', () => {
   }
 })
 
-test('good answers raise the limit, one for a round of them, and wake more', async () => {
+test('ConcurrencyLimiter raises the limit by one per round of successes, and wakes waiters', async () => {
   const { limiter: l } = limiter({ initial: 2, max: 3 })
   let running = 0
   for (let i = 0; i < 20; i++) void l.acquire().then(() => running++)
@@ -119,7 +119,7 @@ test('good answers raise the limit, one for a round of them, and wake more', asy
   assert.equal(running, 13)
 })
 
-test('workers beyond the limit rest until it grows, and go at the end', async () => {
+test('ConcurrencyLimiter parks surplus workers until the limit grows or it is closed', async () => {
   const { limiter: l } = limiter({ initial: 2, max: 64 })
   const seated: number[] = []
   for (let i = 0; i < 40; i++) void l.seat(i).then(() => seated.push(i))

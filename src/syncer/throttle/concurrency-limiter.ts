@@ -1,9 +1,9 @@
 /**
- * How many writes may be under way towards the host at once. The host's answers decide: a 429 or a time-out halves the
- * number, a run of good answers adds one (additive increase, multiplicative decrease).
+ * Limits concurrent writes to the host by additive increase and multiplicative decrease: a 429, a server error or a
+ * timeout halves the limit, and a full round of successful responses raises it by one.
  *
- * Answers that have become slow may mean too many writes, or webhooks of the host that take their time. So the number is
- * halved to see: if answers stay as slow with fewer writes, it was not their number, and it is as before.
+ * Slow responses may be caused by too many writes or by slow admission webhooks. The limiter halves the limit as a
+ * trial. If responses stay as slow, concurrency was not the cause, and the limit is restored.
  */
 
 export interface LimiterOptions {
@@ -13,38 +13,38 @@ export interface LimiterOptions {
   readonly min?: number
   /** @default 256 */
   readonly max?: number
-  /** Milliseconds since some moment. */
+  /** Monotonic milliseconds. */
   steady(): number
 }
 
-/** Workers beyond the limit, for work that turns out to write nothing. */
+/** Workers allowed beyond the limit, because much work needs no write. */
 const SPARE = 16
-/** Milliseconds. No answer that is faster is slow. */
+/** A response that takes at most this long never counts as slow. */
 const SLOW = 500
-/** So many times the usual is slow. */
+/** A response is slow if it takes more than this multiple of the baseline. */
 const FACTOR = 4
-/** So many slow answers in a row are no accident, and so many tell whether fewer writes helped: by their middle. */
+/** This many consecutive slow responses start a trial, and the median of this many responses decides it. */
 const RUN = 9
-/** Fewer writes helped if answers take no more than this part of the time. */
+/** A trial succeeds if latency drops to this fraction or less. */
 const HELPED = 0.75
-/** Milliseconds after which it is no longer asked whether they did: there are too few of that kind. */
+/** A trial is abandoned after this time, because too few writes of its kind have occurred. */
 const PATIENCE = 30_000
 
-/** Milliseconds that one kind of write takes. */
+/** Latencies of one kind of write, in milliseconds. */
 interface Times {
-  /** The fastest, or what is known not to come from the number of writes. */
+  /** The baseline: the lowest latency seen, or one that a trial showed to be independent of concurrency. */
   usual: number
-  /** The last ones, as long as they are slow. */
+  /** The current run of slow responses. */
   slow: number[]
 }
 
-/** Fewer writes, to see whether that makes answers faster. */
+/** A temporary reduction of the limit, to test whether latency drops. */
 interface Trial {
   readonly kind: string
   readonly since: number
-  /** The limit before. */
+  /** The limit before the trial. */
   readonly limit: number
-  /** What an answer took before, and what those have taken that were asked for since. */
+  /** The median latency before the trial. `after` holds the latencies of the writes that started during it. */
   readonly before: number
   readonly after: number[]
 }
@@ -74,38 +74,39 @@ export class Limiter {
     return this.#inFlight
   }
 
-  /** Resolves when one more may start. */
+  /** Resolves when another write may start. */
   async acquire(): Promise<void> {
     if (this.#inFlight < this.#limit) this.#inFlight++
     else await new Promise<void>((resolve) => this.#waiting.push(resolve))
   }
 
   /**
-   * Resolves when the worker of this number is wanted: little more work is taken from the fair queues than may go on,
-   * because what was taken waits in no fair order.
+   * Resolves when the worker with this index may take work. Few workers beyond the limit are active, because work that
+   * has left the fair queue no longer waits in a fair order.
    */
   async seat(worker: number): Promise<void> {
     while (!this.#closed && worker >= this.#limit + SPARE) await this.#changed.promise
   }
 
-  /** Lets all workers go. */
+  /** Wakes all waiting workers. */
   close(): void {
     this.#closed = true
     this.#changed.resolve()
   }
 
   /**
-   * Ends one.
-   * @param milliseconds how long it took
-   * @param trouble whether the host refused or did not answer
-   * @param kind such as `create pods`: writes that take alike. There are few
+   * Ends a write.
+   *
+   * @param milliseconds the latency of the write
+   * @param overloaded whether the host throttled the write, failed or did not respond
+   * @param kind a group of writes with similar latency, such as `create pods`. The number of groups must be small.
    */
-  release(milliseconds: number, trouble: boolean, kind: string): void {
+  release(milliseconds: number, overloaded: boolean, kind: string): void {
     this.#inFlight--
-    if (trouble) {
+    if (overloaded) {
       this.#trial = undefined
       this.#good = 0
-      // One cut for each round trip: the answers that follow belong to the old number.
+      // Halve at most once per round trip: the next responses still reflect the old limit.
       if (this.#options.steady() - this.#lastCut > Math.max(100, milliseconds)) this.#cut()
     } else {
       const trial = this.#trial
@@ -113,7 +114,7 @@ export class Limiter {
       this.#time(milliseconds, kind)
       if (++this.#good >= this.#limit && this.#trial === undefined) this.#set(this.#limit + 1)
     }
-    // A place is taken for the one who waits, so that nobody slips in before it runs.
+    // The slot is reserved for the waiter, so that no other write takes it before the waiter runs.
     while (this.#waiting.length > 0 && this.#inFlight < this.#limit) {
       this.#inFlight++
       this.#waiting.shift()!()
@@ -153,7 +154,7 @@ export class Limiter {
   }
 
   #judge(trial: Trial, times: Times, milliseconds: number): void {
-    // Those that began before say nothing.
+    // Writes that started before the trial do not count.
     if (this.#options.steady() - milliseconds < trial.since) return
     trial.after.push(milliseconds)
     if (trial.after.length < RUN) return

@@ -5,7 +5,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { tenantPod } from '../fixture.ts'
 import { lookedAt, Window } from './pending-pods.ts'
 
-test('beyond the limit keys are parked, and come out in their order', () => {
+test('PendingPodLimit parks keys beyond the limit, and releases them in order', () => {
   const window = new Window(2)
   assert.deepEqual(
     ['a', 'b', 'c', 'd', 'a'].map((key) => window.enter(key)),
@@ -19,7 +19,7 @@ test('beyond the limit keys are parked, and come out in their order', () => {
   assert.deepEqual([window.open, window.parked], [['c'], 0])
 })
 
-test('never more than the limit, and nobody is forgotten', () => {
+test('PendingPodLimit never exceeds the limit or loses a key', () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 4 }),
@@ -48,7 +48,7 @@ test('never more than the limit, and nobody is forgotten', () => {
   )
 })
 
-test("a pod has been looked at when it is bound, found no place, or is not the scheduler's yet", () => {
+test('isProcessedByScheduler is true for a bound, unschedulable or gated pod', () => {
   const pod = (spec: object, status?: object): KubeObject => ({ ...tenantPod(), spec, ...(status && { status }) })
   assert.equal(lookedAt(pod({}, {})), false)
   assert.equal(lookedAt(pod({ schedulingGates: [] }, { conditions: [{ type: 'Ready', status: 'False' }] })), false)

@@ -1,23 +1,23 @@
 import type { KubeObject } from '../../machinery/object.ts'
 
 /**
- * How many of a tenant's new pods the host has to look at in one moment. The host's scheduler serves first come, first
- * served: pods of a tenant that makes thousands wait here, where only that tenant waits, and not there, where all do.
+ * Limits how many new pods of a tenant wait for the host's scheduler at once. The scheduler serves pods in order of
+ * arrival, so a tenant that creates thousands must wait here, where it delays no other tenant.
  *
- * Invariants: a key is open or parked, never both; `open` holds at most `limit` keys; while a key is parked, `open` is full
- * or about to be filled by the key that `leave` gave out.
+ * Invariants: a key is open or parked, never both; `open` holds at most `limit` keys; while a key is parked, `open` is
+ * full or about to be filled by the key that `leave` returned.
  */
 export class Window {
   readonly #limit: number
   readonly #open = new Set<string>()
-  /** In the order in which they came. */
+  /** In order of arrival. */
   readonly #parked = new Set<string>()
 
   constructor(limit: number) {
     this.#limit = limit
   }
 
-  /** Whether the key may go to the host now; if not, it is parked. */
+  /** Whether the pod may be created on the host now. If not, its key is parked. */
   enter(key: string): boolean {
     if (this.#open.has(key)) return true
     if (this.#open.size >= this.#limit) {
@@ -29,7 +29,7 @@ export class Window {
     return true
   }
 
-  /** The host has looked at the key, or the key is gone. Returns a parked key that may try again. */
+  /** Removes a pod that the scheduler has processed or that is gone. Returns a parked key that may try again. */
   leave(key: string): string | undefined {
     this.#parked.delete(key)
     if (!this.#open.delete(key)) return undefined
@@ -40,7 +40,7 @@ export class Window {
     return undefined
   }
 
-  /** Keys that the host has not looked at yet. */
+  /** The pods that the host's scheduler has not processed yet. */
   get open(): readonly string[] {
     return [...this.#open]
   }
@@ -50,7 +50,7 @@ export class Window {
   }
 }
 
-/** Whether the host's scheduler has had its turn with a pod, or will not before its gates are open. */
+/** Whether the host's scheduler has processed a pod, or will ignore it until its scheduling gates are removed. */
 export function lookedAt(pod: KubeObject): boolean {
   const scheduled = (pod['status']?.conditions ?? []).some((c: { type: string }) => c.type === 'PodScheduled')
   return scheduled || pod['spec'].nodeName !== undefined || (pod['spec'].schedulingGates ?? []).length > 0

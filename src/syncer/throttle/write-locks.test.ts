@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Holds } from './write-locks.ts'
 
-test('a key is held while requests are under way and until the caches have caught up', () => {
+test('WriteLocks holds a key during its requests and until the caches have caught up', () => {
   let now = 0
   let behind = true
   const holds = new Holds(() => now)
@@ -20,7 +20,7 @@ test('a key is held while requests are under way and until the caches have caugh
   assert.equal(holds.pause('a'), 0, 'it is forgotten')
 })
 
-test('what the caches never show is not waited for', () => {
+test('WriteLocks gives up on a change that the caches never show', () => {
   let now = 0
   const holds = new Holds(() => now)
   holds.open('a')
@@ -30,7 +30,7 @@ test('what the caches never show is not waited for', () => {
   assert.equal(holds.pause('a'), 0)
 })
 
-test('a process that stood still looks a few times more: what came meanwhile is not read yet', () => {
+test('WriteLocks checks the caches a few more times after the process was suspended', () => {
   let now = 0
   let behind: boolean
   const holds = new Holds(() => now)

@@ -1,27 +1,27 @@
 /**
- * Objects that a request of the tenant is changing on the host before it is stored: meanwhile neither way of the syncer
- * touches them, because one side is ahead of the other.
+ * Locks objects that a tenant's API request writes to the host before they are stored in the virtual cluster. One side
+ * is ahead of the other meanwhile, so the syncer must not sync them in either direction.
  *
- * Invariants: a key stands here from before the first write on the host until both caches show what the request made, or
- * until it was waited for them for `LINGER`, with `LOOKS` at them; nothing is kept for keys without a request.
+ * Invariants: a key is locked from before the first host write until both caches show the request's result, or until
+ * both `CACHE_WAIT_MS` and `MIN_CACHE_CHECKS` have passed. Keys without a request have no state.
  */
 
 interface Hold {
-  /** Requests under way. */
+  /** Requests in flight. */
   open: number
-  /** Whether the caches still show what was before. */
+  /** Whether the caches still show the state before the request. */
   behind: () => boolean
-  /** When it is no longer waited for the caches, in milliseconds since the epoch. */
+  /** The end of the wait for the caches, in monotonic milliseconds. */
   until: number
-  /** How often they have been looked at since the last request ended. */
+  /** The number of cache checks since the last request ended. */
   looks: number
 }
 
-/** Milliseconds that caches may take: what they never show was gone before they could. */
+/** The longest wait for the caches. They never show an object that was deleted before they saw it. */
 const LINGER = 5000
-/** A process that stood still for so long has not read yet what came meanwhile. */
+/** The wait also lasts this many checks, because a process that was suspended has not read its watches yet. */
 const LOOKS = 20
-/** Milliseconds between looks at caches that are behind. */
+/** Interval between checks of caches that are behind. */
 const PAUSE = 50
 
 const NEVER = (): boolean => false
@@ -34,14 +34,14 @@ export class Holds {
     this.#steady = steady
   }
 
-  /** A request begins. */
+  /** Locks a key for a request. */
   open(key: string): void {
     const hold = this.#holds.get(key)
     if (hold === undefined) this.#holds.set(key, { open: 1, behind: NEVER, until: 0, looks: 0 })
     else hold.open++
   }
 
-  /** It ended. */
+  /** Ends a request. The key stays locked while `behind` returns true. */
   close(key: string, behind: () => boolean = NEVER): void {
     const hold = this.#holds.get(key)!
     hold.open--
@@ -50,12 +50,12 @@ export class Holds {
     hold.looks = 0
   }
 
-  /** Requests under way for a key. */
+  /** Returns the number of requests in flight for a key. */
   requests(key: string): number {
     return this.#holds.get(key)?.open ?? 0
   }
 
-  /** Milliseconds after which to look again; Infinity: the end of a request brings it back; 0: nothing holds it. */
+  /** Returns the milliseconds until the next check: 0 if the key is unlocked, Infinity while a request is in flight. */
   pause(key: string): number {
     const hold = this.#holds.get(key)
     if (hold === undefined) return 0

@@ -64,7 +64,10 @@ export function createToHostHooks(context: HookContext, departures: PodDeparture
     findCreateBlocker(session, pod) {
       const unavailable = session.walls.networkPolicy === undefined ? undefined : host.missing('NetworkPolicy')
       if (unavailable === undefined) return awaitServices(context, session, pod)
-      return { reason: 'NotSynced', message: `no pod runs without the wall around its network: ${unavailable}` }
+      return {
+        reason: 'NotSynced',
+        message: `pod not created on the host: network isolation is enabled, but the host NetworkPolicy API is unavailable: ${unavailable}`,
+      }
     },
 
     async prepareCreate(session, namespace, desired) {
