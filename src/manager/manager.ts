@@ -1,4 +1,4 @@
-/** The manager: VirtualCluster objects of a host become running virtual clusters. */
+/** The manager runs a virtual cluster for each VirtualCluster on the host. This file starts, connects and stops its parts. */
 import type { ReachOptions } from '../apiserver/dial/reach.ts'
 import { every, type Clock } from '../client/clock.ts'
 import type { Client, Informer } from '../client/contract.ts'
@@ -45,53 +45,53 @@ import {
 } from './api/virtual-cluster.ts'
 import { getUid, toStateId, type ObjectUid, type StateId } from './api/ids.ts'
 
-/** Milliseconds between looks at what is left of virtual clusters. */
+/** The interval at which expired audit logs are removed. */
 const DAY = 86_400_000
-/** Milliseconds before a control plane that ended is started again. */
+/** The delay before a control plane that has exited is restarted. */
 const RESTART_PAUSE = 1000
-/** Milliseconds before an event is written: who waits for a virtual cluster comes first. */
+/** Events are delayed so that they do not compete with the writes that a user is waiting for. */
 const EVENT_PAUSE = 100
-/** Milliseconds between looks at what virtual clusters use. */
+/** The interval of usage updates in the status. */
 const STANDING = 10_000
 
 export interface ManagerOptions extends EscalationOptions {
   readonly host: Client
   readonly engines: Readonly<Record<VirtualClusterSpec['engine'], Engine>>
-  /** Where it remembers whose state is whose. */
+  /** Holds the state registry. */
   readonly store: Store
   readonly budget: MemoryBudget
-  /** Directory of backups that states are made of. */
+  /** Directory of uploaded backups that are waiting to be restored. */
   readonly incoming: string
   /** The pod that this process runs in. @default none */
   readonly pod?: { readonly namespace: string; readonly name: string }
-  /** Whether states end with this process. */
+  /** Whether states are kept only in memory and are lost when this process exits. */
   readonly volatile: boolean
   /** Directory of the audit logs of virtual clusters. */
   readonly auditDir: string
-  /** Where the state is, on a machine that has run since: see Holding. */
+  /** Identifies the data directory and the current boot of its machine. See `Candidate.place`. */
   readonly place?: string
-  /** Of the Lease by which it is the only one. @default that of the installation, 'default' without one */
+  /** The namespace of the leader election Lease. @default the installation's namespace, or 'default' without one */
   readonly namespace?: string
-  /** For which the Lease is good. @default see TenureOptions */
+  /** The lease duration. @default see LeaderElectorOptions */
   readonly leaseSeconds?: number
-  /** Somebody else has taken over: it writes nothing any more, and should be stopped. */
+  /** Called when leadership is lost. The manager can no longer write and should be stopped. */
   readonly onLost?: (reason: string) => void
   newQueue<T>(): FairQueue<T>
   readonly clock: Clock
   readonly log: Log
-  /** Where pods of the host reach this process, one address of each family. @default nowhere */
+  /** The addresses at which host pods reach this process, one per IP family. @default none */
   readonly advertised?: readonly string[]
-  /** Where name servers of virtual clusters listen. @default '127.0.0.1' */
+  /** The address that DNS servers listen on. @default '127.0.0.1' */
   readonly address?: string
   /** Addresses at which the manager may check external endpoints. @default see ReachOptions */
   readonly reach?: ReachOptions | undefined
-  /** Ports for DNS servers. @default see NamesOptions */
+  /** Ports for DNS servers. @default see DnsServersOptions */
   readonly dnsPortRange?: PortRange | undefined
-  /** VirtualClusters worked on at once: what they write goes into the same commits. @default 64 */
+  /** Concurrent reconciliations. Their writes are batched into shared commits. @default 64 */
   readonly workers?: number
   /** See SyncerOptions. */
   readonly rules?: SyncerOptions['rules']
-  /** For VirtualClusters that do not say what their pods are kept behind. */
+  /** Defaults for `spec.isolation`. */
   readonly isolation?: IsolationDefaults
   readonly turn?: SyncerOptions['turn']
   readonly onWait?: SyncerOptions['onWait']
@@ -106,7 +106,7 @@ interface Item {
 export class Manager {
   readonly #options: ManagerOptions
   readonly #tenure: Tenure
-  /** Writes within the tenure only. */
+  /** Writes only while this process is the leader. */
   readonly #host: Client
   readonly #queue: FairQueue<Item>
   #reconciler: Reconciler | undefined
@@ -119,7 +119,7 @@ export class Manager {
   #informer: Informer<VirtualCluster> | undefined
   readonly #unsubscribe: (() => void)[] = []
   #workers: Promise<void>[] = []
-  /** Deletions under way: they wait for pods to end, and no worker waits with them. */
+  /** Deletions in progress. They wait for pods to terminate, so they run outside the workers. */
   readonly #deletions = new Set<Promise<void>>()
   readonly #waits = new Waits()
   readonly #ending = new AbortController()
@@ -187,15 +187,15 @@ export class Manager {
   }
 
   /**
-   * Installs the VirtualCluster definition, waits until no other process works with the same state, reads what exists and
-   * begins to work. @throws TakenError
+   * Installs the VirtualCluster CRD, acquires leadership, fills the caches and starts the workers.
+   * @throws LeaseHeldError if a manager with a different data directory holds the Lease
    */
   async start(): Promise<void> {
     const { engines, store, place } = this.#options
     const { host, log } = this.#options
     await insist(() => installDefinition(host, log, () => preparePolicy(this.#options)))
     const { seed: data } = (await store.open(STATES)).identity
-    // Where others look for it: there is one manager for a host, unless somebody gives them namespaces.
+    // Other managers look for the Lease there, so a host has one manager unless each is given its own namespace.
     const namespace = this.#options.namespace ?? (await insist(() => installedIn(host))) ?? 'default'
     await this.#tenure.take({ namespace, data, ...(place !== undefined && { place }) }, this.#ending.signal)
     await insist(() => reconcilePolicy(this.#options))
@@ -266,12 +266,17 @@ export class Manager {
         wait: (id, told) => this.#waits.of(id, told),
         onTold: (id) => this.#waits.forget(id),
       })
-        .catch((error: unknown) => log.debug('what virtual clusters use is not told', { error: String(error) }))
+        .catch((error: unknown) =>
+          log.debug('cannot update the usage in the status of virtual clusters', { error: String(error) }),
+        )
         .finally(() => (telling = false))
     })
   }
 
-  /** Most are not, and to look at their objects would keep these decoded. */
+  /**
+   * Yields only the virtual clusters that are being synced. Most clusters are idle, and reading their objects would
+   * keep the decoded copies in memory.
+   */
   *#inUse(informer: Informer<VirtualCluster>, reconciler: Reconciler): Generator<InUse> {
     for (const { uid, namespace, name, client } of this.syncer.known()) {
       const id = toStateId(uid)
@@ -284,7 +289,7 @@ export class Manager {
     const { auditDir, clock, log } = this.#options
     const isThere = (namespace: string, name: string) => informer.get(namespace, name) !== undefined
     await forgetLogs(auditDir, isThere, clock.now()).catch((error: unknown) =>
-      log.warn('old audit logs stay', { error: String(error) }),
+      log.warn('cannot remove expired audit logs', { error: String(error) }),
     )
   }
 
@@ -295,7 +300,7 @@ export class Manager {
     const recorder = createEventRecorder(host, {
       component: 'tenantry-manager',
       now,
-      onError: (error) => log.debug('an event was not written', { error: String(error) }),
+      onError: (error) => log.debug('cannot record an event', { error: String(error) }),
     })
     return new Reconciler({
       clock,
@@ -326,13 +331,13 @@ export class Manager {
     return this.#queue.settled(`${namespace}/${name}`)
   }
 
-  /** Ends the work; control planes stop, their state and everything on the host stays. */
+  /** Stops the workers and the control planes. States and host objects are kept. */
   async stop(): Promise<void> {
     for (const stop of this.#unsubscribe) stop()
     this.#references.close()
     this.#options.budget.close()
     this.#queue.close()
-    this.#ending.abort(new Error('the manager ends'))
+    this.#ending.abort(new Error('the manager is stopping'))
     await this.#transfers.close()
     await this.#provider.stop()
     await Promise.all([...this.#workers, ...this.#deletions])
@@ -342,7 +347,7 @@ export class Manager {
     await this.#tenure.end()
   }
 
-  /** Nobody else had the host while it was away from it, but virtual clusters may have been taken over. */
+  /** Runs when leadership resumes after a lapse. Managers in other namespaces may have taken over clusters in the meantime. */
   async #returned(): Promise<void> {
     if (this.#reconciler === undefined) return
     const { items } = await this.#options.host.list<VirtualCluster>(resources.virtualclusters)
@@ -354,7 +359,7 @@ export class Manager {
   }
 
   #lost(reason: string): void {
-    this.#options.log.error(`${reason}: this one ends`)
+    this.#options.log.error(`${reason}: this manager is no longer the leader and stops`)
     this.#options.onLost?.(reason)
   }
 
@@ -363,7 +368,7 @@ export class Manager {
     return this.#reconciler?.getControlPlane(uid as ObjectUid)
   }
 
-  /** Looks at a virtual cluster again whose certificates were renewed: its kubeconfig is another one. */
+  /** Reconciles a virtual cluster whose certificates, and therefore its kubeconfig, were renewed. `state` is its state id. */
   renewed(state: string): void {
     const object = this.#ofState(toStateId(state))
     if (object !== undefined) this.#again(getUid(object))
@@ -378,7 +383,7 @@ export class Manager {
     return this.#informer?.list().find((vc) => this.#reconciler?.tracker.getStateId(getUid(vc)) === state)
   }
 
-  /** Looks at a virtual cluster again whose control plane ended by itself. */
+  /** Restarts a control plane that has exited unexpectedly, after a delay. `state` is its state id. */
   revisit(state: string): void {
     const object = this.#ofState(toStateId(state))
     if (object === undefined) return
@@ -392,7 +397,6 @@ export class Manager {
     )
   }
 
-  /** Looks at a virtual cluster again whose configuration has changed. */
   #again(uid: ObjectUid): void {
     const object = this.#informer?.list().find((vc) => vc.metadata.uid === uid)
     if (object === undefined) return
@@ -400,7 +404,7 @@ export class Manager {
     this.#queue.add(`${namespace!}/${name!}`, 'virtualcluster', { namespace: namespace!, name: name! })
   }
 
-  /** Deletions that were cut short, of virtual clusters that are gone meanwhile. */
+  /** Resumes interrupted deletions whose VirtualCluster no longer exists. */
   #finishDeletions(informer: Informer<VirtualCluster>, states: States, reconciler: Reconciler): void {
     const { log } = this.#options
     const waiting = new Set(
@@ -412,22 +416,22 @@ export class Manager {
     for (const tombstone of states.tombstones) {
       if (waiting.has(tombstone.of)) continue
       const { id, of } = tombstone
-      log.info(`what virtual cluster ${of} left is being removed`, { id })
+      log.info(`resuming the deletion of virtual cluster ${of}`, { id })
       const [namespace, name] = of.split('/') as [string, string]
       const bury = async () => {
         await reconciler.finishDeletion(tombstone)
-        // Another one under the name goes on with them.
+        // A new VirtualCluster with the same name reuses the Services.
         if (informer.get(namespace, name) === undefined) await this.#fronts.remove({ namespace, name })
       }
       const step = bury().catch((error: unknown) => {
-        if (!this.#ending.signal.aborted) log.warn(`what virtual cluster ${of} left was not removed`, { id, error: String(error) }) // prettier-ignore
+        if (!this.#ending.signal.aborted) log.warn(`cannot finish the deletion of virtual cluster ${of}`, { id, error: String(error) }) // prettier-ignore
       })
       this.#deletions.add(step)
       void step.then(() => this.#deletions.delete(step))
     }
   }
 
-  /** What is on the host of states that nobody knows is not this manager's to delete. */
+  /** Warns about host objects of unknown states. They may be another manager's, so they are never deleted. */
   #tellStrangers(
     informer: Informer<VirtualCluster>,
     states: States,
@@ -438,7 +442,7 @@ export class Manager {
     for (const [id, owners] of onHost) {
       if (known.has(id) || [...owners].some((of) => known.has(of))) continue
       this.#options.log.warn(
-        `the host has objects of a virtual cluster that is not there: create it again to go on with them, or delete what has the label ${labels.cluster}=${id}`,
+        `the host has objects of a virtual cluster that does not exist: recreate the VirtualCluster to adopt them, or delete the objects with the label ${labels.cluster}=${id}`,
         { virtualCluster: [...owners].join() },
       )
     }
@@ -466,7 +470,7 @@ export class Manager {
         const gone = await reconciler.tracker.release(item.namespace, item.name)
         if (gone !== undefined)
           this.#options.log.warn(
-            `virtual cluster ${item.namespace}/${item.name} is gone without having been deleted: its state and what it has on the host stay; create it again to go on with them, and delete it to be rid of them`,
+            `virtual cluster ${item.namespace}/${item.name} disappeared without being finalized: its state and its host objects are kept; recreate the VirtualCluster to adopt them, and then delete it to remove them`,
             { id: gone },
           )
       } else if ((await reconciler.reconcile(object)) === 'requeue-after-lease')
@@ -485,9 +489,9 @@ export class Manager {
 }
 
 /**
- * Whether a change is one to act upon. Our own writes come back, too, and those of other managers are no concern.
+ * Whether an update needs a reconciliation. This manager's own writes and the status updates of other managers do not.
  *
- * @param own what annotations have when it was us who wrote them
+ * @param own the values that the annotations have when this manager wrote them
  */
 function asksForWork(
   old: VirtualCluster,

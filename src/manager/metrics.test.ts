@@ -4,7 +4,7 @@ import { Registry } from '../apiserver/metrics/registry.ts'
 import type { Tenant } from '../syncer/types.ts'
 import { syncerMetrics } from './metrics.ts'
 
-test('waits are counted for each tenant and direction, and forgotten with the tenant', () => {
+test('syncerMetrics records queue waits by tenant and direction, and deletes them with the tenant', () => {
   const registry = new Registry()
   const metrics = syncerMetrics(registry)
   const tenant = { namespace: 'tenantry', name: 'a' } as Tenant

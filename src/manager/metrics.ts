@@ -4,20 +4,19 @@ import type { Tenant } from '../syncer/types.ts'
 import type { Direction } from '../syncer/engine/queues.ts'
 import type { MemoryBudget } from './memory/budget.ts'
 
-/** Seconds. */
 const WAITS = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60]
 const DIRECTIONS: readonly Direction[] = ['down', 'up', 'events', 'requests']
 
 export interface SyncerMetrics {
   waited(direction: Direction, tenant: Tenant, milliseconds: number): void
-  /** The tenant is gone: its series go too. */
+  /** Deletes the series of a removed tenant. */
   forget(tenant: Tenant): void
 }
 
 export function syncerMetrics(registry: Registry): SyncerMetrics {
   const waits = registry.histogram({
     name: 'tenantry_syncer_queue_wait_seconds',
-    help: 'Seconds that work of a virtual cluster waited in the syncer, by direction.',
+    help: "Time that a virtual cluster's work items waited in the syncer's queues, by direction (down: to the host, up: to the tenant).",
     labels: ['virtual_cluster', 'direction'],
     buckets: WAITS,
   })
@@ -46,13 +45,13 @@ export function budgetMetrics(registry: Registry, getBudget: () => MemoryBudget)
     series: Infinity,
   })
   registry.gauge(
-    { name: 'tenantry_memory_budget_bytes', help: 'Memory that the data of all virtual clusters may take.' },
+    { name: 'tenantry_memory_budget_bytes', help: 'Memory available for the data of all virtual clusters.' },
     () => getBudget().budgetBytes,
   )
   registry.gauge(
     {
       name: 'tenantry_memory_budget_used_bytes',
-      help: 'Estimated memory that the data of all virtual clusters takes.',
+      help: 'Estimated memory used by the data of all virtual clusters.',
     },
     () => getBudget().totalBytes,
   )

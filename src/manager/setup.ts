@@ -1,4 +1,4 @@
-/** An embedded host cluster with a manager on it, in this process: what `tenantry up` runs. */
+/** Builds a manager with its engines, and the embedded host cluster that `tenantry up` runs it on. */
 import { join } from 'node:path'
 import type { ReachOptions } from '../apiserver/dial/reach.ts'
 import { createFairQueue } from '../client/fair-queue.ts'
@@ -28,7 +28,7 @@ import { toStateId, type StateId } from './api/ids.ts'
 
 export interface LocalHostOptions extends StoreChoice, Pick<ManagerSetup, 'storeLimitBytes' | 'memoryLimitBytes'> {
   readonly log: Log
-  /** Port of the host's API server. @default a free one, and the same again after a restart */
+  /** Port of the host's API server. @default a free port, which is reused after a restart */
   readonly port?: number
   /** Simulated nodes. @default 3 */
   readonly nodes?: number
@@ -36,11 +36,11 @@ export interface LocalHostOptions extends StoreChoice, Pick<ManagerSetup, 'store
   readonly reach?: ReachOptions
   /** See ManagerSetup. */
   readonly rules?: Partial<HostRules>
-  /** For VirtualClusters that do not say what their pods are kept behind. */
+  /** Defaults for `spec.isolation`. */
   readonly isolation?: IsolationDefaults
 }
 
-/** An embedded cluster by itself, with scheduler and simulated nodes. */
+/** Starts an embedded cluster with a scheduler and simulated nodes, without a manager. */
 export async function startHost(
   runtime: Runtime,
   options: {
@@ -68,32 +68,32 @@ export interface ManagerSetup
     StoreChoice,
     Pick<ManagerOptions, 'namespace' | 'pod' | 'dnsPortRange' | 'leaseSeconds' | 'onLost' | 'escalationPolicy'> {
   readonly host: Client
-  /** The same API server, for connections into pods. */
+  /** Connection settings of the same API server, for exec, attach, port-forward and logs. */
   readonly connection: Connection
   readonly runtime: Runtime
   readonly log: Log
-  /** The host, if it is an embedded one of this process. @default a cluster with a network of its own */
+  /** The host, if it is embedded in this process. @default an external cluster with its own network */
   readonly embedded?: Pick<Cluster, 'vacant' | 'kubeconfig' | 'onRenewal'>
   /** Addresses that tenants' API servers may call. @default see PackedOptions */
   readonly reach?: ReachOptions
-  /** What tenants' objects may say to the host. @default see `defaultRules` */
+  /** The host rules, which limit what tenants may sync to the host. @default see `defaultRules` */
   readonly rules?: Partial<HostRules>
-  /** For VirtualClusters that do not say what their pods are kept behind. */
+  /** Defaults for `spec.isolation`. */
   readonly isolation?: IsolationDefaults
   /** For VirtualClusters without `spec.storeLimit`. @default 256 MiB */
   readonly storeLimitBytes?: number
-  /** Of this process and its children. @default the cgroup's limit, else the machine's memory */
+  /** Memory limit of this process and its children together. @default the cgroup's limit, else the machine's memory */
   readonly memoryLimitBytes?: number
   /** Where control planes listen. @default '127.0.0.1' */
   readonly address?: string
   /**
-   * Where pods of the host reach this process, one address of each family.
-   * @default nowhere, unless `address` is one that they can dial
+   * The addresses at which host pods reach this process, one per IP family.
+   * @default `address`, if pods can connect to it
    */
   readonly advertised?: readonly string[]
 }
 
-/** A manager with both engines, on any host. */
+/** Creates a manager with both engines for any host cluster. */
 export function createManager({
   host,
   connection,
@@ -118,7 +118,7 @@ export function createManager({
 }: ManagerSetup): Manager {
   const place = placeOf({ store, dataDir })
   const auditDir = join(dataDir, 'audit')
-  // An embedded host has no network but this machine: what tenants install there calls nobody outside of it.
+  // An embedded host has no network of its own, so tenants' webhooks and aggregated APIs may call only this machine.
   const reach = embedded === undefined ? given : { outside: false, ...given }
   const by = embedded === undefined ? 'cluster-ip' : 'endpoints'
   const vacant = (address: string) => embedded?.vacant(address) ?? manager.syncer.isVacant(address)
@@ -180,7 +180,7 @@ export function createManager({
         vacant,
         onRenewal: (uid) => manager.renewed(uid),
         onExit: (uid, reason) => {
-          log.warn('a dedicated control plane ended', { uid, reason })
+          log.warn('a dedicated control plane exited', { uid, reason })
           manager.revisit(uid)
         },
       }),
@@ -194,7 +194,7 @@ export function createManager({
     ...(namespace !== undefined && { namespace }),
     ...(leaseSeconds !== undefined && { leaseSeconds }),
     ...(onLost !== undefined && { onLost }),
-    // A tenant whose API does not answer, or who waits for its turn, keeps that many workers at most: fewer than there are at first.
+    // A tenant that is unresponsive or throttled occupies at most this many workers, which is fewer than the initial pool.
     newQueue: () => createFairQueue({ flowConcurrency: 32, clock: runtime.clock }),
     clock: runtime.clock,
     log,

@@ -156,7 +156,7 @@ suite('with a running up', () => {
     assert.deepEqual([listed.name, listed.spec.weight, listed.status.phase], ['team-a', 3, 'Running'])
     const status = (await cli.run('status team-a')).stdout
     assert.match(status, /^Name: +team-a$/m)
-    assert.match(status, /^Ready +True +Serving +the API server answers at/m)
+    assert.match(status, /^Ready +True +Serving +the API server is serving at/m)
     assert.match((await cli.run('status team-a --output yaml')).stdout, /^name: team-a\nnamespace: tenantry\n/)
   })
 

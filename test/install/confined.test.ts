@@ -76,13 +76,13 @@ suite('an installation in named namespaces', () => {
       await own.close()
     }
     const { stdout } = await run('status one --namespace team-b')
-    assert.match(stdout, /Limited +True +NamedNamespaces +this manager has rights in the namespaces team-a, team-b only: placement is single, /) // prettier-ignore
+    assert.match(stdout, /Limited +True +NamedNamespaces +this manager has permissions in the namespaces team-a, team-b only: placement must be single, /) // prettier-ignore
   })
 
   test('what it cannot do is refused with what to do', async () => {
     const { code, stderr } = await run('create two --namespace team-a --placement namespaces')
     assert.equal(code, 1)
-    assert.match(stderr, /placement namespaces makes namespaces on the host, and this manager has rights in .*; create the virtual cluster anew with placement single/) // prettier-ignore
+    assert.match(stderr, /placement namespaces creates namespaces on the host, but this manager has permissions in .*; recreate the virtual cluster with placement single/) // prettier-ignore
   })
 
   test('those of others are none of its business', async () => {

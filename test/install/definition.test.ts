@@ -51,7 +51,7 @@ for (const [server, start, skip] of [
       const create = (object: KubeObject) => client.create(resources.virtualclusters, object, at)
       const set = (name: string, spec: object) =>
         client.patch(resources.virtualclusters, name, { type: 'merge', body: { spec } }, at)
-      await assert.rejects(create(vc('a'.repeat(41))), /a name has at most 40 characters/)
+      await assert.rejects(create(vc('a'.repeat(41))), /name must have at most 40 characters/)
       await create(vc('a'.repeat(40)))
       await create(vc('b', { engine: 'packed', weight: 2 }))
       await set('b', { weight: 3, engine: 'packed' })

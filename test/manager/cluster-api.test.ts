@@ -99,7 +99,7 @@ suite('a provider of the Cluster API', () => {
     await management.change('controlPlanes', 'old', { spec: { version: 'v1.37.1' } })
     await management.condition('old', 'RollingOut', 'False', /^$/)
     await management.change('controlPlanes', 'old', { spec: { version: 'v1.38.0' } })
-    const newer = await management.condition('old', 'RollingOut', 'True', /v1.38.0 comes with an upgrade of Tenantry/)
+    const newer = await management.condition('old', 'RollingOut', 'True', /v1.38.0 requires an upgrade of Tenantry/)
     assert.deepEqual(newer.status!.versions, [{ version: 'v1.37.1', replicas: 1 }])
   })
 
@@ -121,7 +121,7 @@ suite('a provider of the Cluster API', () => {
     const value = Buffer.from('{"users":[{"name":"a","user":{"exec":{"command":"id"}}}]}').toString('base64')
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'nowhere' }, type: 'cluster.x-k8s.io/secret', data: { value } } // prettier-ignore
     await host.client.create(resources.secrets, secret, at)
-    await management.condition('far', 'Available', 'False', /has exec, which leads out of it/)
+    await management.condition('far', 'Available', 'False', /has exec, which refers to a file or program/)
   })
 
   test('infrastructure is there at once', async () => {
@@ -155,7 +155,7 @@ suite('a provider of the Cluster API', () => {
     const [elsewhere, other] = await start()
     try {
       await move(here, management, other)
-      await other.condition('moved', 'Available', 'False', /name the host that has it in spec.host/)
+      await other.condition('moved', 'Available', 'False', /set spec.host to the host cluster that runs it/)
       assert.deepEqual((await elsewhere.client.list(resources.virtualclusters, at)).items, [])
       const value = Buffer.from(await keeper(host)).toString('base64')
       const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'host' }, type: 'cluster.x-k8s.io/secret', data: { value } } // prettier-ignore

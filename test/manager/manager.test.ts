@@ -68,7 +68,7 @@ suite('the manager', () => {
       const { status } = await host.client.get<VirtualCluster>(resources.virtualclusters, 'walled', at)
       return status?.phase === 'Failed' && status.conditions!.find((c) => c.type === 'Ready')!.message
     })
-    assert.match(message, /^spec\.isolation is about pods on the host/)
+    assert.match(message, /^spec\.isolation applies only to pods on the host/)
     await host.client.delete(resources.virtualclusters, 'walled', at)
     await gone('walled')
   })

@@ -13,9 +13,12 @@ test('--isolation accepts a profile name, or YAML with a quota', async () => {
     quota: { pods: '50' },
   })
   for (const [given, message] of [
-    ['open', /--isolation: "open" is no profile: it must be one of shared, sandboxed, dedicated, trusted/],
-    ['{quotas: {}}', /--isolation: "quotas" is none of profile, podSecurity, quota, limits, networkPolicy/],
-    ['{quota: {pods: x}}', /--isolation: quota\[pods\]: "x" is no amount/],
+    ['open', /--isolation: unknown profile "open": it must be one of shared, sandboxed, dedicated, trusted/],
+    [
+      '{quotas: {}}',
+      /--isolation: unknown field "quotas": the fields are profile, podSecurity, quota, limits, networkPolicy/,
+    ],
+    ['{quota: {pods: x}}', /--isolation: quota\[pods\]: "x" is not a quantity/],
   ] as const)
     await assert.rejects(isolationOf(given), message)
 })

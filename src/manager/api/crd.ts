@@ -1,9 +1,9 @@
-/** The definition of VirtualCluster, as the host's API server checks it. */
+/** The VirtualCluster CRD, with the schema that the host's API server validates. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { BYTES_PATTERN } from './store-limit.ts'
 import { MAX_NAME } from './virtual-cluster.ts'
 
-/** Of the status of any kind. */
+/** The schema of `status.conditions`, shared by all Tenantry CRDs. */
 export const conditions = {
   type: 'array',
   'x-kubernetes-list-type': 'map',
@@ -39,17 +39,17 @@ const immutableEnum = (values: readonly string[], description: string) => ({
   description,
 })
 
-/** What was accepted by an earlier version can be put right, and deleted. */
+/** These rules still allow repairing and deleting an invalid object that an earlier version accepted. */
 const rules = [
-  // Whoever makes one says nothing of its status.
+  // An object has no status on creation, so only new objects are checked.
   {
     rule: `size(self.metadata.name) <= ${MAX_NAME} || has(self.status)`,
-    message: `a name has at most ${MAX_NAME} characters`,
+    message: `metadata.name must have at most ${MAX_NAME} characters`,
   },
   ...['engine', 'placement', 'nodeView', 'nodes'].map((field) => ({
     rule: `self.spec.${field} == oldSelf.spec.${field} || (has(oldSelf.status) && oldSelf.status.phase == 'Failed')`,
     fieldPath: `.spec.${field}`,
-    message: 'cannot be changed; delete the virtual cluster and make it again',
+    message: 'cannot be changed; delete and recreate the virtual cluster',
   })),
 ]
 
@@ -58,7 +58,7 @@ const port = (description: string) => ({ type: 'integer', format: 'int32', minim
 const annotations = {
   type: 'object',
   additionalProperties: { type: 'string' },
-  description: 'For the controller that serves it.',
+  description: 'Annotations for the created object, read by the controller that implements it.',
 }
 
 const amounts = (description: string) => ({
@@ -83,76 +83,87 @@ const openings = (description: string) => ({
 const networkPolicy = {
   type: 'object',
   description:
-    'A wall around the network of its pods: others get no further than the rest of the world, and pods of other tenants not in. By default there is one with the profiles sandboxed and dedicated.',
+    "Network isolation with a NetworkPolicy on the host: the virtual cluster's pods cannot reach other pods of the host cluster, and other tenants' pods cannot reach them. Enabled by default for the profiles sandboxed and dedicated.",
   properties: {
-    enabled: { type: 'boolean', description: 'Whether there is one; true, where anything of it is said.' },
+    enabled: {
+      type: 'boolean',
+      description: 'Whether network isolation is enabled. Defaults to true if networkPolicy is set.',
+    },
     publicEgress: {
       type: 'object',
-      description: 'Where its pods may go outside of the host cluster, whose own addresses are always left out.',
+      description:
+        "Egress to addresses outside the host cluster. The host cluster's own addresses are always excluded.",
       properties: {
-        enabled: { type: 'boolean', description: 'Whether they may at all; true by default.' },
-        cidr: { type: 'string', description: 'A range of addresses; all by default.' },
+        enabled: { type: 'boolean', description: 'Whether public egress is allowed. Defaults to true.' },
+        cidr: { type: 'string', description: 'The CIDR that pods may connect to. Defaults to all addresses.' },
         except: {
           type: 'array',
           items: { type: 'string' },
-          description: 'Ranges of it where they may not go; private and link-local addresses by default.',
+          description: 'CIDRs within cidr that pods may not connect to. Defaults to private and link-local addresses.',
         },
       },
     },
-    ingress: openings('Who may reach its pods besides: rules of a NetworkPolicy on the host.'),
-    egress: openings('What its pods may reach besides: rules of a NetworkPolicy on the host.'),
+    ingress: openings('Additional ingress rules for the NetworkPolicy on the host.'),
+    egress: openings('Additional egress rules for the NetworkPolicy on the host.'),
   },
 }
 
 const isolation = {
   type: 'object',
-  description: 'What its pods are kept behind. Its tenant may choose stronger for a pod, never weaker.',
+  description:
+    "How the virtual cluster's pods are isolated on the host. A tenant may choose stricter settings for a pod, but never weaker ones.",
   properties: {
     profile: {
       type: 'string',
       enum: ['shared', 'sandboxed', 'dedicated', 'trusted'],
       description:
-        "shared: nodes with others. sandboxed: a runtime class with a kernel of its own. dedicated: nodes of its own. trusted: pods may have what is the node's. The fields below change parts of it.",
+        'The isolation profile. shared: pods share nodes with other tenants. sandboxed: pods use a RuntimeClass with its own kernel. dedicated: pods run on nodes reserved for this virtual cluster. trusted: pods may be privileged. The other fields override parts of the profile.',
     },
     podSecurity: {
       type: 'string',
       enum: ['privileged', 'baseline', 'restricted'],
-      description: 'The Pod Security Standard that every pod keeps to.',
+      description: 'The Pod Security Standard that every pod must meet.',
     },
-    runtimeClass: { type: 'string', description: 'The runtime class of pods that name none.' },
-    runtimeClasses: { type: 'array', items: { type: 'string' }, description: 'Runtime classes that pods may name.' },
+    runtimeClass: { type: 'string', description: 'The RuntimeClass of pods that do not specify one.' },
+    runtimeClasses: {
+      type: 'array',
+      items: { type: 'string' },
+      description: 'The RuntimeClasses that pods may specify.',
+    },
     nodeSelector: {
       type: 'object',
       additionalProperties: { type: 'string' },
-      description: 'Labels of the nodes that its pods run on.',
+      description: 'Labels of the host nodes that pods must run on.',
     },
     tolerations: {
       type: 'array',
       items: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
-      description: 'Tolerations that every pod gets, as in a pod.',
+      description: 'Tolerations that are added to every pod.',
     },
     networkPolicy,
     services: {
       type: 'string',
       enum: ['host', 'node'],
       description:
-        'Who leads its pods to Services. host: the rules of the nodes, as a kube-proxy has them; the default. node: the DaemonSet tenantry-node, inside of each pod, for pods whose traffic does not pass these rules.',
+        'How Service traffic from pods is routed. host (default): by kube-proxy or its replacement on the nodes. node: by the node agent (DaemonSet tenantry-node) inside each pod, for pods whose traffic bypasses kube-proxy.',
     },
-    quota: amounts('What all its namespaces may use together, by the names of a ResourceQuota: pods, requests.cpu …'),
+    quota: amounts(
+      'The total quota of all namespaces, with the resource names of a ResourceQuota, such as pods or requests.cpu.',
+    ),
     limits: {
       type: 'array',
       maxItems: 16,
-      description: 'Defaults and bounds in each of its namespaces, as limits of a LimitRange.',
+      description: 'Defaults and constraints for every namespace, in the format of spec.limits of a LimitRange.',
       items: {
         type: 'object',
         required: ['type'],
         properties: {
           type: { type: 'string', description: 'Container, Pod or PersistentVolumeClaim.' },
-          default: amounts('Limits of containers that have none.'),
-          defaultRequest: amounts('Requests of containers that have none.'),
-          min: amounts('The least.'),
-          max: amounts('The most.'),
-          maxLimitRequestRatio: amounts('How many times its request a limit may be.'),
+          default: amounts('Default limits for containers that specify none.'),
+          defaultRequest: amounts('Default requests for containers that specify none.'),
+          min: amounts('The minimum amount of each resource.'),
+          max: amounts('The maximum amount of each resource.'),
+          maxLimitRequestRatio: amounts('The maximum ratio of limit to request for each resource.'),
         },
       },
     },
@@ -162,55 +173,63 @@ const isolation = {
 const expose = {
   type: 'object',
   description:
-    'How it is reached from outside of this cluster. TLS ends at the virtual cluster, whose certificate follows.',
+    'How the API server is exposed outside the host cluster. TLS terminates at the virtual cluster, whose certificate is updated to cover the endpoint.',
   properties: {
     loadBalancer: {
       type: 'object',
-      description: 'Its Service becomes one of type LoadBalancer.',
+      description: 'Exposes the API server with a Service of type LoadBalancer.',
       properties: {
-        class: { type: 'string', description: 'As loadBalancerClass of a Service.' },
+        class: { type: 'string', description: 'The loadBalancerClass of the Service.' },
         annotations,
-        sourceRanges: { type: 'array', items: { type: 'string' }, description: 'Who may come, as in a Service.' },
-        host: host('A name that leads to it, instead of the address that it gets.'),
+        sourceRanges: {
+          type: 'array',
+          items: { type: 'string' },
+          description: 'The client CIDRs that may connect (loadBalancerSourceRanges).',
+        },
+        host: host('A DNS name of the load balancer, used instead of its assigned address.'),
         port: port('The port of the load balancer, if not 443. Another port uses a second Service, NAME-lb.'),
       },
     },
     nodePort: {
       type: 'object',
-      description: 'Its Service becomes one of type NodePort.',
+      description: 'Exposes the API server with a Service of type NodePort.',
       properties: {
-        port: port('One of the node ports, instead of a free one.'),
-        host: host('A name or address of the nodes, instead of the address of one of them.'),
+        port: port('The node port. By default the host assigns one.'),
+        host: host('A DNS name or address of the nodes. Defaults to the address of a ready node.'),
       },
     },
     ingress: {
       type: 'object',
       required: ['host'],
-      description: 'An Ingress whose controller passes TLS on.',
+      description: 'Exposes the API server with an Ingress. The ingress controller must support TLS passthrough.',
       properties: {
-        host: host('The name that clients use.'),
-        class: { type: 'string', description: 'As ingressClassName of an Ingress.' },
+        host: host('The host name that clients connect to.'),
+        class: { type: 'string', description: 'The ingressClassName of the Ingress.' },
         annotations,
-        port: port('Where the controller listens, if not at 443.'),
+        port: port('The port of the ingress controller. Defaults to 443.'),
       },
     },
     gateway: {
       type: 'object',
       required: ['host', 'name'],
-      description: 'A TLSRoute at a Gateway with a listener in mode Passthrough.',
+      description:
+        'Exposes the API server with a TLSRoute. The Gateway needs a listener with the TLS mode Passthrough.',
       properties: {
-        host: host('The name that clients use.'),
-        name: { type: 'string', description: 'The Gateway.' },
-        namespace: { type: 'string', description: 'Its namespace, if it is another one.' },
-        section: { type: 'string', description: 'One of its listeners.' },
-        port: port('Where the listener listens, if not at 443.'),
+        host: host('The host name that clients connect to.'),
+        name: { type: 'string', description: 'The name of the Gateway.' },
+        namespace: {
+          type: 'string',
+          description: 'The namespace of the Gateway. Defaults to that of the VirtualCluster.',
+        },
+        section: { type: 'string', description: "The name of the Gateway's listener (sectionName)." },
+        port: port('The port of the listener. Defaults to 443.'),
       },
     },
     names: {
       type: 'array',
       maxItems: 64,
-      items: host('A name or an address.'),
-      description: 'What its certificate is good for, beside what is known.',
+      items: host('A DNS name or an IP address.'),
+      description: "Additional subject alternative names for the API server's certificate.",
     },
   },
 }
@@ -247,7 +266,7 @@ export const definition: KubeObject = {
           openAPIV3Schema: {
             type: 'object',
             'x-kubernetes-validations': rules,
-            description: 'A Kubernetes cluster of its own for one tenant, whose pods run on this cluster.',
+            description: 'A virtual Kubernetes cluster for one tenant, whose pods run on this host cluster.',
             properties: {
               apiVersion: { type: 'string' },
               kind: { type: 'string' },
@@ -255,23 +274,23 @@ export const definition: KubeObject = {
               spec: {
                 type: 'object',
                 default: {},
-                description: 'What the virtual cluster should be.',
+                description: 'The desired state of the virtual cluster.',
                 properties: {
                   engine: immutableEnum(
                     ['packed', 'dedicated'],
-                    'packed runs in the manager, dedicated in a process of its own. Cannot be changed.',
+                    "Where the control plane runs. packed: in the manager's process. dedicated: in its own process. Cannot be changed.",
                   ),
                   placement: immutableEnum(
                     ['namespaces', 'single'],
-                    'namespaces gives each namespace of the tenant one on this cluster, single puts all objects beside this one. Cannot be changed.',
+                    'Where synced objects are created. namespaces: in one host namespace per tenant namespace. single: all in the namespace of the VirtualCluster. Cannot be changed.',
                   ),
                   nodeView: immutableEnum(
                     ['needed', 'all'],
-                    'Which nodes the tenant sees: those that run its pods, or all. Cannot be changed.',
+                    'Which host nodes the tenant sees. needed: those that run its pods. all: every node. Cannot be changed.',
                   ),
                   nodes: immutableEnum(
                     ['shared', 'own', 'mixed'],
-                    'Where its pods run: shared is on nodes of this cluster, own on nodes that join its API server with "tenantry node-token", mixed on both. Cannot be changed.',
+                    'Where pods run. shared: on the host\'s nodes. own: on nodes that join the virtual cluster with "tenantry node-token". mixed: on both. Cannot be changed.',
                   ),
                   weight: {
                     type: 'integer',
@@ -279,7 +298,7 @@ export const definition: KubeObject = {
                     minimum: 1,
                     maximum: 100,
                     default: 1,
-                    description: 'Share of the syncer beside other tenants.',
+                    description: "The virtual cluster's share of the syncer, relative to other tenants.",
                   },
                   storeLimit: {
                     type: 'string',
@@ -290,21 +309,20 @@ export const definition: KubeObject = {
                   },
                   paused: {
                     type: 'boolean',
-                    description:
-                      'Whether its API server is stopped and its pods are taken off this cluster. Everything else stays.',
+                    description: 'Stops the pods and then the API server. All objects and volumes are kept.',
                   },
                   authentication: {
                     type: 'object',
                     'x-kubernetes-preserve-unknown-fields': true,
                     description:
-                      'Issuers of identity tokens and limits of anonymous requests, as in AuthenticationConfiguration of apiserver.config.k8s.io/v1.',
+                      'JWT issuers and anonymous access, in the format of an AuthenticationConfiguration (apiserver.config.k8s.io/v1).',
                   },
                   authenticationFrom: {
                     type: 'object',
                     minProperties: 1,
                     maxProperties: 1,
                     description:
-                      'Where an AuthenticationConfiguration of apiserver.config.k8s.io/v1 stands as text, instead of authentication. It is read again when it changes.',
+                      'A reference to an AuthenticationConfiguration document (apiserver.config.k8s.io/v1), which is reloaded when it changes. Mutually exclusive with authentication.',
                     properties: {
                       configMapKeyRef: keyReference('A key of a ConfigMap in this namespace.'),
                       secretKeyRef: keyReference('A key of a Secret in this namespace.'),
@@ -315,12 +333,12 @@ export const definition: KubeObject = {
                   audit: {
                     type: 'object',
                     required: ['policy'],
-                    description: 'What is logged of which requests.',
+                    description: "Audit logging of the virtual cluster's API server.",
                     properties: {
                       policy: {
                         type: 'object',
                         'x-kubernetes-preserve-unknown-fields': true,
-                        description: 'As Policy of audit.k8s.io/v1.',
+                        description: 'An audit Policy (audit.k8s.io/v1).',
                       },
                     },
                   },
@@ -328,23 +346,23 @@ export const definition: KubeObject = {
               },
               status: {
                 type: 'object',
-                description: 'What is known of the virtual cluster.',
+                description: 'The observed state of the virtual cluster.',
                 properties: {
                   phase: {
                     type: 'string',
                     enum: ['Pending', 'Running', 'Pausing', 'Paused', 'Waiting', 'Failed', 'Terminating'],
                   },
-                  endpoint: { type: 'string', description: 'Where the API server answers.' },
-                  version: { type: 'string', description: 'The version of Kubernetes that it has.' },
+                  endpoint: { type: 'string', description: 'The URL of the API server.' },
+                  version: { type: 'string', description: 'The Kubernetes version of the API server.' },
                   isolation: {
                     type: 'object',
                     'x-kubernetes-preserve-unknown-fields': true,
-                    description: 'What its pods are kept behind.',
+                    description: 'The effective isolation settings.',
                   },
                   used: {
                     type: 'object',
                     additionalProperties: { type: 'string' },
-                    description: 'What it uses of the quota.',
+                    description: 'Current usage of the quota.',
                   },
                   store: {
                     type: 'object',
@@ -357,17 +375,17 @@ export const definition: KubeObject = {
                   outdatedPods: {
                     type: 'integer',
                     format: 'int32',
-                    description: 'Pods that run and would be refused today.',
+                    description: 'The number of running pods that the current isolation settings would reject.',
                   },
                   waitMilliseconds: {
                     type: 'integer',
                     format: 'int64',
-                    description: 'How long its last changes waited until the host was told, about.',
+                    description: 'The approximate time that recent changes waited to be synced to the host.',
                   },
                   rules: {
                     type: 'object',
                     'x-kubernetes-preserve-unknown-fields': true,
-                    description: 'What its objects may say to the host, where that is not the default.',
+                    description: "The manager's host rules that differ from the defaults.",
                   },
                   kubeconfigSecret: {
                     type: 'string',
@@ -375,11 +393,18 @@ export const definition: KubeObject = {
                   },
                   state: {
                     type: 'object',
-                    description: 'What was seen of its state.',
+                    description: "What the manager has observed of the virtual cluster's stored data.",
                     required: ['revision'],
                     properties: {
-                      revision: { type: 'integer', format: 'int64', description: 'A revision that it had.' },
-                      volatile: { type: 'boolean', description: "Whether it ends with the manager's process." },
+                      revision: {
+                        type: 'integer',
+                        format: 'int64',
+                        description: 'A revision that the data has reached. Data with a lower revision is outdated.',
+                      },
+                      volatile: {
+                        type: 'boolean',
+                        description: 'Whether the data is kept only in memory and is lost when the manager exits.',
+                      },
                     },
                   },
                   observedGeneration: { type: 'integer', format: 'int64' },

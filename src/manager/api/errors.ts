@@ -1,2 +1,2 @@
-/** A problem that another attempt cannot mend: the virtual cluster's phase becomes Failed with this text. */
+/** An error that a retry cannot fix. The phase of the virtual cluster becomes Failed, with this message. */
 export class Unacceptable extends Error {}

@@ -1,4 +1,4 @@
-/** The definition of VirtualCluster on the host: there before anything else. */
+/** Installs the VirtualCluster CRD, which must exist before the manager starts. */
 import type { Client } from '../../client/contract.ts'
 import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
@@ -13,12 +13,12 @@ const { customresourcedefinitions: crds } = resources
 const NAME = definition.metadata.name!
 
 /**
- * Makes the definition what this version knows, and waits until the host serves it. Who installs a manager may keep that
- * to himself: without the right to change it, another one that is there is used as it is. Who works in some namespaces only
- * may not even look at it.
+ * Creates or updates the CRD and waits until it is established. Without permission to update the CRD, the existing
+ * version is used as it is. A namespace-scoped manager cannot read CRDs, so it only checks that VirtualClusters can be
+ * listed.
  *
  * @param beforeCreate runs if the host has no such CRD yet
- * @throws StatusError when there is none and it cannot be made
+ * @throws StatusError if the CRD is missing and cannot be created
  */
 export async function installDefinition(host: Client, log: Log, beforeCreate?: () => Promise<void>): Promise<void> {
   if (host.namespaces !== undefined) return void (await host.list(resources.virtualclusters, { limit: 1 }))
@@ -31,7 +31,10 @@ export async function installDefinition(host: Client, log: Log, beforeCreate?: (
       await host.patch(crds, NAME, { type: 'merge', body: { spec: definition['spec'] } })
     } catch (error) {
       if (!isReason(error, 'Forbidden')) throw error
-      log.warn('the definition of VirtualCluster is of another version; "tenantry install" changes it', { name: NAME })
+      log.warn(
+        'the VirtualCluster CRD is from another version and the manager may not update it; run "tenantry install"',
+        { name: NAME },
+      )
     }
   }
   for (let wait = 1; ; wait = Math.min(wait * 2, 200)) {
@@ -41,7 +44,7 @@ export async function installDefinition(host: Client, log: Log, beforeCreate?: (
   }
 }
 
-/** The namespace of the installation that this host has, if one is known. */
+/** Returns the namespace that Tenantry is installed in, if the CRD records one and may be read. */
 export async function installedIn(host: Client): Promise<string | undefined> {
   try {
     return (await find(host))?.metadata.annotations?.[INSTALLATION]
@@ -64,7 +67,7 @@ async function create(host: Client): Promise<void> {
   }
 }
 
-/** Whether `whole` has everything of `part`: servers add what is left out. */
+/** Whether `part` is a subset of `whole`. Equality would be too strict, because the API server adds defaults. */
 export function includes(whole: unknown, part: unknown): boolean {
   if (typeof part !== 'object' || part === null || typeof whole !== 'object' || whole === null)
     return equalJson(whole, part)

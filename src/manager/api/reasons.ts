@@ -1,43 +1,44 @@
-/** What the conditions of a VirtualCluster can say, by type and reason. docs/reference/conditions-and-events.md is made of it. */
+/** The reasons of a VirtualCluster's conditions, by type. docs/reference/conditions-and-events.md is generated from them. */
 import type { Condition } from './virtual-cluster.ts'
 
 export const REASONS = {
   Ready: {
-    Serving: 'its API server answers',
-    Pausing: '`spec.paused` is set and pods are terminating; the message names them',
-    Paused: '`spec.paused` is set; the pods and the API server are stopped',
-    Invalid: 'a field or an annotation cannot be; the message names it',
-    Error: 'something failed that is tried again; the message says what',
-    StateLost: 'its state is not in the data directory of the manager',
-    StateOutdated: 'its state is a copy from before',
-    InsufficientMemory: 'its data does not fit into the memory of the manager; it starts as soon as there is room',
-    Restoring: 'its state comes from a backup',
-    Terminating: 'its objects are being removed from the host',
+    Serving: 'The API server is serving requests.',
+    Pausing: '`spec.paused` is set and pods are terminating. The message names them.',
+    Paused: '`spec.paused` is set. The pods and the API server are stopped.',
+    Invalid: 'A spec field or annotation is invalid. The message names it.',
+    Error: 'The reconciliation failed and will be retried. The message gives the cause.',
+    StateLost: "The virtual cluster's state is missing from the manager's data directory.",
+    StateOutdated: 'The stored state is older than a revision that was observed before.',
+    InsufficientMemory:
+      "The virtual cluster's data does not fit into the manager's memory. The cluster starts as soon as it fits.",
+    Restoring: 'The virtual cluster is being restored from a backup, or is waiting for one.',
+    Terminating: "The virtual cluster's objects are being removed from the host.",
   },
   Synced: {
-    Syncing: 'pods are carried to the host',
-    OwnNodes: 'its pods run on nodes of its own',
-    Paused: 'nothing is carried to the host',
+    Syncing: 'Pods are synced to the host.',
+    OwnNodes: "Pods run on the virtual cluster's own nodes.",
+    Paused: 'Syncing is stopped because `spec.paused` is set.',
   },
   Exposed: {
-    Reachable: 'it is reached from outside at `status.endpoint`',
-    Unverified: '`status.endpoint` is set, but the manager has not completed a TLS handshake with it',
-    WrongCertificate: "`status.endpoint` presents another certificate than the virtual cluster's",
-    Waiting: 'the host has not given it an address yet',
-    NamesOnly: 'its certificate has more names, but nothing leads to it',
-    Refused: 'it cannot be reached as asked; the message says why',
+    Reachable: 'The API server is exposed at `status.endpoint`.',
+    Unverified: '`status.endpoint` is set, but the manager has not completed a TLS handshake with it.',
+    WrongCertificate: "`status.endpoint` presents a certificate that is not the virtual cluster's.",
+    Waiting: 'The host has not assigned an external address yet.',
+    NamesOnly: '`spec.expose` only adds names to the certificate and exposes nothing.',
+    Refused: '`spec.expose` cannot be applied. The message gives the cause.',
   },
   Renewed: {
-    CopiesEnd: 'certificates were renewed; the message says when copies of the kubeconfig from before end',
+    CopiesEnd: 'Certificates were renewed. The message gives the expiry of earlier copies of the kubeconfig.',
   },
   StorePressure: {
-    NearLimit: 'it stores at least 80 % of its store limit',
-    LimitReached: 'it has reached its store limit; writes that add data are rejected',
-    NearBudget: "at least 80 % of the manager's memory budget is used, and this virtual cluster would be affected",
-    BudgetExhausted: "the manager's memory budget is used up; writes that add data are rejected",
+    NearLimit: 'The virtual cluster uses at least 80 % of its store limit.',
+    LimitReached: 'The virtual cluster has reached its store limit. Writes that add data are rejected.',
+    NearBudget: "At least 80 % of the manager's memory budget is used, and this virtual cluster would be affected.",
+    BudgetExhausted: "The manager's memory budget is used up. Writes that add data are rejected.",
   },
   Limited: {
-    NamedNamespaces: 'the manager has rights in some namespaces only; the message says what is left out',
+    NamedNamespaces: 'The manager has RBAC permissions in some namespaces only. The message lists the restrictions.',
   },
 } as const satisfies Record<Condition['type'], Readonly<Record<string, string>>>
 
@@ -50,14 +51,14 @@ export type Finding = {
 
 /** The reasons of events on a VirtualCluster. */
 export const EVENT_REASONS = {
-  Running: 'the API server has started',
-  Paused: 'the pods and the API server have stopped',
-  Failed: 'a reconciliation failed; the message gives the cause',
-  'StateLost, StateOutdated, Restoring, InsufficientMemory': 'the virtual cluster waits; see the condition Ready',
-  NotExposed: 'the host rejected what `spec.expose` requires',
-  'Unverified, WrongCertificate': 'the check of the external endpoint keeps failing; see the condition Exposed',
-  EndpointNotResolved: "the endpoint's DNS name does not resolve; private nodes keep the previous addresses",
-  InClusterClientsUnsupported: 'pods on private nodes cannot reach an Ingress or Gateway endpoint by its cluster IP',
-  AddressChanged: 'a deleted host Service of the control plane was recreated at another address',
-  QuotaExceeded: '`spec.isolation.quota` was lowered below the current usage',
+  Running: 'The API server has started.',
+  Paused: 'The pods and the API server have stopped.',
+  Failed: 'A reconciliation failed. The message gives the cause.',
+  'StateLost, StateOutdated, Restoring, InsufficientMemory': 'The virtual cluster is waiting. See the condition Ready.',
+  NotExposed: 'The host rejected an object that `spec.expose` requires.',
+  'Unverified, WrongCertificate': 'The check of the external endpoint keeps failing. See the condition Exposed.',
+  EndpointNotResolved: "The endpoint's DNS name does not resolve. Private nodes keep the previous addresses.",
+  InClusterClientsUnsupported: 'Pods on private nodes cannot reach an Ingress or Gateway endpoint by its cluster IP.',
+  AddressChanged: 'A deleted host Service of the control plane was recreated at another address.',
+  QuotaExceeded: '`spec.isolation.quota` was lowered below the current usage.',
 } as const

@@ -9,41 +9,44 @@ export interface KeyReference {
   readonly key: string
 }
 
-/** Where a text is: exactly one. */
+/** A reference to a ConfigMap key or a Secret key. Exactly one must be set. */
 export interface TextSource {
   readonly configMapKeyRef?: KeyReference
   readonly secretKeyRef?: KeyReference
 }
 
 export interface VirtualClusterSpec {
-  /** `packed`: in the manager's process. `dedicated`: in a process of its own. Immutable. */
+  /** `packed` runs the control plane in the manager's process, `dedicated` in its own process. Immutable. */
   readonly engine: 'packed' | 'dedicated'
   /** Where namespaced objects live on the host. Immutable. */
   readonly placement: 'namespaces' | 'single'
-  /** Where its pods run: on those of the host, on nodes that join its own API server, or on both. Immutable. @default 'shared' */
+  /** Where pods run: on the host's nodes, on nodes that join the virtual cluster, or on both. Immutable. @default 'shared' */
   readonly nodes?: 'shared' | 'own' | 'mixed'
   /** Which host nodes the tenant sees: those that run its pods, or all. Immutable. */
   readonly nodeView: 'needed' | 'all'
-  /** Share of the syncer's work beside other tenants, 1 to 100. */
+  /** The cluster's share of the syncer relative to other tenants, from 1 to 100. */
   readonly weight: number
   /** How much data the virtual cluster may store, as a quantity. @default the manager's `--store-limit` */
   readonly storeLimit?: string
   /** Stops the pods and then the API server. All objects and volumes are kept. @default false */
   readonly paused?: boolean
-  /** apiserver.config.k8s.io/v1 AuthenticationConfiguration without kind and version: identity tokens, anonymous. */
+  /**
+   * An apiserver.config.k8s.io/v1 AuthenticationConfiguration without `apiVersion` and `kind`: JWT issuers and
+   * anonymous access.
+   */
   readonly authentication?: object
-  /** Where an AuthenticationConfiguration stands as text, with kind and version; instead of `authentication`. */
+  /** Refers to a complete AuthenticationConfiguration document. Mutually exclusive with `authentication`. */
   readonly authenticationFrom?: TextSource
   readonly audit?: {
-    /** audit.k8s.io/v1 Policy; kind and version may be left out. */
+    /** An audit.k8s.io/v1 Policy. `apiVersion` and `kind` are optional. */
     readonly policy: object
   }
-  /** What its pods are kept behind: a profile, and parts of it by themselves. */
+  /** How pods are isolated on the host: a profile, and settings that override parts of it. */
   readonly isolation?: Partial<Walls> & {
-    /** @default the manager's, which is `shared` */
+    /** @default the manager's default profile, which is `shared` unless set */
     readonly profile?: 'shared' | 'sandboxed' | 'dedicated' | 'trusted'
   }
-  /** How it is reached from outside of the host: one way at most. */
+  /** How the API server is exposed outside the host cluster. At most one method may be set. */
   readonly expose?: {
     readonly loadBalancer?: {
       readonly class?: string
@@ -51,20 +54,20 @@ export interface VirtualClusterSpec {
       readonly sourceRanges?: readonly string[]
       /** @default 443 */
       readonly port?: number
-      /** A name that leads to it. @default the address that it gets */
+      /** A DNS name of the load balancer. @default its assigned address */
       readonly host?: string
     }
     readonly nodePort?: {
-      /** @default a free one */
+      /** @default a port that the host assigns */
       readonly port?: number
-      /** A name or address of the nodes. @default the address of one of them */
+      /** A DNS name or address of the nodes. @default the address of a ready node */
       readonly host?: string
     }
     readonly ingress?: {
       readonly host: string
       readonly class?: string
       readonly annotations?: StringMap
-      /** Where the controller listens. @default 443 */
+      /** The port of the ingress controller. @default 443 */
       readonly port?: number
     }
     readonly gateway?: {
@@ -72,18 +75,18 @@ export interface VirtualClusterSpec {
       readonly name: string
       readonly namespace?: string
       readonly section?: string
-      /** Where the gateway listens. @default 443 */
+      /** The port of the Gateway's listener. @default 443 */
       readonly port?: number
     }
-    /** More names for the certificate. */
+    /** Additional DNS names and IP addresses for the serving certificate. */
     readonly names?: readonly string[]
   }
 }
 
 export interface Condition {
   /**
-   * `Limited`: the manager's rights leave something out, and the message says what. `Renewed`: kubeconfigs that were
-   * taken before end, and the message says when.
+   * `Limited`: the manager is namespace-scoped, and the message lists the restrictions. `Renewed`: certificates were
+   * renewed, and the message gives the expiry of older kubeconfigs.
    */
   readonly type: 'Ready' | 'Synced' | 'Exposed' | 'Limited' | 'Renewed' | 'StorePressure'
   readonly status: 'True' | 'False' | 'Unknown'
@@ -93,34 +96,34 @@ export interface Condition {
   readonly observedGeneration: number
 }
 
-/** `Waiting`: for a decision of the host's operator, see LOST_STATE. */
+/** `Waiting`: for a backup, for memory, or for a decision of the host administrator (see LOST_STATE_ANNOTATION). */
 export type Phase = 'Pending' | 'Running' | 'Pausing' | 'Paused' | 'Waiting' | 'Failed' | 'Terminating'
 
 export interface VirtualClusterStatus {
   readonly phase: Phase
-  /** `https://127.0.0.1:40123` */
+  /** The URL of the API server, such as `https://127.0.0.1:40123`. */
   readonly endpoint?: string
-  /** Of Kubernetes, `v1.37.1`. */
+  /** The Kubernetes version, such as `v1.37.1`. */
   readonly version?: string
-  /** The Secret beside the object that holds a kubeconfig under the key `kubeconfig`. */
+  /** The Secret in the same namespace that holds the admin kubeconfig under the key `kubeconfig`. */
   readonly kubeconfigSecret?: string
   readonly state?: {
-    /** A revision that the state had: an older one is a copy from before. */
+    /** A revision that the state has reached. A state with a lower revision is an outdated copy. */
     readonly revision: number
-    /** Whether it is kept in memory alone, and goes with the manager's process. */
+    /** Whether the state is kept only in memory and is lost when the manager exits. */
     readonly volatile?: boolean
   }
-  /** What is in force. */
+  /** The effective isolation settings. */
   readonly isolation?: Walls
-  /** What it uses of `isolation.quota`. */
+  /** Current usage of `isolation.quota`. */
   readonly used?: StringMap
   /** Stored data and its limit, as quantities. */
   readonly store?: { readonly used: string; readonly limit: string }
-  /** Pods that run and could not be made today: the operator has tightened what they are kept behind. @default 0 */
+  /** Running pods that the current, stricter isolation settings would reject. @default 0 */
   readonly outdatedPods?: number
-  /** That its last changes waited until the host was told, on average; less than twice or half as much is not told anew. */
+  /** The mean time that recent changes waited to be synced to the host. Updated only when it doubles or halves. */
   readonly waitMilliseconds?: number
-  /** Rules of its manager that are not the default ones. */
+  /** The manager's host rules that differ from the defaults. */
   readonly rules?: Partial<HostRules>
   readonly observedGeneration?: number
   readonly conditions?: readonly Condition[]
@@ -133,41 +136,41 @@ export interface VirtualCluster extends KubeObject {
 
 export const FINALIZER = 'tenantry.dev/virtual-cluster'
 
-/** Annotation: the id of the virtual cluster's state, by which it is found when the object is made again. */
+/** The id of the virtual cluster's state, by which a recreated VirtualCluster finds its data. */
 export const STATE = 'tenantry.dev/state'
 
-/** Annotation: what to do about a state that is lost, or only there as it was before. Taken off when it is done. */
+/** The administrator's decision about a lost or outdated state. The manager removes the annotation once it is applied. */
 export const LOST_STATE = 'tenantry.dev/lost-state'
 
-/** `discard`: go on with what is there, and delete what the host has besides. */
+/** `discard`: continue with the data that is present, and delete all other synced objects from the host. */
 export const DECISIONS = ['discard'] as const
 export type Decision = (typeof DECISIONS)[number]
 
-/** Annotation: the namespace of the Lease of the manager that works on it. Taken off, it is anybody's. */
+/** The namespace of the owning manager's Lease. Without this annotation, any manager may claim the VirtualCluster. */
 export const MANAGER = 'tenantry.dev/manager'
 
 /**
- * Annotation: somebody wants to save or restore it, `backup:HASH` or `restore:HASH`. Who knows the token that the SHA-256 hash
- * is of is let in at the door that is told by DOOR.
+ * Requests a backup or a restore, as `backup:HASH` or `restore:HASH`. HASH is the SHA-256 of the token that the client
+ * presents at the endpoint in BACKUP_ENDPOINT_ANNOTATION.
  */
 export const TRANSFER = 'tenantry.dev/transfer'
 
-/** Annotation: where its manager listens for that, as JSON: see Door. */
+/** Where the manager listens for the requested transfer: a `BackupEndpoint` as JSON. */
 export const DOOR = 'tenantry.dev/transfer-door'
 
-/** Annotation that says whose an object is: the namespace of the installation. */
+/** The namespace of the installation that an object belongs to. */
 export const INSTALLATION = 'tenantry.dev/installation'
 
-/** The name must leave room for host names made from it. */
+/** The name must leave room for the names of host objects that are derived from it. */
 export const MAX_NAME = 40
 
 /** The key of the kubeconfig in its Secret. */
 export const KUBECONFIG_KEY = 'kubeconfig'
 
-/** Label: the Cluster of the Cluster API that it is the control plane of. */
+/** Names the Cluster API Cluster whose control plane this VirtualCluster is. */
 export const CLUSTER_NAME = 'cluster.x-k8s.io/cluster-name'
 
-/** The Cluster API has a Secret of its own under the usual name. */
+/** With the Cluster API, `NAME-kubeconfig` is reserved for the Secret in the Cluster API's own format. */
 export function kubeconfigSecretName({ name, labels }: KubeObject['metadata']): string {
   return labels?.[CLUSTER_NAME] === undefined ? `${name!}-kubeconfig` : `${name!}.kubeconfig`
 }

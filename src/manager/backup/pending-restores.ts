@@ -1,4 +1,4 @@
-/** Backups that states are to be made of: files beside the store, so that a restore that is cut short goes on. */
+/** Uploaded backups that are waiting to be restored. They are files next to the store, so an interrupted restore resumes. */
 import { mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { open, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -6,9 +6,9 @@ import { randomBytes } from 'node:crypto'
 import type { Incoming } from '../../cluster/backup/restore.ts'
 import { toStateId, type StateId } from '../api/ids.ts'
 
-/** An id as Kubernetes makes them: nothing else becomes a path. */
+/** Only a Kubernetes uid may become part of a path. */
 const ID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
-/** `ID.KIND` */
+/** The restore options for each file name `ID.KIND`. */
 const KINDS = {
   same: { copy: false, newVolumes: false },
   'new-volumes': { copy: false, newVolumes: true },
@@ -31,20 +31,20 @@ export class Arrivals {
     }
   }
 
-  /** What the state of this id is to be made of. */
+  /** Returns the backup that is waiting to be restored into a state. */
   of(id: StateId): Arrival | undefined {
     return this.#files.get(id)
   }
 
-  /** Where to put a file that comes. */
+  /** Returns a temporary path for an upload. */
   place(): string {
     mkdirSync(this.#dir, { recursive: true, mode: 0o700 })
     return join(this.#dir, `${randomBytes(8).toString('hex')}.part`)
   }
 
-  /** A file is there and whole: from now on the state is what it says. */
+  /** Commits a complete upload. From then on, the backup replaces the state. */
   async take(id: StateId, kind: ArrivalKind, file: string): Promise<void> {
-    if (!ID.test(id)) throw new Error(`"${id}" is no id of a state`)
+    if (!ID.test(id)) throw new Error(`"${id}" is not a valid state id`)
     {
       await using written = await open(file, 'r+')
       await written.sync()

@@ -1,9 +1,9 @@
 /**
- * The door through which backups go out and come in. It is open only while somebody transfers, and on this machine alone:
- * others come by a port-forward to the manager's pod.
+ * The HTTP server for downloading and uploading backups. It runs only while a transfer is expected, and listens only on
+ * loopback: remote clients port-forward to the manager's pod.
  *
- * Who asks proves both rights on the host that give the tenant's keys away: to write the VirtualCluster, where the hash of his
- * token stands, and to read the Secret with its kubeconfig.
+ * A backup contains the tenant's keys, so the client must prove two permissions on the host: to write the
+ * VirtualCluster, which holds the hash of its token, and to read the kubeconfig Secret.
  */
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
@@ -14,20 +14,23 @@ import { pipeline } from 'node:stream/promises'
 import { BackupError } from '../../cluster/backup/format.ts'
 import type { Log } from '../../controllers/contract.ts'
 
-/** What the annotation DOOR tells. */
+/** The value of BACKUP_ENDPOINT_ANNOTATION. */
 export interface Announcement {
-  /** The hash that it answers. */
+  /** The token hash of the request that this endpoint is for. */
   readonly for: string
   readonly port: number
-  /** `namespace/name` of the pod in which that port is. */
+  /** The `namespace/name` of the pod that listens on the port. */
   readonly pod?: string
-  /** The machine, where there is no pod. */
+  /** The machine's host name, for a manager outside a pod. */
   readonly machine: string
-  /** See {@link sealOf}: by it the manager is known. */
+  /** Authenticates the manager to the client. See {@link computeSeal}. */
   readonly seal: string
 }
 
-/** Only who may read the Secret can say where the door is: others would be given what is meant for the manager. */
+/**
+ * Only a reader of the kubeconfig Secret can compute the seal. Otherwise a forged endpoint could receive the client's
+ * data.
+ */
 export function sealOf(door: Omit<Announcement, 'seal'>, kubeconfigHash: string): string {
   return hashOf(JSON.stringify([door.for, door.port, door.pod, door.machine, kubeconfigHash]))
 }
@@ -36,15 +39,15 @@ export interface Guest {
   readonly verb: 'backup' | 'restore'
   /** `namespace/name` of the virtual cluster. */
   readonly of: string
-  /** Checks what he says of the Secret. @throws Refused */
+  /** Verifies the client's hash of the kubeconfig Secret. @throws TransferError */
   check(kubeconfigHash: string | undefined): Promise<void>
-  /** The file. @throws Refused */
+  /** Streams the backup. @throws TransferError */
   give(): Promise<AsyncIterable<Uint8Array>>
-  /** Takes a file. @throws Refused, BackupError */
+  /** Accepts an uploaded backup. @throws TransferError, BackupError */
   take(file: AsyncIterable<Uint8Array>, newVolumes: boolean): Promise<void>
 }
 
-/** An answer for who asks. */
+/** A rejection with the HTTP status code for the client. */
 export class Refused extends Error {
   readonly code: number
 
@@ -54,9 +57,9 @@ export class Refused extends Error {
   }
 }
 
-/** Milliseconds for which a guest is waited for. */
+/** How long the server waits for an expected client. */
 const WAIT = 120_000
-/** Milliseconds without a byte after which a transfer has ended. */
+/** A transfer is aborted after this time without data. */
 const SILENCE = 60_000
 const MAX_GUESTS = 1000
 
@@ -70,7 +73,7 @@ export interface DoorOptions {
 
 export class Door {
   readonly #options: DoorOptions
-  /** By the hashes of their tokens. */
+  /** By token hash. */
   readonly #guests = new Map<string, Guest>()
   #server: Promise<Server> | undefined
   #closing: NodeJS.Timeout | undefined
@@ -98,7 +101,7 @@ export class Door {
   async #open(): Promise<Server> {
     const { createServer } = await import('node:http')
     const server = createServer((request, response) => void this.#answer(request, response))
-    // A large backup takes as long as it takes.
+    // A large backup can take arbitrarily long.
     server.requestTimeout = 0
     server.timeout = SILENCE
     server.maxConnections = 100
@@ -132,14 +135,14 @@ export class Door {
     this.#busy++
     try {
       if (guest === undefined || request.method !== (guest.verb === 'backup' ? 'GET' : 'PUT'))
-        throw new Refused(401, 'nobody is expected with this token: begin anew')
+        throw new Refused(401, 'no backup or restore is expected for this token; run the command again')
       await guest.check(request.headers['x-kubeconfig-hash'] as string | undefined)
       if (guest.verb === 'backup') {
         const file = await guest.give()
         response.writeHead(200, { 'content-type': 'application/gzip' })
         await pipeline(file, response)
       } else {
-        // What has come takes its time to be looked at.
+        // Validating the upload takes time, during which the connection is idle.
         request.once('end', () => request.socket.setTimeout(0))
         await guest.take(request, request.headers['x-new-volumes'] === 'true')
         response.writeHead(200).end()
@@ -156,7 +159,7 @@ export class Door {
     const message = error instanceof Error ? error.message : String(error)
     const known = error instanceof Refused || error instanceof BackupError
     if (guest !== undefined) this.#options.log.warn(`a ${guest.verb} of virtual cluster ${guest.of} failed`, { error: message }) // prettier-ignore
-    // Who has got a part of a file sees that it was broken off.
+    // A client that has received part of a file must see that the transfer was aborted.
     if (response.headersSent || response.destroyed) return void response.destroy()
     response.writeHead(error instanceof Refused ? error.code : known ? 422 : 500, { connection: 'close' })
     response.end(JSON.stringify({ message, ...(error instanceof BackupError && { hint: error.hint }) }))

@@ -1,4 +1,4 @@
-/** Backups and restores of virtual clusters: who asks for one on its VirtualCluster is told where to come. */
+/** Handles backup and restore requests. A client annotates the VirtualCluster, and the manager answers with its endpoint. */
 import { createWriteStream, createReadStream } from 'node:fs'
 import { rm, statfs } from 'node:fs/promises'
 import { dirname } from 'node:path'
@@ -24,20 +24,20 @@ import type { StateId } from '../api/ids.ts'
 export interface TransfersOptions extends DoorOptions {
   readonly host: Client
   readonly budget: MemoryBudget
-  /** Where backups are kept that states are made of. */
+  /** The directory for uploaded backups. */
   readonly dir: string
   now(): number
   readonly engines: Readonly<Record<VirtualCluster['spec']['engine'], Engine>>
   /** The running control plane of a state. */
   plane(id: StateId): ControlPlane | undefined
-  /** A virtual cluster has something to do. */
+  /** Enqueues the VirtualCluster for reconciliation. */
   again(object: VirtualCluster): void
 }
 
 const ASKED = /^(backup|restore):([0-9a-f]{64})$/
-/** Room that a volume keeps for the state of others: this, or a tenth of it. */
+/** An upload leaves this much free for other clusters' states, or a tenth of the volume if that is less. */
 const SPARE = 1 << 30
-/** Bytes between looks at it. */
+/** Free space is checked after this many bytes. */
 const LOOK = 16 << 20
 
 export class Transfers {
@@ -51,12 +51,12 @@ export class Transfers {
     this.#arrivals = new Arrivals(options.dir)
   }
 
-  /** What a state is to be made of before it is used again. */
+  /** Returns the backup that must be restored before the state is used again. */
   incoming(id: StateId): Arrival | undefined {
     return this.#arrivals.of(id)
   }
 
-  /** Whether a virtual cluster that has no state yet is to wait for one. */
+  /** Whether a virtual cluster without a state must wait for a backup. */
   awaited(object: VirtualCluster): boolean {
     return asked(object)?.verb === 'restore'
   }
@@ -69,7 +69,7 @@ export class Transfers {
     return this.#door.close()
   }
 
-  /** Opens the door for who asks on the object, and tells him where it is. */
+  /** If the VirtualCluster requests a transfer, starts the backup server and publishes its endpoint in an annotation. */
   async admit(object: VirtualCluster, state: Identified): Promise<void> {
     const request = asked(object)
     if (request === undefined || this.#door.expects(request.hash)) return
@@ -88,15 +88,15 @@ export class Transfers {
 
   async #check(object: VirtualCluster, { state }: Identified, hash = ''): Promise<void> {
     const known = await this.#kubeconfigHash(object)
-    // It has never run: there are no keys yet.
+    // A cluster that has never run has no keys to protect.
     if (known === undefined && (state !== 'kept' || object.status?.endpoint === undefined)) return
     const given = Buffer.from(hash)
     if (known !== undefined && known.length === given.length && timingSafeEqual(Buffer.from(known), given)) return
     const secret = `${object.metadata.namespace!}/${kubeconfigSecretName(object.metadata)}`
-    throw new Refused(403, `who may not read the Secret ${secret} may have no backup of it`)
+    throw new Refused(403, `a backup or restore requires permission to read the Secret ${secret}`)
   }
 
-  /** Of the Secret beside it; undefined: there is none. */
+  /** Returns the hash of the kubeconfig Secret, or undefined if the Secret does not exist. */
   async #kubeconfigHash({ metadata }: VirtualCluster): Promise<string | undefined> {
     const where = { namespace: metadata.namespace! }
     const secret = await ifThere(this.#options.host.get(resources.secrets, kubeconfigSecretName(metadata), where))
@@ -105,7 +105,7 @@ export class Transfers {
 
   async #give(object: VirtualCluster, { id, state }: Identified): Promise<AsyncIterable<Uint8Array>> {
     if (state !== 'kept' && this.#options.plane(id) === undefined)
-      throw new Refused(409, 'there is no state of it to be saved')
+      throw new Refused(409, 'the virtual cluster has no stored state to back up')
     const { namespace = '', name = '', labels, annotations = {} } = object.metadata
     const own = Object.entries(annotations).filter(([key]) => !key.startsWith('tenantry.dev/'))
     const virtualCluster = {
@@ -147,7 +147,7 @@ function asked({ metadata }: VirtualCluster): { readonly verb: Guest['verb']; re
   return hash === undefined ? undefined : { verb: verb as Guest['verb'], hash }
 }
 
-/** Passes bytes on as long as there is room for them where they go. */
+/** Passes the bytes through while the volume of `place` has enough free space. */
 async function* roomy(bytes: AsyncIterable<Uint8Array>, place: string): AsyncGenerator<Uint8Array> {
   let until = 0
   for await (const piece of bytes) {
@@ -160,14 +160,14 @@ async function* roomy(bytes: AsyncIterable<Uint8Array>, place: string): AsyncGen
   }
 }
 
-/** @throws Refused when so many bytes have no room in the volume of a file */
+/** @throws TransferError if the volume of `place` has no space for `bytes` more */
 async function demandRoom(place: string, bytes: number): Promise<void> {
   const { bavail, blocks, bsize } = await statfs(dirname(place))
   if (bavail * bsize - bytes > Math.min(SPARE, (blocks * bsize) / 10)) return
-  throw new Refused(507, "the volume of the manager's state has no room for it")
+  throw new Refused(507, "the manager's data volume has too little free space for the backup; enlarge the volume")
 }
 
-/** Returns the head and the size of a file that holds one complete backup. @throws BackupError, Refused */
+/** Returns the header and the size of a file that holds exactly one complete backup. @throws BackupError, TransferError */
 async function onlyOne(place: string): Promise<{ readonly head: Head; readonly usage: Usage }> {
   const usage = new UsageCounter()
   let head: Head | undefined
@@ -178,10 +178,10 @@ async function onlyOne(place: string): Promise<{ readonly head: Head; readonly u
       bytes += part.item.bytes.length
       usage.replace(part.item.key, undefined, part.item.bytes.length)
     }
-    // A small file may hold much.
+    // A small compressed file may expand to a lot of data.
     if (bytes - looked > LOOK) await demandRoom(place, (looked = bytes))
     if (!('head' in part)) continue
-    if (head !== undefined) throw broken('there is more than one virtual cluster in it')
+    if (head !== undefined) throw broken('it contains more than one virtual cluster')
     head = part.head
   }
   await demandRoom(place, bytes)

@@ -1,4 +1,4 @@
-/** Conditions of objects of the Cluster API. */
+/** Sets conditions on Cluster API objects. */
 import { withConditions } from '../api/conditions.ts'
 import type { Condition } from './contract.ts'
 

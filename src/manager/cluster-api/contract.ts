@@ -1,9 +1,9 @@
 /**
- * Tenantry as a provider of the Cluster API, contract v1beta2: what its controllers read and write.
+ * The objects that Tenantry reads and writes as a Cluster API provider (contract v1beta2).
  *
- * A TenantryControlPlane has one VirtualCluster, which bears the name of the Cluster. They know each other by an id that both
- * carry, which `clusterctl move` takes along, as it takes no uid and no status. So whoever was moved finds its virtual
- * cluster again, and never makes or deletes another one for it.
+ * A TenantryControlPlane has one VirtualCluster, named after the Cluster. An id in an annotation links the two, because
+ * `clusterctl move` preserves annotations but neither uid nor status. So a moved control plane finds its virtual
+ * cluster again, and never creates or deletes a different one.
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
@@ -26,16 +26,16 @@ export interface Condition {
 }
 
 export interface ControlPlaneSpec {
-  /** The least version of Kubernetes that it should have. */
+  /** The minimum Kubernetes version. */
   readonly version: string
   readonly controlPlaneEndpoint?: { readonly host?: string; readonly port?: number }
-  /** The cluster that the virtual cluster is on. @default this one */
+  /** The host cluster of the virtual cluster. @default the management cluster */
   readonly host?: { readonly kubeconfigSecret: string }
   readonly virtualCluster?: Partial<VirtualClusterSpec>
 }
 
 export interface ControlPlaneStatus {
-  /** Never taken back. */
+  /** Never reverts to false. */
   readonly initialization?: { readonly controlPlaneInitialized?: boolean }
   readonly versions?: readonly { readonly version: string; readonly replicas: number }[]
   readonly externalManagedControlPlane?: boolean
@@ -56,17 +56,17 @@ export interface Infrastructure extends KubeObject {
 }
 
 export const FINALIZER = 'tenantry.dev/control-plane'
-/** Annotation of a control plane and of its virtual cluster: the uid that the control plane had at first. */
+/** Links a control plane to its VirtualCluster. The value is the control plane's original uid. */
 export const CONTROL_PLANE = 'tenantry.dev/control-plane'
-/** Annotation: leave it alone. */
+/** Pauses the reconciliation of an object. */
 const PAUSED = 'cluster.x-k8s.io/paused'
-/** Annotation: it is not deleted but moved, and goes on elsewhere. */
+/** Marks a deletion as part of a move to another management cluster. */
 export const MOVED = 'clusterctl.cluster.x-k8s.io/delete-for-move'
-/** Type of Secrets that the Cluster API knows, which have their text under the key `value`. */
+/** The type of the Cluster API's Secrets, which hold their content under the key `value`. */
 export const SECRET_TYPE = 'cluster.x-k8s.io/secret'
 export const SECRET_KEY = 'value'
 
-/** The name of the Cluster that an object is part of. The Cluster API says so some time after it was made. */
+/** Returns the name of the owning Cluster. The Cluster API sets the owner reference some time after the object's creation. */
 export function clusterOf({ metadata }: KubeObject): string | undefined {
   return metadata.ownerReferences?.find(
     ({ kind, apiVersion }) => kind === 'Cluster' && apiVersion.startsWith(`${CLUSTER_API.group}/`),

@@ -1,4 +1,4 @@
-/** One step of a TenantryControlPlane's life. */
+/** The TenantryControlPlane reconciler. */
 import type { Client } from '../../client/contract.ts'
 import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
@@ -38,7 +38,7 @@ export interface ControlPlaneOptions {
   now(): number
 }
 
-/** What stands in the way, in words for a condition. */
+/** An error that a retry cannot fix. It becomes the reason and the message of the condition Available. */
 class Unable extends Error {
   readonly reason: string
 
@@ -55,13 +55,13 @@ export class ControlPlanes {
     this.#options = options
   }
 
-  /** @throws what may be over the next time */
+  /** Rejects if the reconciliation should be retried. */
   async reconcile(object: ControlPlane): Promise<void> {
     const { deletionTimestamp, finalizers, annotations, namespace } = object.metadata
     const name = clusterOf(object)
     if (deletionTimestamp !== undefined && !finalizers?.includes(FINALIZER)) return
     if (name === undefined || Object.hasOwn(annotations ?? {}, MOVED)) return
-    // What a cache says may be from before somebody paused it.
+    // The Cluster is read from the API server, because a cache may not show a pause yet.
     const cluster = await found(this.#options.client.get<Cluster>(kinds.clusters, name, { namespace: namespace! }))
     if (isPaused(cluster, object)) return this.#status(object, {}, [['Paused', true, 'Paused']])
     try {
@@ -81,7 +81,7 @@ export class ControlPlanes {
     const host = await this.#hostOf(current)
     const made = await this.#virtualCluster(current, cluster, host)
     const [available, endpoint] = [availability(made), endpointOf(made)]
-    // One that was there before has its Secret under another name at first.
+    // An adopted VirtualCluster still has its Secret under the old name at first.
     const known = made.status?.kubeconfigSecret === kubeconfigSecretName(made.metadata)
     if (known && endpoint !== undefined) {
       const secret = await host.get(resources.secrets, kubeconfigSecretName(made.metadata), { namespace: made.metadata.namespace! }) // prettier-ignore
@@ -91,20 +91,20 @@ export class ControlPlanes {
         await this.#patch(current, { spec: { controlPlaneEndpoint: endpoint } })
     }
     await this.#status(current, known ? statusOf(current.status, made) : {}, [
-      known || !available[1] ? available : ['Available', false, 'Pending', 'its kubeconfig is being made'],
+      known || !available[1] ? available : ['Available', false, 'Pending', 'the kubeconfig Secret is being created'],
       rollout(current.spec.version, made.status?.version),
       ['Deleting', false, 'NotDeleting'],
       ['Paused', false, 'NotPaused'],
     ])
   }
 
-  /** With our finalizer, and the id that stays when it is moved. */
+  /** Adds the finalizer and the id that survives a move. */
   async #mark(object: ControlPlane): Promise<ControlPlane> {
     const { finalizers = [], annotations, uid } = object.metadata
     const id = annotations?.[CONTROL_PLANE]
     if (finalizers.includes(FINALIZER) && id !== undefined) return object
     const metadata = {
-      // Not over what somebody else writes meanwhile.
+      // The precondition protects concurrent changes to the finalizers.
       resourceVersion: object.metadata.resourceVersion,
       finalizers: [...new Set([...finalizers, FINALIZER])],
       annotations: { [CONTROL_PLANE]: id ?? uid! },
@@ -112,7 +112,7 @@ export class ControlPlanes {
     return this.#patch(object, { metadata })
   }
 
-  /** The host that it names. @throws Unable */
+  /** Returns a client for `spec.host`. @throws ControlPlaneError */
   async #hostOf({ metadata, spec }: ControlPlane): Promise<Client> {
     const { client, hosts } = this.#options
     const name = spec.host?.kubeconfigSecret
@@ -134,22 +134,25 @@ export class ControlPlanes {
     }
   }
 
-  /** Makes it, or makes it what is asked for. @throws Unable */
+  /** Creates or updates the VirtualCluster. @throws ControlPlaneError */
   async #virtualCluster({ metadata, spec }: ControlPlane, cluster: string, host: Client): Promise<VirtualCluster> {
     const where = { namespace: metadata.namespace! }
     const id = metadata.annotations![CONTROL_PLANE]!
     if (cluster.length > MAX_NAME)
-      throw new Unable('Invalid', `the name of a Cluster has at most ${MAX_NAME} characters here, ${cluster} has more`)
+      throw new Unable(
+        'Invalid',
+        `the Cluster name ${cluster} is too long; use a name of at most ${MAX_NAME} characters`,
+      )
     const there = await found(host.get<VirtualCluster>(resources.virtualclusters, cluster, where))
     if (there === undefined && id !== metadata.uid)
       throw new Unable(
         'NotHere',
-        `it was moved here, and its virtual cluster ${where.namespace}/${cluster} was not: name the host that has it in spec.host`,
+        `the control plane was moved here without its virtual cluster ${where.namespace}/${cluster}: set spec.host to the host cluster that runs it`,
       )
     if (there !== undefined && there.metadata.annotations?.[CONTROL_PLANE] !== id)
       throw new Unable(
         'NameTaken',
-        `the VirtualCluster ${where.namespace}/${cluster} exists and is not this control plane's; to go on with it, give it the annotation ${CONTROL_PLANE}=${id}`,
+        `the VirtualCluster ${where.namespace}/${cluster} exists and is not this control plane's; to adopt it, give it the annotation ${CONTROL_PLANE}=${id}`,
       )
     if (there?.metadata.deletionTimestamp !== undefined) return there
     const body = {

@@ -1,4 +1,4 @@
-/** The definitions of Tenantry's kinds of the Cluster API. */
+/** The CRDs of Tenantry's Cluster API provider. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Resource } from '../../client/contract.ts'
 import { conditions, definition } from '../api/crd.ts'
@@ -10,7 +10,7 @@ interface Schema {
 
 const text = (description: string, more: Schema = {}): Schema => ({ type: 'string', description, ...more })
 
-/** As that of a VirtualCluster, which has its own defaults: here stands only what somebody wrote. */
+/** The VirtualCluster spec without its defaults, so that only the fields that the user set are stored here. */
 const virtualCluster = ((): Schema => {
   const { properties } = definition['spec'].versions[0].schema.openAPIV3Schema.properties.spec as {
     readonly properties: Readonly<Record<string, Schema>>
@@ -21,7 +21,7 @@ const virtualCluster = ((): Schema => {
   })
   return {
     type: 'object',
-    description: 'The spec of its VirtualCluster.',
+    description: 'The spec of the VirtualCluster that is created.',
     properties: Object.fromEntries(plain),
   }
 })()
@@ -31,10 +31,10 @@ const shared = {
     type: 'object',
     required: ['kubeconfigSecret'],
     description:
-      'The cluster that the virtual cluster is on, where a manager of Tenantry works. Left out: this one. A control plane that is moved to another management cluster needs it.',
+      'The host cluster that runs the virtual cluster. It must have a Tenantry manager. Defaults to the management cluster. Required if the control plane is moved to another management cluster.',
     properties: {
       kubeconfigSecret: text(
-        'A Secret in this namespace, of type cluster.x-k8s.io/secret, whose key "value" has a kubeconfig.',
+        'A Secret of type cluster.x-k8s.io/secret in this namespace, with a kubeconfig under the key "value".',
         { minLength: 1, maxLength: 253 },
       ),
     },
@@ -44,7 +44,7 @@ const shared = {
 
 const endpoint = {
   type: 'object',
-  description: 'Where its API server answers. Tenantry writes it.',
+  description: 'The endpoint of the API server. Set by Tenantry.',
   properties: {
     host: { type: 'string', maxLength: 512 },
     port: { type: 'integer', format: 'int32', minimum: 1, maximum: 65_535 },
@@ -53,7 +53,7 @@ const endpoint = {
 
 const initialization = (field: string, description: string): Schema => ({
   type: 'object',
-  description: 'What the Cluster API waits for.',
+  description: 'The initial provisioning status, which the Cluster API waits for.',
   properties: { [field]: { type: 'boolean', description } },
 })
 
@@ -63,7 +63,7 @@ const controlPlane = {
     required: ['version'],
     properties: {
       version: text(
-        'The least version of Kubernetes that it should have, such as v1.37.1. Which one it has comes with the version of Tenantry.',
+        'The minimum Kubernetes version, such as v1.37.1. The version that is served depends on the Tenantry version.',
         { pattern: '^v?(0|[1-9][0-9]*)\\.(0|[1-9][0-9]*)\\.(0|[1-9][0-9]*)([-+][-+.0-9A-Za-z]*)?$', maxLength: 256 },
       ),
       controlPlaneEndpoint: endpoint,
@@ -73,17 +73,20 @@ const controlPlane = {
   status: {
     type: 'object',
     properties: {
-      initialization: initialization('controlPlaneInitialized', 'Whether the API server has answered.'),
+      initialization: initialization('controlPlaneInitialized', 'Whether the API server has become available.'),
       versions: {
         type: 'array',
-        description: 'The version of Kubernetes that it has.',
+        description: 'The Kubernetes version that is served.',
         items: {
           type: 'object',
           required: ['version', 'replicas'],
           properties: { version: { type: 'string' }, replicas: { type: 'integer', format: 'int32' } },
         },
       },
-      externalManagedControlPlane: { type: 'boolean', description: 'True: it has no machines.' },
+      externalManagedControlPlane: {
+        type: 'boolean',
+        description: 'Always true, because the control plane has no Machines.',
+      },
       observedGeneration: { type: 'integer', format: 'int64' },
       conditions,
     },
@@ -91,11 +94,14 @@ const controlPlane = {
 }
 
 const infrastructure = {
-  spec: { type: 'object', description: 'Nothing: pods run on the nodes of the host.', properties: {} },
+  spec: { type: 'object', description: "Empty, because pods run on the host's nodes.", properties: {} },
   status: {
     type: 'object',
     properties: {
-      initialization: initialization('provisioned', 'Whether it is there, which is at once.'),
+      initialization: initialization(
+        'provisioned',
+        'Whether the infrastructure is provisioned, which happens immediately.',
+      ),
       conditions,
     },
   },
@@ -146,7 +152,7 @@ function define(
     kind: 'CustomResourceDefinition',
     metadata: {
       name: `${resource}.${group}`,
-      // By this the Cluster API knows which version keeps to which contract.
+      // This label tells the Cluster API which API version implements which contract.
       labels: { [`${CLUSTER_API.group}/${CLUSTER_API.version}`]: version },
     },
     spec: {
@@ -190,12 +196,23 @@ export const controlPlaneDefinitions: readonly KubeObject[] = [
     column('Available', '.status.conditions[?(@.type=="Available")].status'),
     column('Version', '.status.versions[0].version'),
   ]),
-  define(kinds.controlPlaneTemplates, 'What a ClusterClass makes a TenantryControlPlane of.', template(shared)),
+  define(
+    kinds.controlPlaneTemplates,
+    'A template from which a ClusterClass creates a TenantryControlPlane.',
+    template(shared),
+  ),
 ]
 
 export const infrastructureDefinitions: readonly KubeObject[] = [
-  define(kinds.infrastructures, 'The infrastructure of a Cluster, for a ClusterClass that wants one.', infrastructure, [
-    column('Provisioned', '.status.initialization.provisioned'),
-  ]),
-  define(kinds.infrastructureTemplates, 'What a ClusterClass makes a TenantryCluster of.', template({})),
+  define(
+    kinds.infrastructures,
+    'The infrastructure of a Cluster, for a ClusterClass that requires one.',
+    infrastructure,
+    [column('Provisioned', '.status.initialization.provisioned')],
+  ),
+  define(
+    kinds.infrastructureTemplates,
+    'A template from which a ClusterClass creates a TenantryCluster.',
+    template({}),
+  ),
 ]

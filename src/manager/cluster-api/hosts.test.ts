@@ -10,7 +10,7 @@ const kubeconfig = (port: number, user: object = { token: 'a' }): string =>
     'current-context': 'a',
   })
 
-test('a host is open as long as somebody uses it', async () => {
+test('RemoteHosts keeps a connection open while a control plane uses it', async () => {
   let open = 0
   const hosts = new Hosts((client) => {
     open++
@@ -21,7 +21,7 @@ test('a host is open as long as somebody uses it', async () => {
   assert.equal(open, 1)
   hosts.use('red', 'a', kubeconfig(2))
   assert.equal(open, 2)
-  // The last one that uses it goes elsewhere, where it stays.
+  // The last user moves to another host and stays there.
   const second = hosts.use('blue', 'a', kubeconfig(2))
   assert.equal(open, 1)
   assert.equal(hosts.use('red', 'a', kubeconfig(2)), second)
@@ -31,8 +31,8 @@ test('a host is open as long as somebody uses it', async () => {
   assert.equal(open, 0)
 })
 
-test("files and programs of the manager are none of a kubeconfig's business", () => {
+test('RemoteHosts rejects a kubeconfig that refers to files or programs', () => {
   const hosts = new Hosts((client) => [client, () => undefined])
   for (const user of [{ exec: { command: 'id' } }, { tokenFile: '/etc/hostname' }, { 'client-key': 'a' }])
-    assert.throws(() => hosts.use('red', 'a', kubeconfig(1, user)), /which leads out of it/)
+    assert.throws(() => hosts.use('red', 'a', kubeconfig(1, user)), /which refers to a file or program/)
 })

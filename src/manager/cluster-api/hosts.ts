@@ -1,6 +1,6 @@
 /**
- * Other clusters that virtual clusters of control planes here are on: one connection for each kubeconfig. What is in another
- * namespace than the control plane is nothing to it, and its kubeconfig needs no right to that.
+ * Connections to remote host clusters, one per kubeconfig and namespace. Each client is limited to the namespace of its
+ * control planes, so the kubeconfig needs no permissions elsewhere.
  */
 import { createHash } from 'node:crypto'
 import { ConfinedClient } from '../../client/middleware/multi-namespace.ts'
@@ -10,7 +10,7 @@ import { parseKubeconfig, readConfig } from '../../client/kubeconfig.ts'
 
 interface Open {
   readonly client: Client
-  /** Ends what was begun with it. */
+  /** Stops the watches and closes the connection. */
   readonly end: () => Promise<void>
   /** Ids of control planes. */
   readonly users: Set<string>
@@ -21,17 +21,17 @@ export class Hosts {
   #closed = false
   readonly #begin: (client: Client) => readonly [client: Client, end: () => void]
 
-  /** @param begin hears of each new host, and answers the client to use and how to end what it began */
+  /** @param begin is called for each new host, and returns the client to use and a function that stops its watches */
   constructor(begin: (client: Client) => readonly [client: Client, end: () => void]) {
     this.#begin = begin
   }
 
-  /** The host of this kubeconfig, for a control plane that has had none or another one. @throws Error */
+  /** Returns the client for a kubeconfig, and releases the host that `user` used before. @throws Error */
   use(user: string, namespace: string, kubeconfig: string): Client {
     const key = `${namespace}/${createHash('sha256').update(kubeconfig).digest('hex')}`
     let host = this.#open.get(key)
     if (host === undefined) {
-      if (this.#closed) throw new Error('the manager ends')
+      if (this.#closed) throw new Error('the manager is stopping')
       refuseFiles(kubeconfig)
       const inner = new HttpsClient(parseKubeconfig(kubeconfig))
       const [client, end] = this.#begin(new ConfinedClient(inner, [namespace]))
@@ -50,7 +50,7 @@ export class Hosts {
     return host.client
   }
 
-  /** A host that nobody uses any more is left. */
+  /** Releases the host of `user`. A connection without users is closed. */
   leave(user: string): Promise<void> {
     return this.#leaveAllBut(undefined, user)
   }
@@ -71,14 +71,16 @@ export class Hosts {
 
 const FILES = ['certificate-authority', 'client-certificate', 'client-key', 'tokenFile', 'exec']
 
-/** Whoever writes such a Secret has no business with files and programs of the manager. @throws Error */
+/** The author of the Secret must not be able to read the manager's files or run programs in it. @throws Error */
 function refuseFiles(text: string): void {
   const { clusters, users } = readConfig(text, 'the kubeconfig of the host')
   for (const one of [...(clusters ?? []), ...(users ?? [])]) {
     for (const part of [one?.['cluster'], one?.['user']]) {
       const found = FILES.find((name) => Object.hasOwn((part ?? {}) as object, name))
       if (found !== undefined)
-        throw new Error(`the kubeconfig of the host has ${found}, which leads out of it; write the data itself there`)
+        throw new Error(
+          `the kubeconfig of the host has ${found}, which refers to a file or program; embed the credentials in the kubeconfig`,
+        )
     }
   }
 }

@@ -1,4 +1,4 @@
-/** TenantryClusters: there is nothing to make, and whoever waits for them is told so. */
+/** Reconciles TenantryClusters. There is nothing to provision, so they are reported as ready at once. */
 import type { Client } from '../../client/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { tell, type Told } from './conditions.ts'

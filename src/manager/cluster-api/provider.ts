@@ -1,7 +1,4 @@
-/**
- * Tenantry as a provider of the Cluster API: begins to work when the cluster has the definitions for it. Until then it costs
- * a look now and then.
- */
+/** Runs the Cluster API provider. It starts once the cluster serves the CRDs; until then it only polls discovery. */
 import { every, type Clock } from '../../client/clock.ts'
 import type { Client, Informer } from '../../client/contract.ts'
 import { follow } from '../../client/follow.ts'
@@ -28,13 +25,12 @@ import { Hosts } from './hosts.ts'
 import { reconcileInfrastructure } from './infrastructure.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
-/** Milliseconds between looks for the definitions. */
 const LOOK = 30_000
 const WORKERS = 4
 
 export interface ProviderOptions {
   readonly client: Client
-  /** A client to another host, whose writes happen when this one's may. */
+  /** Wraps a client of another host so that it writes only while this manager is the leader. */
   fenced(client: Client): Client
   newQueue<T>(): FairQueue<T>
   readonly clock: Clock
@@ -66,11 +62,11 @@ export class Provider {
     })
   }
 
-  /** Returns at once. */
+  /** Does not wait for the CRDs. */
   start(): void {
     const { clock } = this.#options
     const look = (): void => {
-      this.#look(stop).catch((error: unknown) => this.#options.log.debug('no look for the Cluster API', { error: String(error) })) // prettier-ignore
+      this.#look(stop).catch((error: unknown) => this.#options.log.debug('cannot discover the Cluster API CRDs', { error: String(error) })) // prettier-ignore
     }
     const stop = every(clock, LOOK, look)
     this.#stops.push(stop)
@@ -81,11 +77,11 @@ export class Provider {
     this.#closed = true
     for (const stop of this.#stops) stop()
     this.#queue.close()
-    // A host that does not answer keeps nobody waiting.
+    // Closing the connections at the same time keeps an unresponsive host from blocking the workers.
     await Promise.all([this.#hosts.close(), ...this.#working])
   }
 
-  /** Begins with each kind once its definition is there: they come from two providers. */
+  /** Starts each controller once its CRD is served. The CRDs are installed separately, as two providers. */
   async #look(found: () => void): Promise<void> {
     const { group, version } = kinds.controlPlanes
     const core = await this.#served(`${CLUSTER_API.group}/${CLUSTER_API.version}`)
@@ -114,7 +110,7 @@ export class Provider {
 
   #provideControlPlanes(): void {
     const { client, log } = this.#options
-    log.info('this manager is a provider of the Cluster API')
+    log.info('starting the Cluster API provider')
     const controlPlanes = client.informer<ControlPlane>(kinds.controlPlanes)
     this.#informers.controlPlanes = controlPlanes
     controlPlanes.addIndex('id', idsOf)
@@ -123,7 +119,7 @@ export class Provider {
       controlPlanes.onEvent((event) => {
         if (event.type === 'delete') void this.#hosts.leave(event.object.metadata.uid!)
       }),
-      // Kubeconfigs that were changed or deleted, and those of hosts.
+      // Watches for changed or deleted kubeconfigs of clusters and of hosts.
       follow(client, resources.secrets, { fieldSelector: `type=${SECRET_TYPE}` }, (secret) => this.#secret(secret), {
         onDelete: (secret) => this.#secret(secret),
       }),
@@ -131,7 +127,7 @@ export class Provider {
     )
   }
 
-  /** Looks at objects of a kind when they, or their Clusters, are others. */
+  /** Enqueues objects of a kind when they or their Clusters change. */
   #follow(kind: Item['kind'], informer: Informer): void {
     informer.addIndex('cluster', clustersOf)
     if (this.#clusters === undefined) {
@@ -151,7 +147,7 @@ export class Provider {
     )
   }
 
-  /** Hears what becomes of virtual clusters there. */
+  /** Watches the VirtualClusters and kubeconfig Secrets on a host. */
   #followHost(host: Client): () => void {
     const virtualClusters = host.informer<VirtualCluster>(resources.virtualclusters)
     const look = (object: VirtualCluster | undefined): void => {
@@ -206,7 +202,7 @@ export class Provider {
       this.#queue.forget(flow, key)
     } catch (error) {
       if (this.#closed) return
-      // Somebody else has written it: looked at again as it is.
+      // A conflict is routine: the retry reads the new version.
       if (!isReason(error, 'Conflict')) {
         const { kind, namespace, name } = item
         this.#options.log.warn(`${kinds[kind].kind} ${namespace}/${name} is not ready yet`, { error: String(error) })
@@ -228,7 +224,7 @@ function idsOf({ metadata }: KubeObject): readonly string[] {
   return id === undefined ? [] : [id]
 }
 
-/** Whether a change is more than one of a status. */
+/** Whether an update changes more than the status. */
 function asksForWork(old: KubeObject, now: KubeObject): boolean {
   const told = ({ metadata, ['spec']: spec }: KubeObject) => {
     const { annotations, ownerReferences, deletionTimestamp, uid } = metadata
@@ -237,7 +233,7 @@ function asksForWork(old: KubeObject, now: KubeObject): boolean {
   return !equalJson(told(old), told(now))
 }
 
-/** What a control plane hears of its virtual cluster; what it uses is told every few seconds. */
+/** The fields that a control plane depends on. Usage is excluded, because it changes every few seconds. */
 function toldOf({ metadata, spec, status }: VirtualCluster): unknown {
   const { phase, endpoint, kubeconfigSecret, version, conditions } = status ?? {}
   return { phase, endpoint, kubeconfigSecret, version, conditions, spec, annotations: metadata.annotations }

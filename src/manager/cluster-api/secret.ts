@@ -1,4 +1,4 @@
-/** The Secret with the kubeconfig of a Cluster, as the Cluster API looks for it. */
+/** The Secret with a Cluster's kubeconfig, in the format of the Cluster API. */
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
@@ -6,7 +6,7 @@ import { TYPE } from '../controller/kubeconfig-secret.ts'
 import { CLUSTER_NAME } from '../api/virtual-cluster.ts'
 import { kinds, SECRET_KEY, SECRET_TYPE, type ControlPlane } from './contract.ts'
 
-/** Makes it, or puts it right. @throws Error when the name is taken */
+/** Creates or repairs the Secret. @throws Error if another Secret has the name */
 export async function writeKubeconfig(host: Client, of: ControlPlane, cluster: string, text: string): Promise<void> {
   const name = `${cluster}-kubeconfig`
   const where = { namespace: of.metadata.namespace! }
@@ -30,7 +30,7 @@ export async function writeKubeconfig(host: Client, of: ControlPlane, cluster: s
   }
   const there = await host.get(resources.secrets, name, where)
   if (there['type'] === TYPE && there.metadata.ownerReferences?.[0]?.name === cluster) {
-    // The virtual cluster was there before, and has another one since it became this control plane's.
+    // The VirtualCluster was adopted. This is its old Secret; the current one has another name.
     await host.delete(resources.secrets, name, { ...where, preconditions: { uid: there.metadata.uid! } })
     return void (await create())
   }

@@ -1,10 +1,10 @@
-/** What a TenantryControlPlane says of its virtual cluster. */
+/** Derives the status of a TenantryControlPlane from its VirtualCluster. */
 import { partsOf } from '../networking/address.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import type { Told } from './conditions.ts'
 import type { ControlPlaneSpec, ControlPlaneStatus } from './contract.ts'
 
-/** Numbers of `v1.37.1`; what a distribution adds to it counts for nothing. */
+/** Returns the numbers of a version such as `v1.37.1`, ignoring a distribution's suffix. */
 function numbersOf(version: string): readonly number[] {
   return version.replace(/^v/, '').replace(/[-+].*$/, '').split('.').map(Number) // prettier-ignore
 }
@@ -18,23 +18,33 @@ export function isOlder(version: string, than: string): boolean {
 export function availability({ status }: VirtualCluster): Told {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready')
   if (status?.phase === 'Running' && ready?.status === 'True') return ['Available', true, 'Available']
-  return ['Available', false, status?.phase ?? 'Pending', ready?.message ?? 'the virtual cluster is being made']
+  return ['Available', false, status?.phase ?? 'Pending', ready?.message ?? 'the virtual cluster is being created']
 }
 
-/** One version of Tenantry serves one version of Kubernetes: the next comes with the next. */
+/** Each Tenantry version serves one Kubernetes version, so a newer one needs an upgrade of Tenantry. */
 export function rollout(asked: string, served: string | undefined): Told {
   if (served === undefined) return ['RollingOut', false, 'NotRollingOut']
   if (isOlder(served, asked))
-    return ['RollingOut', true, 'OlderTenantry', `it serves ${served}; ${asked} comes with an upgrade of Tenantry`]
+    return [
+      'RollingOut',
+      true,
+      'OlderTenantry',
+      `the control plane serves ${served}; ${asked} requires an upgrade of Tenantry`,
+    ]
   const same = !isOlder(asked, served)
-  return ['RollingOut', false, 'NotRollingOut', same ? '' : `it serves ${served}, which is newer than ${asked}`]
+  return [
+    'RollingOut',
+    false,
+    'NotRollingOut',
+    same ? '' : `the control plane serves ${served}, which is newer than ${asked}`,
+  ]
 }
 
 export function endpointOf({ status }: VirtualCluster): ControlPlaneSpec['controlPlaneEndpoint'] {
   return status?.endpoint === undefined ? undefined : partsOf(status.endpoint)
 }
 
-/** All but its conditions. */
+/** Returns the status without conditions. */
 export function statusOf(before: ControlPlaneStatus | undefined, made: VirtualCluster): ControlPlaneStatus {
   const { version } = made.status ?? {}
   const initialized = before?.initialization?.controlPlaneInitialized === true || availability(made)[1]

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { forgetLogs } from './audit-logs.ts'
 
-test('logs of virtual clusters that are gone go after three months, and nothing else', async (t) => {
+test('removeExpiredAuditLogs removes only the logs of deleted clusters, after 90 days', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'tenantry-'))
   t.after(() => rmSync(dir, { recursive: true }))
   const now = Date.UTC(2030, 5)

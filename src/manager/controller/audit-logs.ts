@@ -1,13 +1,13 @@
-/** Audit logs of virtual clusters that are gone: they stay for a while, for who wants to know what was done there. */
+/** Retention of the audit logs of deleted virtual clusters, which are kept for later investigations. */
 import { readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
-/** Milliseconds since the last line. */
+/** Counted from the last write to a log. */
 const KEPT = 90 * 86_400_000
-/** `NAMESPACE.NAME.log`, and the same with a time for full ones. */
+/** Matches `NAMESPACE.NAME.log`, and rotated files, which also have a timestamp. */
 const NAME = /^([^.]+)\.(.+?)(?:-\d{4}-\d\d-\d\dT[-.\d]+)?(?:\.log)+$/
 
-/** Removes those whose time is over. */
+/** Removes the expired logs of virtual clusters that no longer exist. */
 export async function forgetLogs(
   directory: string,
   isThere: (namespace: string, name: string) => boolean,

@@ -1,4 +1,4 @@
-/** Who is let into a virtual cluster, and what is logged: the parts of its spec that upstream has words for. */
+/** Validates the parts of a spec that use upstream formats: authentication and the audit policy. */
 import { AuditPolicyError, checkedAuditPolicy } from '../../apiserver/audit/policy.ts'
 import {
   AuthenticationConfigError,
@@ -10,7 +10,7 @@ import type { ControlPlaneSpec } from '../engines/engine.ts'
 import { Unacceptable } from '../api/errors.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 
-/** @throws Unacceptable in upstream's words */
+/** @throws InvalidSpecError with upstream's validation message */
 export function accessOf(
   { authentication, authenticationFrom, audit }: VirtualClusterSpec,
   text: string | undefined,
@@ -26,7 +26,7 @@ export function accessOf(
   } catch (error) {
     if (error instanceof AuthenticationConfigError) {
       if (text === undefined) throw new Unacceptable(`spec.authentication: ${error.message}`)
-      // Who may write the spec may not be who may read the Secret.
+      // The message could quote the Secret, which the author of the spec may not be allowed to read.
       const why =
         authenticationFrom?.secretKeyRef === undefined ? error.message : 'no valid AuthenticationConfiguration'
       throw new Unacceptable(`spec.authenticationFrom: ${why}`)

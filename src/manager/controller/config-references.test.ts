@@ -12,11 +12,11 @@ const object = (kind: string, name: string, data: Record<string, string>) => ({
   metadata: { name },
   data,
 })
-/** What is told too much is told soon. */
+/** Long enough for a spurious notification to arrive. */
 const U = 'u' as ObjectUid
 const settle = () => new Promise((resolve) => setTimeout(resolve, 50))
 
-test('a text is read, and its changes are told to those who name it', async () => {
+test('ConfigReferences reads a referenced key and reports its changes', async () => {
   await using host = await createCluster({ nodes: 0, controllers: 'none' })
   const told: string[] = []
   const references = new References(host.client, (uid) => told.push(uid))
@@ -47,7 +47,7 @@ test('a text is read, and its changes are told to those who name it', async () =
   assert.equal(await references.read(U, 'default', secret), 'secret')
   await change({ a: 'two' })
   await settle()
-  // What is no longer named is no longer followed.
+  // The previous reference is no longer watched.
   assert.deepEqual(told, [])
   await host.client.delete(resources.secrets, 'auth', NAMESPACE)
   await isTold(U)

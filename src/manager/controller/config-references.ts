@@ -1,17 +1,17 @@
-/** Texts beside a VirtualCluster that its spec names: read when it is looked at, followed as long as it names them. */
+/** Reads the ConfigMap or Secret key that a VirtualCluster refers to, and watches it for as long as the reference exists. */
 import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { KeyReference, TextSource } from '../api/virtual-cluster.ts'
 import type { ObjectUid } from '../api/ids.ts'
 
-/** There is no such text. */
+/** The reference is malformed, or its object or key does not exist. */
 export class ReferenceError extends Error {}
 
 interface Followed {
   readonly id: string
   readonly informer: Informer
-  /** What was read last; `unread` before that. */
+  /** The value that was last read, or UNREAD before the first read. */
   text: string | undefined | typeof UNREAD
   readonly stop: () => void
 }
@@ -23,13 +23,13 @@ export class References {
   readonly #onChange: (uid: ObjectUid) => void
   readonly #followed = new Map<ObjectUid, Followed>()
 
-  /** `onChange` is called with the uid of a virtual cluster whose text is another one now, or is there or gone. */
+  /** `onChange` is called when the value that a VirtualCluster refers to changes, appears or disappears. */
   constructor(host: Client, onChange: (uid: ObjectUid) => void) {
     this.#host = host
     this.#onChange = onChange
   }
 
-  /** Follows what a virtual cluster names now, and nothing that it named before. @throws ReferenceError */
+  /** Returns the referenced value, and watches it in place of any previous reference. @throws ConfigReferenceError */
   async read(uid: ObjectUid, namespace: string, source: TextSource): Promise<string> {
     const [kind, { name, key }] = whichOf(source)
     const id = JSON.stringify([kind, namespace, name, key])
@@ -49,7 +49,7 @@ export class References {
     return text
   }
 
-  /** With a watch of its own, which ends when nobody names the object any more. */
+  /** Starts a watch on the single object. The watch stops when the reference is removed. */
   #follow(uid: ObjectUid, id: string, namespace: string, { kind, name, key }: Named): Followed {
     const over = new AbortController()
     const resource = kind === 'Secret' ? resources.secrets : resources.configmaps

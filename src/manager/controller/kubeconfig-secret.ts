@@ -1,4 +1,4 @@
-/** The Secret beside a VirtualCluster that has its kubeconfig. */
+/** The Secret that holds a virtual cluster's kubeconfig, in the namespace of the VirtualCluster. */
 import { X509Certificate } from 'node:crypto'
 import type { Client } from '../../client/contract.ts'
 import { ifThere } from '../../client/errors.ts'
@@ -12,16 +12,16 @@ import { KUBECONFIG_KEY, kubeconfigSecretName, type VirtualCluster } from '../ap
 import { timestamp } from '../../machinery/codec/times.ts'
 
 export const TYPE = 'tenantry.dev/kubeconfig'
-/** When copies of what stood there before the last renewal end. */
+/** Records when kubeconfigs issued before the last certificate renewal expire. */
 const COPIES_END = 'tenantry.dev/copies-end'
 
 export interface KubeconfigSecret {
   readonly name: string
-  /** When copies from before its renewal cease to work. @default they do not, or have ceased */
+  /** When kubeconfigs issued before the last renewal expire. Absent if there was no renewal or they have expired. */
   readonly copiesEnd?: string
 }
 
-/** Makes it, owned by the VirtualCluster, or puts it right. @throws Unacceptable when the name is taken */
+/** Creates or repairs the Secret, which the VirtualCluster owns. @throws InvalidSpecError if another Secret has the name */
 export async function writeKubeconfig(
   host: Client,
   object: VirtualCluster,
@@ -40,7 +40,7 @@ export async function writeKubeconfig(
     blockOwnerDeletion: true,
   }
   const metadata = { name, namespace: where.namespace, ownerReferences: [owner] }
-  // One that ran has its Secret: to be refused another one costs the host more than to show it.
+  // A cluster that has run before has its Secret, and a get costs the host less than a rejected create.
   let there = object.status?.kubeconfigSecret === undefined ? undefined : await ifThere(host.get(resources.secrets, name, where)) // prettier-ignore
   if (there === undefined) {
     try {
@@ -51,7 +51,7 @@ export async function writeKubeconfig(
     }
     there = await host.get(resources.secrets, name, where)
   }
-  // One of a VirtualCluster of this name that was made again is taken over.
+  // The Secret of an earlier VirtualCluster with the same name is adopted.
   const before = there['type'] === TYPE && there.metadata.ownerReferences?.[0]?.name === owner.name
   if (!owned(there, object) && !before) {
     throw new Unacceptable(
@@ -70,7 +70,7 @@ export async function writeKubeconfig(
   return copiesEnd !== undefined && Date.parse(copiesEnd) > now ? { name, copiesEnd } : { name }
 }
 
-/** When a kubeconfig ends that was renewed; null: it is that of another cluster. Undefined: it still is the same. */
+/** Returns when the old kubeconfig expires: undefined if its certificate is unchanged, null if it is for another cluster. */
 function endOfCopies(old: string, text: string): string | null | undefined {
   try {
     const [before, after] = [parseKubeconfig(old), parseKubeconfig(text)]
@@ -81,14 +81,14 @@ function endOfCopies(old: string, text: string): string | null | undefined {
     const end = Math.min(certificate!.validToDate.getTime(), authority!.validToDate.getTime())
     return timestamp(end)
   } catch {
-    // Somebody has written something else there.
+    // The Secret was overwritten with something other than a kubeconfig.
     return null
   }
 }
 
 /**
- * Calls back when somebody writes or deletes such a Secret, with its VirtualCluster and what stands there now. Returns the way to
- * stop.
+ * Calls `onChange` with the owner and the current content whenever a kubeconfig Secret is written or deleted. Returns a
+ * function that stops the watch.
  */
 export function followKubeconfigs(
   host: Client,
@@ -103,7 +103,7 @@ export function followKubeconfigs(
   return follow(host, resources.secrets, { fieldSelector: `type=${TYPE}` }, put, { onDelete: (secret) => tell(secret) })
 }
 
-/** Only our own: a Secret of that name that was there before stays. */
+/** Deletes the Secret only if the VirtualCluster owns it. */
 export async function deleteKubeconfig(host: Client, object: VirtualCluster): Promise<void> {
   const name = kubeconfigSecretName(object.metadata)
   const where = { namespace: object.metadata.namespace! }

@@ -12,7 +12,7 @@ import type { VirtualCluster } from '../api/virtual-cluster.ts'
 const READY: Finding = ['Ready', 'True', 'Serving', 'it answers']
 const BROKEN: Finding = ['Ready', 'False', 'Error', 'it does not']
 
-test('a status is right whenever the host tells of it, and no patch is without a change', async () => {
+test('StatusWriter writes the right status however late the informer is, and sends no empty patch', async () => {
   await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
   const host = cluster.client
   await installDefinition(host, silent)

@@ -1,6 +1,9 @@
 /**
- * What a manager writes on VirtualClusters: whose they are, which state is theirs, and how they are. Nothing else here writes on
- * them. A status is one patch with what has changed, and none where all of it stands there already.
+ * Writes the status and the finalizer of VirtualClusters, and the annotations that name their manager and their state.
+ * A status update is one patch with the changed fields, and is skipped if nothing has changed.
+ *
+ * backup/transfers.ts writes the backup endpoint annotation itself, and the Cluster API provider applies the
+ * VirtualClusters of its control planes.
  */
 import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -21,30 +24,33 @@ import {
 } from '../api/virtual-cluster.ts'
 import { getUid, type ObjectUid, type StateId } from '../api/ids.ts'
 
-/** It was taken from a manager that has come back. */
+/** The previous owner of a VirtualCluster renewed its Lease during a takeover. */
 export class Overtaken extends Error {}
 
-/** What is told of one that runs, as it is used. */
+/** The status fields that change while a cluster is in use. */
 export type Standing = Pick<VirtualClusterStatus, 'used' | 'outdatedPods' | 'waitMilliseconds'>
 
 export interface NotesOptions {
   readonly host: Client
   readonly claims: Claims
-  /** What the host has told. */
+  /** The informer cache. */
   readonly virtualClusters: Pick<Informer<VirtualCluster>, 'get'>
   now(): number
 }
 
 export class Notes {
   readonly #options: NotesOptions
-  /** By uid, with the status that the host has taken and not told of yet: the next patch goes on from there. */
+  /** Results of status patches that the informer has not delivered yet. The next patch is computed against them. */
   readonly #written = new Map<ObjectUid, VirtualCluster>()
 
   constructor(options: NotesOptions) {
     this.#options = options
   }
 
-  /** Puts our finalizer on it, the id of its state, and whose it is if it is to be ours. @throws Error when somebody else was faster */
+  /**
+   * Adds the finalizer and the state id and, if `take` is set, claims the VirtualCluster for this manager.
+   * @throws OwnershipLostError, or a Conflict if another writer was faster
+   */
   async mark(object: VirtualCluster, id: StateId, take: boolean): Promise<VirtualCluster> {
     const { claims } = this.#options
     const { finalizers = [], annotations, resourceVersion, deletionTimestamp } = object.metadata
@@ -62,10 +68,12 @@ export class Notes {
       resourceVersion: written.metadata.resourceVersion,
       annotations: { [MANAGER]: before },
     })
-    throw new Overtaken(`the manager in namespace ${before} has come back, and goes on with it`)
+    throw new Overtaken(
+      `takeover cancelled: the manager in namespace ${before} is active again and keeps the virtual cluster`,
+    )
   }
 
-  /** From the list as it is now: others may have put theirs on it meanwhile. */
+  /** Reads the object first, because other controllers may have added finalizers in the meantime. */
   async letGo(object: VirtualCluster): Promise<void> {
     const { host } = this.#options
     const where = { namespace: object.metadata.namespace! }
@@ -80,7 +88,7 @@ export class Notes {
     }
   }
 
-  /** Takes annotations off that have been carried out: they do not stand for the next time. */
+  /** Removes one-shot annotations that have been carried out, so that they do not apply again. */
   async settle(object: VirtualCluster, carried: readonly string[]): Promise<void> {
     if (carried.every((name) => object.metadata.annotations?.[name] === undefined)) return
     await this.#patch(object, { annotations: Object.fromEntries(carried.map((name) => [name, null])) })
@@ -112,24 +120,27 @@ export class Notes {
     }).catch(ignoreNotFound)
   }
 
-  /** What it does not say any more goes. */
+  /** Replaces the usage fields. A field that is absent is removed. */
   async standing(object: VirtualCluster, standing: Standing): Promise<void> {
     const { used: _used, outdatedPods: _outdated, waitMilliseconds: _wait, ...status } = this.latest(object).status!
     try {
       await this.#write(object, { ...status, ...standing })
     } catch (error) {
-      // Another one has its name.
+      // The VirtualCluster was deleted or recreated.
       if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
     }
   }
 
-  /** The host tells of one, or of its end. */
+  /** Must be called for each informer event, including deletions. */
   heard(object: VirtualCluster): void {
     const written = this.#written.get(getUid(object))
     if (written !== undefined && revisionOf(object) >= revisionOf(written)) this.#written.delete(getUid(object))
   }
 
-  /** The newest that is known of it: of two steps, the second may have begun before the host told of the first. */
+  /**
+   * Returns the newest known version. A reconciliation may start before the informer has delivered the previous one's
+   * write.
+   */
   latest(object: VirtualCluster): VirtualCluster {
     const { name, namespace, uid } = object.metadata
     const told = this.#options.virtualClusters.get(namespace!, name!)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Waits } from './sync-latency.ts'
 
-test('the mean wait of the last changes is told, and again when it is another one', () => {
+test('SyncLatencies reports the mean wait, and again only after a large change', () => {
   const waits = new Waits()
   let told: number | undefined
   const look = (...waited: readonly number[]): number | undefined => {

@@ -1,13 +1,13 @@
-/** How long changes of virtual clusters waited until the host was told, for their `status.waitMilliseconds`. */
+/** Tracks how long changes wait before they are synced to the host, for `status.waitMilliseconds`. */
 
-/** Milliseconds below which nobody feels a difference. */
+/** Differences between latencies below this are not noticeable. */
 const SHORT = 10
 
 export class Waits {
-  /** Of those that something has waited for since they were told last. */
+  /** By state id, for clusters that have synced a change since their last report. */
   readonly #sums = new Map<string, { total: number; count: number }>()
 
-  /** @param id of the state of a virtual cluster */
+  /** @param id the cluster's state id */
   add(id: string, milliseconds: number): void {
     const sum = this.#sums.get(id) ?? { total: 0, count: 0 }
     sum.total += milliseconds
@@ -15,7 +15,10 @@ export class Waits {
     this.#sums.set(id, sum)
   }
 
-  /** What to tell of it; `told` is good until it is twice or half of that, so that a busy one is not written all the time. */
+  /**
+   * Returns the latency to report. The `reported` value stays until the mean doubles or halves, which limits status
+   * writes.
+   */
   of(id: string, told: number | undefined): number | undefined {
     const sum = this.#sums.get(id)
     if (sum === undefined) return told
@@ -24,7 +27,7 @@ export class Waits {
     return told === undefined || ratio >= 2 || ratio <= 0.5 ? mean : told
   }
 
-  /** It was told, or has gone. */
+  /** Resets the mean after a report, or when the cluster is removed. */
   forget(id: string): void {
     this.#sums.delete(id)
   }

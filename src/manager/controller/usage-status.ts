@@ -1,7 +1,4 @@
-/**
- * Tells on each VirtualCluster what it uses of its quota, how many of its pods could not be made today, and how long its
- * changes wait.
- */
+/** Updates the quota usage, the number of outdated pods and the sync latency in the status of each VirtualCluster. */
 import type { Client } from '../../client/contract.ts'
 import { ifThere } from '../../client/errors.ts'
 import { QUOTA } from '../../apiserver/allowance/contract.ts'
@@ -12,13 +9,13 @@ import type { StateId } from '../api/ids.ts'
 
 export interface StandingOptions {
   readonly notes: Notes
-  /** Those that are used here: nobody is woken for this. */
+  /** The clusters that are being synced. Idle clusters are not started for a status update. */
   inUse(): Iterable<InUse>
   /** See {@link VirtualClusterStatus.outdatedPods}. */
   outdatedPods(id: StateId): number
-  /** See {@link VirtualClusterStatus.waitMilliseconds}; `told` is what stands there. */
+  /** See {@link VirtualClusterStatus.waitMilliseconds}; `reported` is the current value in the status. */
   wait(id: StateId, told: number | undefined): number | undefined
-  /** All that was known of it is told. */
+  /** Called after the status of a cluster has been written. */
   onTold(id: StateId): void
 }
 
@@ -28,7 +25,7 @@ export interface InUse {
   readonly client: Client
 }
 
-/** Looks at all once. */
+/** Updates each active cluster once. */
 export async function tellStanding(options: StandingOptions): Promise<void> {
   for (const { id, object, client } of options.inUse()) {
     const { status } = object

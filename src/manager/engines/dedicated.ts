@@ -1,4 +1,4 @@
-/** Virtual clusters in processes of their own: one `tenantry cluster` each, with its own data directory. */
+/** The dedicated engine runs each control plane as a `tenantry cluster` child process with its own data directory. */
 import type { ChildProcess } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
@@ -41,15 +41,15 @@ export interface DedicatedOptions {
   readonly auditDir: string
   /** Where control planes listen. @default '127.0.0.1' */
   readonly address?: string
-  /** Where pods reach them. @default `address` */
+  /** The address at which pods reach control planes. @default `address` */
   readonly advertiseAddress?: string
-  /** 'memory' forgets with the process. @default 'sqlite' */
+  /** With 'memory', a cluster's state is lost when its process exits. @default 'sqlite' */
   readonly store?: 'sqlite' | 'memory'
-  /** Logs of a tenant's pods, by the id of the virtual cluster's state. */
+  /** Returns the source of a tenant's pod logs. */
   logs(uid: StateId): LogSource
-  /** Connections into a tenant's pods, and where its Services answer, by the id of the virtual cluster's state. */
+  /** Returns the access to a tenant's pods and Services on the host. */
   connections(uid: StateId): Elsewhere
-  /** What gives a tenant's Services their addresses, by the virtual cluster's uid. */
+  /** Returns the allocator of a tenant's Service addresses. */
   serviceHost(uid: StateId): ServiceHost
   /** The host's ranges of cluster IPs. @default see ClusterOptions */
   serviceRange(): string | undefined
@@ -58,7 +58,7 @@ export interface DedicatedOptions {
   readonly reach?: ReachOptions
   /** See PackedOptions. */
   readonly vacant?: (address: string) => boolean | Promise<boolean>
-  /** Called when a child ends that should not. */
+  /** Called when a child process exits unexpectedly. */
   readonly onExit?: (uid: StateId, reason: string) => void
   /** See PackedOptions. */
   onRenewal(uid: StateId): void
@@ -67,23 +67,23 @@ export interface DedicatedOptions {
 interface Running {
   readonly child: ChildProcess
   readonly plane: ControlPlane
-  /** What only a new process takes over, as text. */
+  /** A fingerprint of the settings that only a new process can apply. */
   readonly fixed: string
 }
 
-/** What a process takes over while it runs. */
+/** The settings that a running process can apply. */
 export interface Changes extends Pick<ControlPlaneSpec, 'pods' | 'names'> {
-  /** An AuthenticationConfiguration, which was checked. */
+  /** A validated AuthenticationConfiguration. */
   readonly authentication?: object
 }
 
 const fixedOf = ({ audit, ownNodes }: ControlPlaneSpec): string => JSON.stringify([audit, ownNodes])
 
-/** A uid as Kubernetes makes them: nothing else becomes a path. */
+/** Only a Kubernetes uid may become part of a path. */
 const UID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
-/** For a process that hangs: on a busy machine a start takes long, and to begin again would take longer. */
+/** Only catches a hung process. A start is slow on a busy machine, and starting over would take even longer. */
 const START_LIMIT = 300_000
-/** Processes that begin at once: each keeps a core busy until it is ready. */
+/** Each starting process keeps a core busy until it is ready. */
 const STARTS = 16
 /** A store whose files are smaller is not worth a thread to measure it: its process reports its size. */
 const MEASURE_FROM_BYTES = 1 << 20
@@ -106,7 +106,7 @@ export class DedicatedEngine implements Engine {
     return this.#planes.ensure(spec)
   }
 
-  /** Only an audit policy needs a new process. */
+  /** Only a changed audit policy or a changed address for the tenant's own nodes needs a new process. */
   async configure(spec: ControlPlaneSpec): Promise<boolean> {
     const running = await this.#planes.find(spec.uid)
     if (running?.child.connected === true && running.fixed === fixedOf(spec)) {
@@ -267,7 +267,7 @@ export class DedicatedEngine implements Engine {
     this.#processes.prepare()
     await spec.incoming?.done?.()
     text = readFileSync(kubeconfig, 'utf8')
-    // Certificates from there follow the file.
+    // The client reloads renewed certificates from the file.
     const config = { ...parseKubeconfig(text), source: { kubeconfig } }
     const url = new URL(config.server)
     const newClient = () => new HttpsClient(config, { authorization: engineHeader(key), multiplex: true })
@@ -286,7 +286,7 @@ export class DedicatedEngine implements Engine {
     }
     child.once('exit', (code, signal) => {
       if (this.#closed || !this.#planes.forget(spec.uid)) return
-      this.#options.onExit?.(spec.uid, `its process ended with ${signal ?? code}`)
+      this.#options.onExit?.(spec.uid, `its process exited with ${signal ?? code}`)
     })
     return { child, plane, fixed: fixedOf(spec) }
   }
@@ -310,20 +310,23 @@ async function stop({ child, plane }: Running): Promise<void> {
   clearTimeout(timer)
 }
 
-/** Resolves with the child's first line on standard output, which says that it is ready. */
+/** Resolves when the child prints its first line on standard output, which signals readiness. */
 async function ready(child: ChildProcess, { seen }: ControlPlaneSpec): Promise<void> {
   const lines = createInterface({ input: child.stdout! })
   let timer: NodeJS.Timeout | undefined
   try {
     await new Promise<void>((resolve, reject) => {
-      timer = setTimeout(() => reject(new Error(`the process is not ready after ${START_LIMIT / 1000} s`)), START_LIMIT)
+      timer = setTimeout(
+        () => reject(new Error(`the control plane's process is not ready after ${START_LIMIT / 1000} s`)),
+        START_LIMIT,
+      )
       lines.once('line', () => resolve())
       child.once('error', reject)
       child.once('exit', (code, signal) =>
         reject(
           code === OUTDATED_EXIT && seen !== undefined
             ? new OutdatedError(seen.revision)
-            : new Error(`the process ended with ${signal ?? code} before it was ready`),
+            : new Error(`the control plane's process exited with ${signal ?? code} before it was ready`),
         ),
       )
     })
@@ -346,35 +349,35 @@ function reachArguments({ allowed = [], denied = [], outside = true }: ReachOpti
   ]
 }
 
-/** What a child asks over the channel, and what it gets. */
+/** A request from a child process to the manager, over the IPC channel. */
 export type Question =
   | { readonly service: { readonly namespace: string; readonly name: string; readonly port: number } }
-  /** The first address of a pod. */
+  /** Requests the first IP address of a pod. */
   | { readonly pod: { readonly namespace: string; readonly name: string } }
-  /** What these use. */
+  /** Requests the resource usage of pods or nodes. */
   | { readonly usage: 'pods' | 'nodes'; readonly names: readonly Named[] }
-  /** An address of the host's network. */
+  /** Asks whether an address in the host's network is unused. */
   | { readonly vacant: string }
-  /** Its size has changed. */
+  /** Reports a change in the size of the stored data. */
   | { readonly stored: Usage }
-  /** The way into pods. */
+  /** Requests the connection settings of the pod proxy. */
   | { readonly gate: true }
-  /** Its certificates were, and the kubeconfig is another one. */
+  /** Reports that the certificates and the kubeconfig were renewed. */
   | { readonly renewed: true }
-  /** Addresses for a Service that is about to be written. */
+  /** Requests addresses for a Service that is about to be written. */
   | { readonly ask: AskedService }
-  /** What became of it: the revision at which it was written, if it was. */
+  /** Completes an `ask`, with the revision at which the Service was written, if it was. */
   | { readonly end: number; readonly revision?: number }
   | Piece
 
-/** A part of a backup that was asked for, in base64; none: that was all. Answered when there is room for the next. */
+/** A base64 chunk of a requested backup; without `piece`, the end. The response is sent when the next chunk may follow. */
 interface Piece {
   readonly backup: number
   readonly piece?: string
   readonly failed?: string
 }
 
-/** What the manager tells a child, beside answers. */
+/** A message from the manager to a child process, other than a response. */
 export type Telling =
   | { readonly grant: Grant }
   | { readonly changes: Changes }
@@ -384,13 +387,13 @@ export interface Answer {
   readonly address?: Address
   readonly ip?: string
   readonly used?: readonly (Used | null)[]
-  /** Whether nobody is there. */
+  /** Whether the address is unused. */
   readonly vacant?: boolean
   readonly gate?: Connection
   readonly given?: Omit<GivenService, 'end'>
-  /** Why there is none. */
+  /** The message of a failure. */
   readonly error?: string
-  /** The same, of an API. */
+  /** The failure as an API Status, if it has one. */
   readonly status?: Status
 }
 
@@ -401,15 +404,15 @@ interface QuestionsOptions extends GateOptions {
   onUsage(usage: Usage): void
 }
 
-/** The end of one child's channel. */
+/** The manager's side of the IPC channel to one child process. */
 class Questions {
   readonly #options: QuestionsOptions
   #gate: Promise<Gate> | undefined
-  /** Those before it, through which connections may go. */
+  /** Proxies from before a certificate renewal, which may still carry connections. */
   readonly #gates: Promise<Gate>[] = []
-  /** Services whose writing is under way, by the question's id. */
+  /** Service writes in progress, by request id. */
   readonly #asked = new Map<number, GivenService>()
-  /** Those that are being written. */
+  /** Backups in progress. */
   readonly #backups = new Map<number, PassThrough>()
   #saved = 0
   #closed = false
@@ -434,7 +437,7 @@ class Questions {
     const { connections, serviceHost } = this.#options
     if ('ask' in question) {
       const given = await serviceHost.ask(question.ask)
-      // Its process has ended meanwhile.
+      // The child process has exited in the meantime.
       if (this.#closed) given.end()
       else if (!question.ask.dryRun) this.#asked.set(question.id, given)
       return { given: { spec: given.spec, warnings: given.warnings } }
@@ -460,13 +463,13 @@ class Questions {
     }
     if ('pod' in question) return { ip: await connections.address({ metadata: question.pod }) }
     if ('renewed' in question) {
-      // The gate's certificates are no younger.
+      // The proxy's certificates are just as old, so the next request starts a new proxy.
       if (this.#gate !== undefined) this.#gates.push(this.#gate)
       this.#gate = undefined
       this.#options.onRenewal()
       return {}
     }
-    // Opened when the first one wants in; one that cannot be opened is tried again.
+    // The proxy starts at the first request. After a failure, the next request tries again.
     this.#gate ??= openGate(this.#options).catch((error: unknown) => {
       this.#gate = undefined
       throw error
@@ -474,7 +477,7 @@ class Questions {
     return { gate: (await this.#gate).connection }
   }
 
-  /** The state of the cluster, as its process writes it. */
+  /** Streams a backup from the child process. */
   backup(child: ChildProcess, about: About): PassThrough {
     const id = ++this.#saved
     const file = new PassThrough()
@@ -486,7 +489,7 @@ class Questions {
 
   async #pass({ backup, piece, failed }: Piece): Promise<Answer> {
     const file = this.#backups.get(backup)
-    if (file === undefined || file.destroyed) return { error: 'nobody reads it any more' }
+    if (file === undefined || file.destroyed) return { error: 'the backup download was cancelled' }
     if (failed !== undefined) file.destroy(new Error(failed))
     else if (piece === undefined) file.end()
     else if (!file.write(Buffer.from(piece, 'base64')))
@@ -499,7 +502,8 @@ class Questions {
 
   async close(): Promise<void> {
     this.#closed = true
-    for (const file of this.#backups.values()) file.destroy(new Error('the process of the virtual cluster ended'))
+    for (const file of this.#backups.values())
+      file.destroy(new Error("the control plane's process exited during the backup"))
     for (const given of this.#asked.values()) given.end()
     this.#asked.clear()
     for (const opened of [...this.#gates, this.#gate]) await (await opened?.catch(() => undefined))?.close()

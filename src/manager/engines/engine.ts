@@ -1,7 +1,4 @@
-/**
- * Engines: what can be a virtual cluster's control plane. Manager, syncer and CLI know
- * only this.
- */
+/** The interface of an engine, which runs control planes. The reconciler and the CLI depend only on this interface. */
 import type { Preparation } from '../../cluster/contract.ts'
 import type { Readable } from 'node:stream'
 import type { AuditPolicy } from '../../apiserver/audit/policy.ts'
@@ -15,35 +12,35 @@ import type { StoreStatus } from '../memory/status.ts'
 import type { StateId } from '../api/ids.ts'
 import type { ApiServerAddress } from '../networking/address.ts'
 
-/** What an engine has to know to run a control plane. */
+/** The settings of one control plane. */
 export interface ControlPlaneSpec {
-  /** The id of its state, which stays when the VirtualCluster is made again: see identify.ts. */
+  /** The state id, which stays the same when the VirtualCluster is recreated. See state/identify.ts. */
   readonly uid: StateId
   readonly namespace: string
   readonly name: string
-  /** Who is let in beside the tenant's own certificates and tokens. @default nobody */
+  /** Authenticators in addition to the cluster's own certificates and tokens. @default none */
   readonly authentication?: CheckedAuthentication
-  /** What is logged of which requests. @default nothing */
+  /** @default no audit log */
   readonly audit?: AuditPolicy
-  /** What its API server refuses of pods: see `guardOf`. */
+  /** The rules by which the API server rejects pods (syncer/policy/isolation.ts). */
   readonly pods: PodRules
-  /** Names under which it is reached, for its certificate. */
+  /** The DNS names and IP addresses for the serving certificate. */
   readonly names: readonly string[]
-  /** Where its pods find it: the cluster IP of the service `kubernetes`. */
+  /** The cluster IP of the Service `default/kubernetes`. */
   readonly serviceIp: string
   /**
-   * Its pods run on nodes of its own, which reach it at this address: unless it is `mixed`, the host and its syncer have no
-   * part in it.
-   * @default they are pods of the host
+   * The address at which the tenant's own nodes reach the API server. Unless `mixed` is set, nothing is synced to the
+   * host.
+   * @default all pods run on the host
    */
   readonly ownNodes?: ApiServerAddress
-  /** With `ownNodes`: whether only pods that stay at home are there, and the others on the host. @default false */
+  /** With `ownNodes`: only pods that select the tenant's own nodes run there, and the others on the host. @default false */
   readonly mixed?: boolean
   /** `spec.storeLimit`. @default the manager's */
   readonly storeLimit?: string | undefined
-  /** What others have seen of its state. @default nothing */
+  /** The newest revision of the state that was observed outside the store. @default none */
   readonly seen?: Seen
-  /** A backup that its state is made of first. @default its state as it is */
+  /** A backup to restore before the start. @default none */
   readonly incoming?: Incoming
   /** The cluster resumes from a pause that began at this time, in milliseconds since the epoch. */
   readonly pausedAt?: number
@@ -51,54 +48,54 @@ export interface ControlPlaneSpec {
 
 /** A running control plane. */
 export interface ControlPlane {
-  /** Where clients and pods dial. */
+  /** The address that the API server listens on. */
   readonly endpoint: { readonly host: string; readonly port: number }
-  /** Resolves when its state will be found again; until then nobody is told that it runs. @default it will be */
+  /** Resolves when the state is durable. The cluster is not reported as running before. @default already durable */
   readonly kept?: Promise<void>
-  /** For the tenant's admin: another one after its certificates were renewed, see `onRenewal` of engines. */
+  /** The admin kubeconfig. It changes when certificates are renewed; see the engines' option `onRenewal`. */
   readonly kubeconfig: string
-  /** As the syncer's identity. */
+  /** A client with the syncer's identity. */
   readonly client: Client
-  /** One more with the same identity, which whoever asks for it closes. */
+  /** Creates another client with the syncer's identity. The caller must close it. */
   newClient(): Client
-  /** As the tenant's admin. */
+  /** A client with the identity of the tenant's administrator. */
   readonly admin: Client
   /**
-   * Does something before the tenant's first request is answered: when that comes, or at once after it. It replaces what
-   * was said before. @default at once
+   * Runs `prepare` before the tenant's first request is served, or immediately if one has been served. It replaces a
+   * previously registered function. If an engine lacks this method, the caller runs `prepare` itself.
    */
   beforeUse?(prepare: Preparation): Promise<void>
-  /** How much it stores, for its status. */
+  /** Returns the size of the stored data, for the status. */
   describeStore(): StoreStatus
-  /** Newest revision of its state. */
+  /** Returns the newest revision of the state. */
   revision(): Promise<number>
-  /** All its state as it is now, as a file. */
+  /** Streams a backup of the current state. */
   backup(about: About): Readable
 }
 
 /**
  * Guarantees:
- *  1. `ensure` is idempotent: the same uid gives the same state and, as far as the machine allows, the same endpoint,
- *     also after a restart of everything.
- *  2. `remove` forgets all state of a uid; an unknown uid is fine.
+ * 1. `ensure` is idempotent: a state id always yields the same state and, if the port is free, the same endpoint, even
+ * after a restart.
+ * 2. `remove` deletes all data of a state id, and accepts an unknown id.
  */
 export interface Engine {
-  /** Ids of the states that it keeps. */
+  /** Returns the ids of the states that the engine stores. */
   kept(): Promise<readonly StateId[]>
-  /** A new one on the host is about to be asked for: what needs no more than its id may begin. @default nothing does */
+  /** Announces a new cluster whose pods run on the host, so that work that needs only its id can start early. */
   expect?(uid: StateId): void
-  /** @throws OutdatedError; Undecided if its data does not fit into memory */
+  /** @throws StaleStateError; RecoveryRequiredError if the data does not fit into memory */
   ensure(spec: ControlPlaneSpec): Promise<ControlPlane>
   /**
-   * Authentication or audit of a running control plane have changed. False: it was ended for that, and the next
-   * `ensure` starts it with them.
+   * Applies changed settings to a running control plane. Returns false if the control plane had to be stopped; the next
+   * `ensure` then starts it with the new settings.
    */
   configure(spec: ControlPlaneSpec): Promise<boolean>
-  /** The state of one that does not run, as a file. */
+  /** Streams a backup of a stopped cluster. */
   backup(uid: StateId, about: About): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>>
-  /** Ends one control plane; its state stays. */
+  /** Stops one control plane and keeps its state. */
   stop(uid: StateId): Promise<void>
   remove(uid: StateId): Promise<void>
-  /** Ends all control planes; their state stays. */
+  /** Stops all control planes and keeps their states. */
   close(): Promise<void>
 }

@@ -1,4 +1,7 @@
-/** Virtual clusters in this process: each a range of the process's store with a port of its own. */
+/**
+ * The packed engine runs control planes in the manager's process, each with its own port and its own keyspace in the
+ * store.
+ */
 import type { ServiceResolver } from '../../apiserver/dial/contract.ts'
 import type { ReachOptions } from '../../apiserver/dial/reach.ts'
 import type { ServiceHost } from '../../apiserver/registry/services/host.ts'
@@ -30,44 +33,45 @@ export interface PackedOptions {
   readonly auditDir: string
   /** Where control planes listen. @default '127.0.0.1' */
   readonly address?: string
-  /** Where pods reach them. @default `address` */
+  /** The address at which pods reach control planes. @default `address` */
   readonly advertiseAddress?: string
-  /** Logs of a tenant's pods, by the id of the virtual cluster's state. */
+  /** Returns the source of a tenant's pod logs. */
   logs(uid: StateId): LogSource
-  /** Where Services of a tenant's webhooks and aggregated servers answer, by the id of the virtual cluster's state. */
+  /** Returns the resolver for the Services of a tenant's webhooks and aggregated API servers. */
   services(uid: StateId): ServiceResolver
-  /** What gives a tenant's Services their addresses, by the id of the virtual cluster's state. */
+  /** Returns the allocator of a tenant's Service addresses. */
   serviceHost(uid: StateId): ServiceHost
   /** The host's ranges of cluster IPs. @default see ClusterOptions */
   serviceRange(): string | undefined
-  /** Connections into a tenant's pods, by the id of the virtual cluster's state. */
+  /** Returns the access to a tenant's pods on the host. */
   connections(uid: StateId): Elsewhere
   /**
-   * Addresses that tenants' API servers may call: see {@link SENSITIVE} for what is denied else.
-   * @default neither this process's own machine nor metadata services
+   * The egress policy of tenants' API servers. See {@link SENSITIVE} for the addresses that are denied unless allowed
+   * here.
+   * @default this machine and cloud metadata services are denied
    */
   readonly reach?: ReachOptions
-  /** Whether nobody is at an address of the host's network. @default everybody may be there */
+  /** Whether an address in the host's network is unused. @default every address may be in use */
   readonly vacant?: (address: string) => boolean | Promise<boolean>
-  /** Called when the kubeconfig of a control plane is another one. */
+  /** Called when the kubeconfig of a control plane has changed. */
   onRenewal(uid: StateId): void
 }
 
-/** Ranges of virtual clusters, beside that of an embedded host. */
+/** Separates the keyspaces of virtual clusters from that of an embedded host. */
 const PREFIX = 'virtual/'
 
 /** A stopped cluster of up to this size stays in memory with its history, so that its watchers can resume. */
 const RESIDENT_BYTES = 4 << 20
 
-/** What the cluster of a state is called in its process. */
+/** Returns the id of a state's keyspace, which also identifies the cluster in the runtime. */
 export const packedId = (uid: StateId): string => PREFIX + uid
 
 interface Running {
   readonly cluster: Cluster
   readonly plane: ControlPlane
-  /** Where nodes of its own find it, as text: it is told at the start. */
+  /** A fingerprint of the address for the tenant's own nodes, which can be set only at the start. */
   readonly reached: string
-  /** Closes what was opened for its syncer. */
+  /** Closes the syncer's client. */
   close(): Promise<void>
 }
 
@@ -75,7 +79,7 @@ export class PackedEngine implements Engine {
   readonly #options: PackedOptions
   readonly #planes: RunningPlanes<Running>
   readonly #logs = new Map<StateId, AuditLog>()
-  /** Has begun before its first user has come. */
+  /** The cluster that was last started before its first request. */
   #ahead: Cluster | undefined
 
   constructor(options: PackedOptions) {
@@ -83,9 +87,9 @@ export class PackedEngine implements Engine {
     this.#planes = new RunningPlanes((spec) => this.#start(spec), stop)
   }
 
-  /** Its range is one commit, which need not wait for those of the host. */
+  /** Creating the keyspace takes one commit, which can overlap with the writes to the host. */
   expect(uid: StateId): void {
-    // `ensure` hears of a failure, too.
+    // `ensure` reports a failure.
     openRange(this.#options.runtime.store, packedId(uid), this.#options.serviceRange()).catch(() => undefined)
   }
 
@@ -114,7 +118,7 @@ export class PackedEngine implements Engine {
     if (log === undefined) {
       const path = join(this.#options.auditDir, `${namespace}.${name}.log`)
       const onError = (error: unknown) =>
-        this.#options.runtime.log.error('an audit log cannot be written', { path, error: String(error) })
+        this.#options.runtime.log.error('cannot write an audit log', { path, error: String(error) })
       this.#logs.set(uid, (log = new AuditLog({ path, maxBackup: 10, onError, now: this.#options.runtime.now })))
     }
     return log
@@ -126,7 +130,7 @@ export class PackedEngine implements Engine {
   }
 
   async backup(uid: StateId, about: About): Promise<AsyncIterable<Uint8Array>> {
-    // With nodes of its own it has Services of its own.
+    // A cluster with only its own nodes does not use the host's Service CIDR.
     const { nodes, storeLimit } = about.virtualCluster.spec as VirtualClusterSpec
     const range = nodes === 'own' ? undefined : this.#options.serviceRange()
     const { runtime, budget } = this.#options
@@ -164,7 +168,7 @@ export class PackedEngine implements Engine {
     for (const log of this.#logs.values()) await log.close()
   }
 
-  /** One whose pods are the host's. */
+  /** Returns the options of a cluster whose pods run on the host. */
   #onHost(spec: ControlPlaneSpec) {
     const { vacant, services, serviceHost, logs, connections } = this.#options
     const range = this.#options.serviceRange()
@@ -182,13 +186,13 @@ export class PackedEngine implements Engine {
   }
 
   /**
-   * Who makes one virtual cluster uses it at once: it begins while its Secret is written. There is one such at a time, so that
-   * those that nobody uses cost next to nothing.
+   * A single new cluster is usually used right away, so it starts while its Secret is being written. Only one cluster
+   * at a time starts early, so that unused clusters cost almost nothing.
    */
   #beginAhead(cluster: Cluster): void {
     if (!cluster.isAwaited || this.#ahead?.isAwaited === true) return
     this.#ahead = cluster
-    // By then the commit is under way.
+    // Two ticks later, the commit is in flight.
     setImmediate(() => setImmediate(() => cluster.isAwaited && cluster.begin()))
   }
 
@@ -210,7 +214,7 @@ export class PackedEngine implements Engine {
       rests: true,
       ...(spec.authentication !== undefined && { authentication: spec.authentication }),
       ...(spec.audit !== undefined && { audit: { policy: spec.audit, output: this.#log(spec) } }),
-      // What this process reaches is not for tenants.
+      // Tenants must not reach everything that this process can reach.
       reach: this.#options.reach ?? {},
       ...(isOnHost(spec) ? this.#onHost(spec) : onOwnNodes(runtime.now)),
       ...(spec.mixed === true && { mixed: true }),
@@ -222,7 +226,7 @@ export class PackedEngine implements Engine {
     account.report(range.usage)
     const newClient = () => cluster.clientAs(SYNCER_USER)
     cluster.onRenewal(() => this.#options.onRenewal(spec.uid))
-    // The next `ensure` begins anew.
+    // The next `ensure` starts over.
     cluster.kept.catch(() => void this.#planes.stop(spec.uid))
     let client: Client | undefined
     return {
@@ -254,10 +258,10 @@ export class PackedEngine implements Engine {
 
 const reachedBy = ({ ownNodes }: ControlPlaneSpec): string => JSON.stringify(ownNodes ?? null)
 
-/** Whether pods of the cluster are the host's. */
+/** Whether any of the cluster's pods run on the host. */
 const isOnHost = ({ ownNodes, mixed }: ControlPlaneSpec): boolean => ownNodes === undefined || mixed === true
 
-/** A cluster that is whole by itself. */
+/** Returns the options of a self-contained cluster. */
 function onOwnNodes(now: () => number) {
   return {
     controllers: (facts: ClusterFacts) => hostControllers({ ...facts, nodes: 0, bootstrapSigner: true }),

@@ -31,7 +31,7 @@ function setUp(t: TestContext, { refusesAhead = false } = {}) {
     pass(milliseconds: number): void {
       for (const timer of Array.from(timers)) if (timer.delay <= milliseconds && timers.delete(timer)) timer.run()
     },
-    /** One that has its orders and is ready. */
+    /** Takes a process and reports it as ready. */
     async take(of: string): Promise<ChildProcess> {
       const { child } = processes.take({ of, args: ['--name', of] })
       assert.deepEqual(await once(child, 'message'), [{ of, args: ['--name', of] }, undefined])
@@ -47,7 +47,7 @@ async function end(child: ChildProcess): Promise<void> {
   await once(child, 'close')
 }
 
-test('none waits before the first is asked for; then the next one does', async (t) => {
+test('ProcessPool starts a spare only after the first process is taken', async (t) => {
   const { started, pass, take } = setUp(t)
   pass(LINGER)
   assert.equal(started.length, 0)
@@ -58,7 +58,7 @@ test('none waits before the first is asked for; then the next one does', async (
   assert.deepEqual(started.map(({ ahead }) => ahead), [false, true]) // prettier-ignore
 })
 
-test('of many that start one after the other, one waits after the last', async (t) => {
+test('ProcessPool starts one spare after the last of several starts', async (t) => {
   const { started, pass, take } = setUp(t)
   await Promise.all([take('a'), take('b'), take('c')])
   pass(AHEAD)
@@ -68,7 +68,7 @@ test('of many that start one after the other, one waits after the last', async (
 })
 
 for (const first of ['the last one ends', 'the next one is prepared'])
-  test(`it is ended a while after the last one, where first ${first}`, async (t) => {
+  test(`ProcessPool stops the spare some time after the last process if first ${first}`, async (t) => {
     const { started, pass, take } = setUp(t)
     const child = await take('a')
     if (first === 'the next one is prepared') pass(AHEAD)
@@ -79,7 +79,7 @@ for (const first of ['the last one ends', 'the next one is prepared'])
     assert.equal(started[1]!.child.killed, true)
   })
 
-test('one that is taken while it lingers is not ended', async (t) => {
+test('ProcessPool does not stop a spare that is taken while it lingers', async (t) => {
   const { processes, pass, take } = setUp(t)
   await end(await take('a'))
   pass(AHEAD)
@@ -88,7 +88,7 @@ test('one that is taken while it lingers is not ended', async (t) => {
   assert.equal(child.killed, false)
 })
 
-test('one that has ended while it waited gets no orders, and is not started again and again', async (t) => {
+test('ProcessPool neither assigns nor keeps restarting a spare that has exited', async (t) => {
   const { started, pass, take } = setUp(t)
   await take('a')
   pass(AHEAD)
@@ -98,14 +98,14 @@ test('one that has ended while it waited gets no orders, and is not started agai
   assert.equal(await take('b'), started[2]!.child)
 })
 
-test('one that cannot be started ahead is started when it is asked for', async (t) => {
+test('ProcessPool starts a process on demand if the spare failed to start', async (t) => {
   const { started, pass, take } = setUp(t, { refusesAhead: true })
   await take('a')
   pass(AHEAD)
   assert.equal(await take('b'), started[1]!.child)
 })
 
-test('after the end none waits, and none is prepared', async (t) => {
+test('ProcessPool keeps and starts no spare after close', async (t) => {
   const { processes, started, pass, take } = setUp(t)
   await take('a')
   pass(AHEAD)

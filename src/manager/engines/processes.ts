@@ -1,9 +1,9 @@
 /**
- * Processes for dedicated control planes. Most of what one takes until it answers is the start of Node and of the program, which
- * depends on no cluster: so the next one is started ahead, and waits to be told what it is.
+ * Child processes for dedicated control planes. Most of the startup time goes to loading Node and the program, which
+ * does not depend on the cluster. So a spare process is started in advance and waits for its arguments.
  *
- * Invariants: one process waits at most; it does only while others are in use, and for `LINGER` after the last of them; it has
- * seen nothing of any tenant; it keeps this process from ending no more than a timer without a reference does.
+ * Invariants: there is at most one spare. It exists only while other processes are in use, and for `SPARE_LINGER_MS`
+ * after the last one exits. It has seen no tenant's data. It never keeps the manager's process from exiting.
  */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -16,31 +16,31 @@ import type { Clock } from '../../client/clock.ts'
 import { ownFile } from '../../machinery/own-file.ts'
 import type { Grant } from '../memory/grant.ts'
 
-/** The first message to a process: what it is from now on. */
+/** The first message to a process, which assigns it to a cluster. */
 export interface Orders {
-  /** `namespace/name` of the virtual cluster, for lists of processes. */
+  /** The `namespace/name` of the virtual cluster, for the process title. */
   readonly of: string
-  /** Those of `tenantry cluster`. */
+  /** The arguments of `tenantry cluster`. */
   readonly args: readonly string[]
-  /** The memory that it may use at first. @default any amount */
+  /** The initial memory grant. @default unlimited */
   readonly grant?: Grant
 }
 
 export interface Started {
   readonly child: ChildProcess
-  /** By which it knows its manager. */
+  /** The secret with which the manager authenticates to the process. */
   readonly key: string
 }
 
 export interface ProcessesOptions {
   readonly clock: Pick<Clock, 'after'>
-  /** Starts a process that waits for its orders. `ahead`: they are not known yet. */
+  /** Starts a process that waits for its assignment. `ahead` is true for a spare. */
   start(ahead: boolean): Started
 }
 
-/** Milliseconds after a start before the next process is prepared: whoever asked for that one is using it now. */
+/** The delay between a start and the next spare, which leaves the CPU to the first requests of the new cluster. */
 export const AHEAD = 1000
-/** Milliseconds for which one waits when no other is left. */
+/** How long a spare is kept after the last control plane has exited. */
 export const LINGER = 5 * 60_000
 
 export class Processes {
@@ -54,7 +54,7 @@ export class Processes {
     this.#options = options
   }
 
-  /** A process that has got these orders. It is the caller's to end. */
+  /** Assigns the spare or a new process to a cluster. The caller must stop the process. */
   take(orders: Orders): Started {
     const started = this.#spare?.child.connected === true ? this.#spare : this.#options.start(false)
     const { child } = started
@@ -65,12 +65,12 @@ export class Processes {
     child.once('close', () => {
       if (--this.#used === 0 && this.#spare !== undefined) this.#after(LINGER, () => this.#dismiss())
     })
-    // Who cannot be told has ended, which its caller hears of.
+    // A failed send means that the process has exited, which the caller sees as an event.
     if (child.connected) child.send(orders, () => undefined)
     return started
   }
 
-  /** One has become ready: the next one is prepared, unless more are started meanwhile. */
+  /** Called when a process is ready. Schedules the next spare; a start in the meantime cancels that. */
   prepare(): void {
     if (this.#spare !== undefined) return
     this.#after(AHEAD, () => {
@@ -78,19 +78,19 @@ export class Processes {
       try {
         spare = this.#options.start(true)
       } catch {
-        // As for want of memory. Who asks for the next one hears of it, if it is still so.
+        // For example, out of memory. If the problem persists, the next `take` reports it.
         return
       }
       this.#spare = spare
       hold(spare.child, false)
-      // It is not replaced before another is asked for: what has ended this one may end the next.
+      // A spare that dies is not replaced before the next `take`, because its replacement might die in the same way.
       const lost = (): void => void (this.#spare === spare && (this.#spare = undefined))
       spare.child.on('error', lost).once('exit', lost)
       if (this.#used === 0) this.#after(LINGER, () => this.#dismiss())
     })
   }
 
-  /** Ends the one that waits. */
+  /** Stops the spare. */
   close(): void {
     this.#closed = true
     this.#cancel?.()
@@ -103,30 +103,30 @@ export class Processes {
   }
 
   #dismiss(): void {
-    // It has nothing to put away.
+    // A spare has nothing to clean up.
     this.#spare?.child.kill('SIGKILL')
     this.#spare = undefined
   }
 }
 
-/** Whether a child keeps this process from ending. */
+/** Sets whether a child keeps this process from exiting. */
 function hold(child: ChildProcess, yes: boolean): void {
   for (const handle of [child, child.channel, child.stdout as Socket | null]) handle?.[yes ? 'ref' : 'unref']()
 }
 
 /**
- * A process for one tenant should be small: little room for young objects. It has no optimizing compilers before there is a load,
- * but is not started without them (`cli/commands/cluster.ts`).
+ * A small young generation keeps a single-tenant process small. The optimizing compilers are disabled at run time until
+ * there is load, not by a flag here (`cli/commands/cluster.ts`).
  */
 const SMALL = ['--max-semi-space-size=2']
-/** For the C library: one heap for all threads, whose free end goes back to the system. */
+/** Makes glibc use one arena for all threads, and return the free top of the heap to the system. */
 const SMALL_HEAP = { MALLOC_ARENA_MAX: '1', MALLOC_TRIM_THRESHOLD_: '131072' }
 
-/** @param compiled where compiled code is kept, unless this process has a place for it */
+/** @param compiled the compile cache directory, used unless this process has one */
 export function startProcess(compiled: string, ahead: boolean): Started {
-  // Of the published program it is a file of its own, see scripts/build/program.ts.
+  // In the published build this is a separate file; see scripts/build/program.ts.
   const main = fileURLToPath(ownFile(import.meta.url, 'cli/dedicated')).replace(/\.js$/, '.cjs')
-  // Node says where this version's part of the cache is.
+  // Node returns the subdirectory of the cache for its own version.
   const cache = getCompileCacheDir()
   const key = randomBytes(32).toString('base64url')
   const env = {
@@ -136,6 +136,6 @@ export function startProcess(compiled: string, ahead: boolean): Started {
     NODE_COMPILE_CACHE: cache === undefined ? compiled : dirname(cache),
   }
   const args = [...SMALL, main, ...(ahead ? ['--ahead'] : [])]
-  // The channel is the child's leash too: however this process ends, the child sees it close.
+  // The IPC channel closes however this process exits, and the child then exits too.
   return { child: spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit', 'ipc'], env }), key }
 }

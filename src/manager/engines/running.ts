@@ -1,4 +1,4 @@
-/** The control planes that an engine has running: each is started once, however many ask, and stopped once. */
+/** The running control planes of an engine. Each is started once and stopped once, however many callers there are. */
 import type { ControlPlane, ControlPlaneSpec } from './engine.ts'
 import type { StateId } from '../api/ids.ts'
 
@@ -12,7 +12,7 @@ export class RunningPlanes<R extends { readonly plane: ControlPlane }> {
     this.#stop = stop
   }
 
-  /** A start that failed is tried again by the next call. */
+  /** The next call retries a start that failed. */
   async ensure(spec: ControlPlaneSpec): Promise<ControlPlane> {
     let running = this.#running.get(spec.uid)
     if (running === undefined) {
@@ -23,17 +23,16 @@ export class RunningPlanes<R extends { readonly plane: ControlPlane }> {
     return (await running).plane
   }
 
-  /** One that runs; undefined: it does not. */
   async find(uid: StateId): Promise<R | undefined> {
     return this.#running.get(uid)
   }
 
-  /** Whether one runs or is starting. */
+  /** Whether the control plane is running or starting. */
   has(uid: StateId): boolean {
     return this.#running.has(uid)
   }
 
-  /** Takes one out that ended by itself. Answers whether it was here. */
+  /** Removes a control plane that has exited by itself. Returns whether it was registered. */
   forget(uid: StateId): boolean {
     return this.#running.delete(uid)
   }

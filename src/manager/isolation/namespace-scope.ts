@@ -1,19 +1,19 @@
-/** What a manager cannot do that has rights in some namespaces only. */
+/** Describes the restrictions of a manager that has RBAC permissions in some namespaces only. */
 import type { Client } from '../../client/contract.ts'
 
 export interface Confinement {
-  /** Where it works, as a part of a sentence. */
+  /** A clause that lists the namespaces. */
   readonly where: string
-  /** What virtual clusters do without, for their status. */
+  /** The message of the condition Limited. */
   readonly means: string
 }
 
-/** Undefined: it may do all. */
+/** Returns undefined for a manager with cluster-wide permissions. */
 export function confinement({ namespaces }: Client): Confinement | undefined {
   if (namespaces === undefined) return undefined
-  const where = `this manager has rights in ${namespaces.length === 1 ? 'the namespace' : 'the namespaces'} ${namespaces.join(', ')} only`
+  const where = `this manager has permissions in ${namespaces.length === 1 ? 'the namespace' : 'the namespaces'} ${namespaces.join(', ')} only`
   return {
     where,
-    means: `${where}: placement is single, nodes show what their pods tell of them, ServiceCIDRs may not be the host's, its ingress classes are not offered, endpoints that tenants write lead to their own pods unless rules allow ranges, and tolerations of all taints reach no tainted node`,
+    means: `${where}: placement must be single, nodes show only what is known from their pods, ServiceCIDRs may differ from the host's, the host's IngressClasses are not offered, tenants' endpoints may point only to their own pods unless the host rules allow CIDRs, and wildcard tolerations match no tainted node`,
   }
 }

@@ -4,13 +4,13 @@ import { checkDefaults, IsolationError, wallsOf } from './profiles.ts'
 
 const owner = { namespace: 'tenants', name: 'team-a' }
 
-test('who says nothing shares nodes, and keeps to the baseline', () => {
+test('resolveIsolation defaults to shared nodes and the baseline standard', () => {
   assert.deepEqual(wallsOf(undefined, owner), { podSecurity: 'baseline' })
   assert.deepEqual(wallsOf({ podSecurity: 'restricted' }, owner), { podSecurity: 'restricted' })
   assert.deepEqual(wallsOf({}, owner, { profile: 'trusted' }), { podSecurity: 'privileged' })
 })
 
-test('a sandbox has a name', () => {
+test('resolveIsolation requires a RuntimeClass for the profile sandboxed', () => {
   const networkPolicy = { enabled: true }
   const walls = { podSecurity: 'baseline', runtimeClass: 'gvisor', runtimeClasses: ['gvisor'], networkPolicy }
   assert.deepEqual(wallsOf({ profile: 'sandboxed' }, owner, { sandbox: 'gvisor' }), walls)
@@ -18,7 +18,7 @@ test('a sandbox has a name', () => {
   assert.throws(() => wallsOf({ profile: 'sandboxed' }, owner), IsolationError)
 })
 
-test('nodes lead pods to Services where a program on them does', () => {
+test('resolveIsolation accepts services: node only if the node agent is installed', () => {
   const walls = { podSecurity: 'baseline', services: 'node', gate: 'tenantry:1' }
   assert.deepEqual(wallsOf({ services: 'node' }, owner, { gate: 'tenantry:1' }), walls)
   assert.deepEqual(wallsOf({ services: 'host' }, owner, { gate: 'tenantry:1' }).gate, undefined)
@@ -28,7 +28,7 @@ test('nodes lead pods to Services where a program on them does', () => {
   )
 })
 
-test('nodes of its own are found by a label', () => {
+test('resolveIsolation selects dedicated nodes by a label', () => {
   const { nodeSelector, tolerations } = wallsOf({ profile: 'dedicated' }, owner)
   assert.deepEqual(nodeSelector, { 'tenantry.dev/virtual-cluster': 'tenants.team-a' })
   assert.deepEqual(tolerations, [{ key: 'tenantry.dev/virtual-cluster', operator: 'Equal', value: 'tenants.team-a' }])
@@ -36,7 +36,7 @@ test('nodes of its own are found by a label', () => {
   assert.throws(() => wallsOf({ profile: 'dedicated' }, { ...owner, namespace: 'n'.repeat(63) }), IsolationError)
 })
 
-test('a wall around the network comes with some profiles, and may be had or left out by itself', () => {
+test('resolveIsolation takes network isolation from the profile, unless the spec overrides it', () => {
   const wallOf = (isolation: object, defaults = {}) => wallsOf(isolation, owner, defaults).networkPolicy
   assert.deepEqual(wallOf({ profile: 'dedicated' }), { enabled: true })
   assert.equal(wallOf({ profile: 'dedicated', networkPolicy: { enabled: false } }), undefined)
@@ -59,7 +59,7 @@ test('a wall around the network comes with some profiles, and may be had or left
     assert.throws(() => wallOf({ networkPolicy }), message)
 })
 
-test('wallsOf applies the default podSecurity to every profile but trusted, unless the spec sets its own', () => {
+test('resolveIsolation applies the default podSecurity to every profile but trusted, unless the spec sets its own', () => {
   const restricted = checkDefaults({ podSecurity: 'restricted' })
   assert.equal(wallsOf({}, owner, restricted).podSecurity, 'restricted')
   assert.equal(wallsOf({ profile: 'dedicated' }, owner, restricted).podSecurity, 'restricted')

@@ -1,9 +1,9 @@
 /**
- * `spec.isolation`: profiles, and the walls that they are made of.
+ * Resolves `spec.isolation`, a profile with overrides, into an isolation policy.
  *
- * What breaks the walls the virtual cluster's API server refuses at once, in the words of Pod Security
- * (`syncer/policy/isolation.ts`, `admission/pod-guard.ts`). The syncer looks again before a pod goes to the host
- * (`syncer/policy/isolation.ts`) and puts it where it belongs, whatever its tenant wrote.
+ * The virtual cluster's API server rejects pods that violate the policy, with Pod Security's messages
+ * (`admission/pod-guard.ts`). The syncer checks each pod again before creating it on the host, and applies the policy's
+ * placement whatever the tenant specified (`syncer/policy/isolation.ts`).
  */
 import { networkPolicyRules } from '../../machinery/kinds/networking/policy.ts'
 import type { Level } from '../../machinery/podsecurity/policy.ts'
@@ -16,27 +16,25 @@ import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 export type Isolation = NonNullable<VirtualClusterSpec['isolation']>
 export type Profile = NonNullable<Isolation['profile']>
 
-/** What the operator of a host decides for those who say nothing. */
+/** The host administrator's defaults for fields that `spec.isolation` does not set. */
 export interface IsolationDefaults extends Pick<Walls, 'quota' | 'limits' | 'networkPolicy'> {
   /** @default 'shared' */
   readonly profile?: Profile
   /** See `defaultPodSecurity`. @default that of the profile */
   readonly podSecurity?: Level
-  /** The runtime class of pods with the profile `sandboxed`. @default each VirtualCluster has to name one */
+  /** The RuntimeClass of the profile `sandboxed`. @default none; each VirtualCluster must name one */
   readonly sandbox?: string
-  /** Image of this program on hosts whose nodes run `tenantry node`. @default services are the host's matter */
+  /** The image of the node agent, on hosts that run it. @default none; only the host routes Service traffic */
   readonly gate?: string
 }
 
-/** On nodes that are one virtual cluster's alone: a label, and a taint against all others. */
+/** The key of the label and of the taint on nodes that are dedicated to one virtual cluster. */
 const NODES = 'tenantry.dev/virtual-cluster'
-/** Characters of a label's value. */
 const MAX_VALUE = 63
 
-const UNSERVED =
-  'services is node, but no program is on the nodes that leads pods to Services: install Tenantry with nodeServices.enabled'
+const UNSERVED = 'services is node, but the node agent is not installed: install Tenantry with nodeServices.enabled'
 
-/** The operator has to say more. */
+/** The isolation settings are invalid or incomplete. */
 export class IsolationError extends Error {}
 
 /** @throws IsolationError */
@@ -68,12 +66,12 @@ function defaultPodSecurity(profile: Profile, defaults: IsolationDefaults): Leve
   return profile !== 'trusted' && defaults.podSecurity === 'restricted' ? 'restricted' : undefined
 }
 
-/** A field without a value is as good as none. */
+/** Drops null and undefined fields, so that they do not override the profile. */
 function definedOf<T extends object>(object: T): T {
   return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined && value !== null)) as T
 }
 
-/** @throws Error that names the field. Answers nothing for a wall that is not wanted. */
+/** Returns undefined if network isolation is disabled. @throws Error that names the invalid field */
 function checkNetwork(wall: NetworkWall): NetworkWall | undefined {
   const { publicEgress: { cidr = '0.0.0.0/0', except = [] } = {}, ingress = [], egress = [] } = wall
   const range = [{ to: [{ ipBlock: { cidr, except } }] }]
@@ -100,11 +98,11 @@ export function checkDefaults(given: unknown): IsolationDefaults {
   ) as Isolation
   const [unknown] = Object.keys(others)
   if (unknown !== undefined)
-    throw new Error(`"${unknown}" is none of profile, podSecurity, quota, limits, networkPolicy`)
+    throw new Error(`unknown field "${unknown}": the fields are profile, podSecurity, quota, limits, networkPolicy`)
   if (podSecurity !== undefined && !LEVELS.includes(podSecurity))
     throw new Error(`podSecurity is ${JSON.stringify(podSecurity)}; it must be one of ${LEVELS.join(', ')}`)
   if (profile !== undefined && !PROFILE_NAMES.includes(profile))
-    throw new Error(`"${String(profile)}" is no profile: it must be one of ${PROFILE_NAMES.join(', ')}`)
+    throw new Error(`unknown profile "${String(profile)}": it must be one of ${PROFILE_NAMES.join(', ')}`)
   if (networkPolicy !== undefined) checkNetwork(networkPolicy)
   return {
     ...(profile && { profile }),
@@ -128,7 +126,7 @@ const PROFILES: Readonly<Record<Profile, (owner: Owner, own: Isolation, defaults
     const value = `${namespace}.${name}`
     if (own.nodeSelector === undefined && value.length > MAX_VALUE)
       throw new IsolationError(
-        `spec.isolation: ${value} is too long for a label of nodes; say with nodeSelector which nodes are meant`,
+        `spec.isolation: ${value} is too long for a node label value; select the dedicated nodes with spec.isolation.nodeSelector`,
       )
     return {
       podSecurity: 'baseline',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { checkAllowance } from './quota.ts'
 
-test('amounts may be numbers, and limits are completed as in a LimitRange', () => {
+test('validateQuotaAndLimits accepts numbers and defaults limits like a LimitRange', () => {
   const quota = { pods: 50, 'requests.cpu': '1500m', 'count/deployments.apps': '10' } as unknown as Record<
     string,
     string
@@ -16,12 +16,12 @@ test('amounts may be numbers, and limits are completed as in a LimitRange', () =
   assert.deepEqual(checkAllowance({ quota: {}, limits: [] }), {})
 })
 
-test('what cannot be says which field', () => {
+test('validateQuotaAndLimits names the invalid field', () => {
   const wrong = (given: Parameters<typeof checkAllowance>[0], message: RegExp) =>
     assert.throws(() => checkAllowance(given), { message })
-  wrong({ quota: { pods: 'many' } }, /^quota\[pods\]: "many" is no amount/)
+  wrong({ quota: { pods: 'many' } }, /^quota\[pods\]: "many" is not a quantity/)
   wrong({ quota: { pods: '-1' } }, /^quota\[pods\]: Invalid value: "-1": must be greater than or equal to 0/)
-  wrong({ quota: { 'example.com/gpu': '1' } }, /^quota\[example.com\/gpu\]: nothing is counted/)
+  wrong({ quota: { 'example.com/gpu': '1' } }, /^quota\[example.com\/gpu\]: unknown resource name/)
   wrong(
     { limits: [{ type: 'Container', min: { cpu: '2' }, max: { cpu: '1' } }] },
     /^limits\[0\].min\[cpu\]: Invalid value/,

@@ -1,4 +1,4 @@
-/** `quota` and `limits` of `spec.isolation`: checked and completed as a ResourceQuota and a LimitRange would be. */
+/** Validates and defaults `quota` and `limits` of `spec.isolation` with the rules of ResourceQuota and LimitRange. */
 import type { Allowance } from '../../apiserver/allowance/contract.ts'
 import type { FieldError } from '../../machinery/field.ts'
 import { limitRangeRules, resourceQuotaRules } from '../../machinery/kinds/core/limits.ts'
@@ -9,12 +9,12 @@ import { isCounted } from '../../machinery/quota/usage.ts'
 
 type Given = Pick<Allowance, 'quota' | 'limits'>
 
-/** @throws Error that names the field. What limits nothing is left out. */
+/** An empty quota or list of limits is omitted from the result. @throws Error that names the invalid field */
 export function checkAllowance({ quota, limits }: Given): Given {
   const hard = amounts(quota ?? {}, 'quota')
   for (const name of Object.keys(hard))
     if (!isCounted(name))
-      throw new Error(`quota[${name}]: nothing is counted by this name; see "Resource Quotas" of Kubernetes`)
+      throw new Error(`quota[${name}]: unknown resource name; see "Resource Quotas" in the Kubernetes documentation`)
   const items = (limits ?? []).map((item, i) =>
     Object.fromEntries(
       Object.entries(item).map(([key, value]) => [
@@ -31,13 +31,13 @@ export function checkAllowance({ quota, limits }: Given): Given {
   }
 }
 
-/** YAML has numbers where people mean amounts. */
+/** Converts to canonical quantity strings, because YAML yields numbers for plain amounts. */
 function amounts(given: object, path: string): Record<string, string> {
   return Object.fromEntries(
     Object.entries(given).map(([name, value]) => {
       const text = canonicalQuantity(String(value))
       if (text === undefined)
-        throw new Error(`${path}[${name}]: "${String(value)}" is no amount, such as 10, 500m or 2Gi`)
+        throw new Error(`${path}[${name}]: "${String(value)}" is not a quantity, such as 10, 500m or 2Gi`)
       return [name, text]
     }),
   )

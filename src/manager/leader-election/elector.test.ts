@@ -26,7 +26,7 @@ const never = new AbortController().signal
 /** Long enough that nothing happens by itself. */
 const seconds = 3600
 
-/** A tenure whose clocks are set by hand. */
+/** An elector whose clocks are set by hand. */
 function tenure(client: Client = host.client, life = seconds) {
   const clock = { now: Date.now(), steady: 0 }
   const lost: string[] = []
@@ -44,14 +44,14 @@ function tenure(client: Client = host.client, life = seconds) {
 
 const holding = (place?: string) => ({ namespace: 'default', data: 'one', ...(place !== undefined && { place }) })
 
-test('a machine that slept, or whose clock was set, has to ask first', async () => {
+test('LeaderElector renews before writing after a suspend or a clock change', async () => {
   const { made, clock, lost, returned } = tenure()
   await made.take(holding(), never)
   for (const which of ['now', 'steady'] as const) {
     assert.equal(made.valid, true)
     clock[which] += (seconds * 1000 * 5) / 6
     assert.equal(made.valid, false)
-    assert.throws(() => made.guard(), /the right to write on the host has run out/)
+    assert.throws(() => made.guard(), /the leader election Lease has expired/)
     const before = returned()
     assert.equal(await made.within(async () => 'written'), 'written')
     assert.equal(returned(), before + 1)
@@ -63,7 +63,7 @@ test('a machine that slept, or whose clock was set, has to ask first', async () 
   assert.equal(made.valid, false)
 })
 
-test('who has the same place in hand need not wait, and the one before writes nothing', async () => {
+test('LeaderElector acquires at once from a holder of the same place, which stops writing', async () => {
   const [one, two] = [tenure(), tenure()]
   await one.made.take(holding('here'), never)
   await two.made.take(holding('here'), never)
@@ -76,20 +76,20 @@ test('who has the same place in hand need not wait, and the one before writes no
   await two.made.end()
 })
 
-test('a Lease that somebody deletes is not taken back', async () => {
+test('LeaderElector does not reacquire a deleted Lease', async () => {
   const { made, clock, lost } = tenure()
   await made.take(holding(), never)
   await host.client.delete(resources.leases, LEASE, { namespace: 'default' })
   clock.now += seconds * 1000
   await assert.rejects(
     made.within(async () => assert.fail('it has written')),
-    /was taken away/,
+    /was deleted or cleared/,
   )
   assert.equal(lost.length, 1)
   await made.end()
 })
 
-test('a Lease whose creation was answered by nobody is its own all the same', async () => {
+test('LeaderElector recognizes its own Lease if the response to the create was lost', async () => {
   let lost = 0
   const create: Client['create'] = async (...words) => {
     await host.client.create(...words)

@@ -1,6 +1,7 @@
 /**
- * The right of one process to write on the host, a manager's most of all: a Lease that it renews. It ends by this process's own
- * clocks before anybody else may begin, so that one that was paused or cut off writes nothing when it wakes.
+ * Leader election with a Lease. Only the leader may write to the host. Leadership expires locally after 5/6 of the
+ * lease duration, before another process can acquire it, so a suspended or partitioned leader cannot write when it
+ * resumes.
  */
 import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
@@ -16,52 +17,52 @@ import { isReason } from '../../machinery/status.ts'
 
 export const LEASE = 'tenantry-manager'
 
-/** On the Lease: which state its holder works with, and where on which machine that is. */
+/** Annotations of the Lease: the `data` and the `place` of its holder. See {@link Candidate}. */
 const DATA = 'tenantry.dev/data'
 const PLACE = 'tenantry.dev/place'
 
-/** Seconds for which a Lease is good, unless it is renewed. */
 const SECONDS = 30
-/** Milliseconds after which it is tried again where somebody was faster, or the namespace is not there yet. */
+/** The delay after a lost race for the Lease, or while its namespace does not exist yet. */
 const AGAIN = 100
-/** So often the host may not answer before it is given up to take the Lease. */
+/** Acquisition fails after this many writes to an unavailable host. */
 const LOST = 5
 
 export interface TenureOptions {
   readonly host: Client
   /** Name of the Lease. @default {@link LEASE} */
   readonly lease?: string
-  /** What its holders are called. @default 'the manager' */
+  /** The word for a holder in messages. @default 'the manager' */
   readonly holders?: string
   readonly clock: Clock
-  /** @default 30 */
+  /** The lease duration. @default 30 */
   readonly seconds?: number
   readonly log: Log
-  /** It had run out and is there again, though nobody else had it: what must be known before anything is written? */
+  /** Called when the Lease is renewed after leadership had lapsed. Writes resume only after the promise resolves. */
   onReturn(): Promise<void>
-  /** Somebody else has had it, or the Lease was taken away. */
+  /** Called when another process has acquired the Lease, or the Lease was deleted or cleared. */
   onLost(reason: string): void
 }
 
 export interface Holding {
-  /** Where the Lease is. */
+  /** The namespace of the Lease. */
   readonly namespace: string
-  /** The id of the state that it works with. Who has the same waits for its turn, others are refused. */
+  /** Identifies the candidate's data. A candidate waits for an active holder with the same data, and fails otherwise. */
   readonly data: string
   /**
-   * Where that is, on a machine that has run since: one process at a time can have it open there, so that an earlier
-   * holder of the same place has ended. @default nothing is known of earlier holders
+   * Identifies the data's location and the current boot of its machine. Only one process can have the data open there,
+   * so an earlier holder with the same place has exited.
+   * @default unknown
    */
   readonly place?: string
 }
 
-/** Another holder, with other state, works here. */
+/** An active holder with different data has the Lease. */
 export class TakenError extends Error {}
 
-/** The tenure has run out, and was not renewed yet. */
+/** Leadership has expired locally and has not been renewed yet. */
 class Lapsed extends Error {}
 
-/** By both clocks. */
+/** A time on the wall clock and on the monotonic clock. */
 interface Moment {
   readonly now: number
   readonly steady: number
@@ -80,7 +81,10 @@ export class Tenure {
   readonly #ending = new AbortController()
   #holding: Holding | undefined
   #version = ''
-  /** Until when it may write, by both clocks: one stands still while the machine sleeps, the other one may be set. */
+  /**
+   * When leadership expires. Both clocks count: the monotonic one stops during suspend, and the wall clock can be set
+   * back.
+   */
   #until: Moment = { now: 0, steady: 0 }
   #lost: Error | undefined
   #renewing: Promise<void> | undefined
@@ -93,12 +97,12 @@ export class Tenure {
     this.#holders = options.holders ?? 'the manager'
   }
 
-  /** Where its Lease is, once it has one. */
+  /** The namespace of the Lease. Available once `acquire` has been called. */
   get namespace(): string {
     return this.#holding!.namespace
   }
 
-  /** Milliseconds after which one that was not renewed has run out for everybody. */
+  /** The time after which all candidates consider an unrenewed Lease expired. */
   get milliseconds(): number {
     return this.#milliseconds
   }
@@ -108,25 +112,25 @@ export class Tenure {
     return this.#lost === undefined && this.#options.clock.now() < now && this.steady() < steady
   }
 
-  /** For calls that write: throws once it has run out. */
+  /** Called just before a write is sent. Throws unless this process is the leader. */
   readonly guard = (): void => {
-    if (!this.valid) throw this.#lost ?? new Lapsed('the right to write on the host has run out')
+    if (!this.valid) throw this.#lost ?? new Lapsed('cannot write to the host: the leader election Lease has expired')
   }
 
-  /** Does what writes on the host, at a moment when it may. @throws Error when somebody else has the tenure */
+  /** Runs a write as the leader, and renews the Lease first if necessary. @throws Error if leadership is lost */
   async within<T>(write: () => Promise<T>): Promise<T> {
     for (;;) {
       while (!this.valid) await this.#renew()
       try {
         return await write()
       } catch (error) {
-        // Its turn on a connection came too late: nothing was sent.
+        // Leadership lapsed while the request waited for a connection. Nothing was sent, so a retry is safe.
         if (!(error instanceof Lapsed)) throw error
       }
     }
   }
 
-  /** Waits until it has the Lease. @throws TakenError */
+  /** Waits until this process holds the Lease. @throws LeaseHeldError */
   async take(holding: Holding, signal: AbortSignal): Promise<void> {
     this.#holding = holding
     const { log } = this.#options
@@ -138,7 +142,7 @@ export class Tenure {
       const lease = await insist(() => this.#read())
       const holder = holderOf(lease)
       const { resourceVersion: version = '', annotations = {} } = lease?.metadata ?? {}
-      // It was written, and the answer was lost.
+      // An earlier write succeeded, but its response was lost.
       const own = holder === this.#name
       const ended = holding.place !== undefined && annotations[PLACE] === holding.place
       const still = seen?.version === version && this.steady() - seen.since >= lifetime(lease!)
@@ -153,16 +157,18 @@ export class Tenure {
         continue
       }
       if (seen !== undefined && seen.version !== version && annotations[DATA] !== holding.data)
-        throw new TakenError(`${this.#holders} ${holder} works on this host already, with other state`)
+        throw new TakenError(
+          `${this.#holders} ${holder} is already running on this host with different data; stop it first`,
+        )
       if (seen?.version !== version) seen = { version, since: this.steady() }
-      if (!told) log.info(`${this.#holders} ${holder} has worked on this host; waiting for its end`)
+      if (!told) log.info(`${this.#holders} ${holder} holds the Lease; waiting until it is released or expires`)
       told = true
       await delay(this.#milliseconds / 15, undefined, { signal })
     }
     this.#loop = this.#keep()
   }
 
-  /** Gives the Lease back, so that the next one need not wait. Nothing may be written any more. */
+  /** Releases the Lease, so that the next candidate need not wait. No write is allowed afterwards. */
   async end(): Promise<void> {
     this.#ending.abort()
     await this.#loop
@@ -174,7 +180,7 @@ export class Tenure {
     const signal = AbortSignal.timeout(Math.ceil(this.#milliseconds / 10))
     await this.#options.host
       .patch(resources.leases, this.#lease, { type: 'merge', body }, { namespace: this.namespace, signal })
-      // It runs out by itself.
+      // The Lease then expires by itself.
       .catch(() => undefined)
   }
 
@@ -191,7 +197,7 @@ export class Tenure {
     }
   }
 
-  /** Once at a time, whoever asks. @throws Error when somebody else has it, or the host does not answer */
+  /** Concurrent callers share one renewal. @throws Error if leadership is lost or the host is unavailable */
   #renew(): Promise<void> {
     this.#renewing ??= this.#renewOnce().finally(() => (this.#renewing = undefined))
     return this.#renewing
@@ -222,10 +228,10 @@ export class Tenure {
       const holder = holderOf(lease) ?? ''
       if (holder === this.#name) this.#version = lease!.metadata.resourceVersion!
       else {
-        // Even if it is free: whoever had it meanwhile may have changed everything.
+        // Even a free Lease ends leadership: a holder in between may have changed anything.
         const reason =
           holder === ''
-            ? `the Lease ${this.namespace}/${this.#lease} was taken away`
+            ? `the Lease ${this.namespace}/${this.#lease} was deleted or cleared`
             : `${this.#holders} ${holder} has taken over`
         this.#lost = new Error(reason)
         this.#options.onLost(reason)
@@ -237,7 +243,7 @@ export class Tenure {
     return ifThere(this.#options.host.get<Lease>(resources.leases, this.#lease, { namespace: this.namespace }))
   }
 
-  /** Answers whether the Lease is ours: nobody else has written it since it was read. */
+  /** Returns whether the Lease was acquired, which fails if another process has written it since it was read. */
   async #write(before: Lease | undefined, sent: Moment): Promise<boolean> {
     const { host } = this.#options
     const time = microTime(sent.now)
@@ -275,7 +281,10 @@ export class Tenure {
     }
   }
 
-  /** Others count from when they see it, which is after `sent`; what is on its way then gets the last sixth. */
+  /**
+   * Other candidates count from when they observe the write, which is after `sent`. The last sixth is for writes in
+   * flight.
+   */
   #extend(sent: Moment): void {
     const good = (this.#milliseconds * 5) / 6
     this.#until = { now: sent.now + good, steady: sent.steady + good }
@@ -285,23 +294,22 @@ export class Tenure {
     return { now: this.#options.clock.now(), steady: this.steady() }
   }
 
-  /** Milliseconds since some moment. */
+  /** The monotonic clock, in milliseconds. */
   steady(): number {
     return this.#options.clock.steady()
   }
 }
 
-/** Who has it; undefined: it was given back. */
+/** Returns undefined if the Lease is missing or was released. */
 export function holderOf(lease: Lease | undefined): string | undefined {
   return lease?.spec.holderIdentity ?? undefined
 }
 
-/** Milliseconds for which a Lease is good that nobody renews. */
 export function lifetime({ spec }: Lease): number {
   return (spec.leaseDurationSeconds ?? SECONDS) * 1000
 }
 
-/** As Leases have times. */
+/** Formats a Kubernetes MicroTime. */
 function microTime(milliseconds: number): string {
   return new Date(milliseconds).toISOString().replace('Z', '000Z')
 }

@@ -1,9 +1,9 @@
 /**
- * Which manager works on a virtual cluster, where several are on one host: the VirtualCluster names the namespace of that
- * manager's Lease, and changes hands only once that has run out.
+ * Decides which manager owns a VirtualCluster when several run on one host. An annotation names the namespace of the
+ * owner's Lease, and ownership changes only after that Lease has expired.
  *
- * Who takes one over writes its own name there and then looks at the Lease once more; who comes back renews its Lease and
- * then looks at the names. So one of the two sees the other, and writes nothing.
+ * A manager that takes over writes the annotation and then reads the Lease again. A manager that returns renews its
+ * Lease and then reads the annotations. So at least one of the two sees the other and backs off.
  */
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -14,17 +14,17 @@ import { MANAGER, type VirtualCluster } from '../api/virtual-cluster.ts'
 
 interface Observed {
   readonly version: string
-  /** When it was first seen so. */
+  /** When this version was first observed, on the monotonic clock. */
   readonly since: number
 }
 
-/** Milliseconds for which an answer about the installation serves others that are new as well. */
+/** How long the installation's namespace is cached. */
 const FRESH = 1000
 
 export class Claims {
   readonly #host: Client
   readonly #tenure: Tenure
-  /** Leases of others, by namespace. */
+  /** The Leases of other managers, by namespace. */
   readonly #observed = new Map<string, Observed>()
   #installed: { readonly since: number; readonly where: Promise<string | undefined> } | undefined
 
@@ -33,28 +33,28 @@ export class Claims {
     this.#tenure = tenure
   }
 
-  /** What to write on a VirtualCluster to take it. */
+  /** The annotation value that names this manager as the owner. */
   get own(): string {
     return this.#tenure.namespace
   }
 
-  /** `free`: it may be taken. `other`: look again when a Lease would have run out. */
+  /** `free`: this manager may claim the VirtualCluster. `other`: the caller should check again after a lease duration. */
   async whose(object: VirtualCluster): Promise<'own' | 'free' | 'other'> {
     const named = object.metadata.annotations?.[MANAGER]
     if (named === this.own) return 'own'
-    // New ones are for the manager that was installed, not for one that somebody started beside it.
+    // A new VirtualCluster belongs to the installed manager, not to one that was started in addition.
     const holder = named ?? (object.status === undefined ? await this.#installation() : undefined)
     return holder === undefined || holder === this.own || !(await this.#works(holder)) ? 'free' : 'other'
   }
 
-  /** Whether the manager that one was taken from has come back meanwhile. */
+  /** Whether the previous owner has renewed its Lease since the takeover was decided. */
   async returned(holder: string): Promise<boolean> {
     const before = this.#observed.get(holder)
     const lease = await this.#read(holder)
     return lease === 'hidden' || (holderOf(lease) !== undefined && lease?.metadata.resourceVersion !== before?.version)
   }
 
-  /** Many are created at once, and ask the same. */
+  /** The result is cached, because many VirtualClusters are often created at once. */
   #installation(): Promise<string | undefined> {
     const now = this.#tenure.steady()
     if (this.#installed === undefined || now - this.#installed.since >= FRESH) {
@@ -69,7 +69,7 @@ export class Claims {
 
   async #works(namespace: string): Promise<boolean> {
     const lease = await this.#read(namespace)
-    // Who may not look at it may not take anything from it.
+    // A manager whose Lease cannot be read counts as active.
     if (lease === 'hidden') return true
     const version = lease?.metadata.resourceVersion ?? ''
     let observed = this.#observed.get(namespace)

@@ -123,9 +123,9 @@ export class MemoryBudget implements Totals {
   }
 
   /**
-   * Opens or updates the account of a cluster that is about to be loaded. If the cluster does not fit, `onChange` is called
-   * as soon as it does.
-   * @throws Undecided with the reason InsufficientMemory
+   * Opens or updates the account of a cluster that is about to be loaded. If the cluster does not fit, `onChange` is
+   * called as soon as it does.
+   * @throws RecoveryRequiredError with the reason InsufficientMemory
    */
   admit(cluster: Applicant, engine: EngineName, usage: Usage): Account {
     const { uid, namespace, name } = cluster

@@ -27,7 +27,7 @@ export interface NamesOptions {
   now(): number
 }
 
-/** A virtual cluster whose names are served. */
+/** A virtual cluster that needs a DNS server. */
 export interface Named extends Owner {
   readonly uid: StateId
   readonly placement: Placement
@@ -74,9 +74,9 @@ export class Names {
   }
 
   /**
-   * Starts the cluster's DNS server and repairs its host Service. Returns the Service's cluster IPs, or none if pods cannot
-   * reach this process. An idle cluster stays idle.
-   * @throws FrontTaken, DnsPortsExhaustedError
+   * Starts the cluster's DNS server and repairs its host Service. Returns the Service's cluster IPs, or none if pods
+   * cannot reach this process. An idle cluster stays idle.
+   * @throws ServiceNameTakenError, DnsPortsExhaustedError
    */
   async ensure(cluster: Named): Promise<readonly string[]> {
     const { fronts } = this.#options

@@ -1,6 +1,6 @@
 /**
- * Checks with a TLS handshake that an external endpoint leads to its virtual cluster. An Ingress, a route or a load balancer can
- * exist while no controller serves it, or while the controller terminates TLS itself.
+ * Checks with a TLS handshake that an external endpoint reaches its virtual cluster. An Ingress, a route or a load
+ * balancer can exist while no controller serves it, or while the controller terminates TLS itself.
  */
 import { isIP } from 'node:net'
 import { createSecureContext } from 'node:tls'

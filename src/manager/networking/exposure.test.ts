@@ -7,7 +7,7 @@ import { Fronts } from './host-services.ts'
 
 const at = { namespace: 'outside' }
 
-suite('ways to a virtual cluster from outside', () => {
+suite('expose', () => {
   let host: HostCluster
   let fronts: Fronts
   before(async () => {
@@ -23,7 +23,7 @@ suite('ways to a virtual cluster from outside', () => {
     return expose(host.client, owner, await fronts.ensure(owner, 'api'), asked)
   }
   const service = async (name: string) => (await host.client.get(resources.services, name, at)) as KubeObject
-  /** Until the cache shows what was written. */
+  /** Waits until the cache shows what was written. */
   const settled = (name: string) =>
     eventually('the cache has it', async () => {
       const now = await service(name)
@@ -31,7 +31,7 @@ suite('ways to a virtual cluster from outside', () => {
       return cached.metadata.resourceVersion === now.metadata.resourceVersion
     })
 
-  test('a load balancer: its address is the endpoint as soon as it has one', async () => {
+  test('expose uses the address of a load balancer as the endpoint once it is assigned', async () => {
     const asked = { loadBalancer: { class: 'example.com/lb', annotations: { 'example.com/size': 'small' }, sourceRanges: ['192.0.2.0/24'] } } // prettier-ignore
     const first = await ask('lb', asked)
     assert.equal(first?.reason, 'Waiting')
@@ -56,7 +56,7 @@ suite('ways to a virtual cluster from outside', () => {
     assert.equal(metadata.annotations!['example.com/size'], undefined)
   })
 
-  test('a node port: at the address of a node, or under a name of theirs', async () => {
+  test("expose uses a node's address or the configured host for a node port", async () => {
     const addresses = [
       { type: 'InternalIP', address: '10.0.0.4' },
       { type: 'ExternalIP', address: '203.0.113.4' },
@@ -74,7 +74,7 @@ suite('ways to a virtual cluster from outside', () => {
     )
   })
 
-  test('an Ingress that passes TLS on, and goes when it is asked for no more', async () => {
+  test('expose creates a passthrough Ingress, and deletes it when the field is removed', async () => {
     const found = await ask('ing', { ingress: { host: 'ing.example', class: 'nginx' } })
     assert.equal(found?.endpoint, 'https://ing.example:443')
     const ingress = await host.client.get(resources.ingresses, 'ing', at)
@@ -146,15 +146,18 @@ suite('ways to a virtual cluster from outside', () => {
     assert.deepEqual([path, pathType, spec.tls], [undefined, 'ImplementationSpecific', undefined])
   })
 
-  test("somebody else's Ingress stays", async () => {
+  test('expose leaves an unrelated Ingress unchanged', async () => {
     const theirs = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'web' }, spec: { defaultBackend: { service: { name: 'web', port: { number: 80 } } } } } // prettier-ignore
     await host.client.create(resources.ingresses, theirs, at)
     await assert.rejects(ask('web', { ingress: { host: 'web.example' } }), ExposeError)
     assert.deepEqual((await host.client.get(resources.ingresses, 'web', at))['spec'], theirs.spec)
   })
 
-  test('what the host cannot do, and what contradicts itself, is refused', async () => {
+  test('expose rejects contradictory settings and those that the host does not support', async () => {
     await assert.rejects(ask('gw', { gateway: { host: 'gw.example', name: 'edge' } }), /the host has no TLSRoute/)
-    await assert.rejects(ask('two', { nodePort: {}, loadBalancer: {} }), /loadBalancer and nodePort exclude each other/)
+    await assert.rejects(
+      ask('two', { nodePort: {}, loadBalancer: {} }),
+      /loadBalancer and nodePort are mutually exclusive/,
+    )
   })
 })

@@ -1,4 +1,4 @@
-/** Ways to a virtual cluster from outside of the host: what `spec.expose` asks for, and where it leads. */
+/** Applies `spec.expose`: creates the load balancer, node port, Ingress or TLSRoute, and returns the external endpoint. */
 import type { Client, Resource } from '../../client/contract.ts'
 import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
@@ -14,15 +14,15 @@ export type Expose = NonNullable<VirtualClusterSpec['expose']>
 type LoadBalancer = NonNullable<Expose['loadBalancer']>
 
 export interface Exposure {
-  /** `https://team-a.example:443`; undefined: nowhere yet. */
+  /** Such as `https://team-a.example:443`. Undefined while there is no address. */
   readonly endpoint?: string
-  /** What the server's certificate has to be good for. */
+  /** The names that the serving certificate must cover. */
   readonly names: readonly string[]
   /** A second Service that needs the API server's endpoints. @default none */
   readonly service?: string
-  /** `Reachable` means that an address exists; exposure-monitor.ts checks where it leads. */
+  /** `Reachable` means that an address exists; exposure-monitor.ts checks that it works. */
   readonly reason: Reason<'Exposed'>
-  /** A sentence: where it leads, what it is still waiting for, or why not. */
+  /** The message of the condition Exposed. */
   readonly message: string
 }
 
@@ -31,18 +31,18 @@ export interface Exposed extends Owner {
   readonly uid: string
 }
 
-/** On the Service: what was asked for last, so that nothing is looked up where nothing was. */
+/** Records on the Service which exposure was last applied, so that an unchanged spec needs no requests. */
 const WAY = 'tenantry.dev/exposed'
 const MANAGER = 'tenantry-expose'
 const GATEWAY = 'gateway.networking.k8s.io'
 const HTTPS = { name: 'https', protocol: 'TCP', port: 443 } as const
-/** Part of {@link WAY}. Raising it updates the Ingresses that earlier versions wrote. */
+/** Part of {@link EXPOSED_ANNOTATION}. Raising it updates the Ingresses that earlier versions wrote. */
 const INGRESS_REVISION = 2
 
-/** The host cannot do what is asked for. */
+/** `spec.expose` is contradictory, or the host rejects it. */
 export class ExposeError extends Error {}
 
-/** Makes and removes what leads to the front of a virtual cluster, and tells where it is reached then. */
+/** Creates and deletes the objects that route to the API server's host Service. Returns undefined without `spec.expose`. */
 export async function expose(
   host: Client,
   owner: Exposed,
@@ -66,7 +66,7 @@ export async function expose(
       if (way !== other && before?.startsWith(`${other} `) === true) await unroute(host, owner, other, name)
     if (way === 'ingress') await applyIngress(host, owner, name, asked!.ingress!)
     if (way === 'gateway') await applyRoute(host, owner, name, asked!.gateway!)
-    // Last: a way that was not finished is made again.
+    // The Service is updated last, so that an interrupted change is applied again.
     now = await applyService(host, service, asked, text)
   }
   if (asked === undefined) return undefined
@@ -75,12 +75,16 @@ export async function expose(
   const names = [...(asked.names ?? []), ...(reached === undefined ? [] : [reached.host])]
   if (reached === undefined) {
     return way === undefined
-      ? { names, reason: 'NamesOnly', message: 'its certificate is good for more names; nothing leads to it' }
+      ? {
+          names,
+          reason: 'NamesOnly',
+          message: 'spec.expose only adds names to the certificate; the API server is not exposed',
+        }
       : { names, ...second, reason: 'Waiting', message: describeWaiting(asked) }
   }
   const authority = reached.host.includes(':') ? `[${reached.host}]` : reached.host
   const endpoint = `https://${authority}:${reached.port}`
-  return { endpoint, names, ...second, reason: 'Reachable', message: `reached at ${endpoint}` }
+  return { endpoint, names, ...second, reason: 'Reachable', message: `the API server is exposed at ${endpoint}` }
 }
 
 function describeWaiting({ loadBalancer }: Expose): string {
@@ -95,7 +99,7 @@ type Way = 'loadBalancer' | 'nodePort' | 'ingress' | 'gateway'
 
 function wayOf(asked: Expose | undefined): Way | undefined {
   const ways = (['loadBalancer', 'nodePort', 'ingress', 'gateway'] as const).filter((way) => asked?.[way] !== undefined)
-  if (ways.length > 1) throw new ExposeError(`spec.expose: ${ways.join(' and ')} exclude each other`)
+  if (ways.length > 1) throw new ExposeError(`spec.expose: ${ways.join(' and ')} are mutually exclusive; set only one`)
   return ways[0]
 }
 
@@ -170,7 +174,7 @@ async function ensureLoadBalancer(
   if (existing !== undefined && !changed) return existing
   const { namespace } = owner
   const annotations = { [CLUSTER]: `${namespace}/${owner.name}` }
-  // With this label, Fronts watches the Service and deletes it with the virtual cluster.
+  // With this label, ControlPlaneServices watches the Service and deletes it with the virtual cluster.
   const desired = buildLoadBalancer({ name, namespace, annotations, labels: { [ANSWERS]: 'api' } }, asked)
   desired['spec'].ipFamilyPolicy = 'PreferDualStack'
   return apply(host, resources.services, desired)
@@ -203,7 +207,7 @@ function owned({ uid, namespace, name }: Exposed, own: string, annotations: Stri
   }
 }
 
-/** Controllers that pass TLS on ask for it by annotations; each reads its own. */
+/** Each ingress controller enables TLS passthrough by its own annotation, and ignores the others. */
 const PASSTHROUGH: StringMap = {
   'nginx.ingress.kubernetes.io/ssl-passthrough': 'true',
   'nginx.ingress.kubernetes.io/backend-protocol': 'HTTPS',
@@ -263,7 +267,7 @@ async function applyRoute(
   })
 }
 
-/** The newest version that the host serves. */
+/** Returns the newest version of TLSRoute that the host serves. */
 async function tlsRoutes(host: Client): Promise<Resource | undefined> {
   try {
     const group = parseJson(await host.raw('GET', `/apis/${GATEWAY}`)) as { versions: { version: string }[] }
@@ -332,7 +336,7 @@ async function addressOf(host: Client, service: KubeObject, asked: Expose): Prom
   return found === undefined ? undefined : { host: found, port }
 }
 
-/** One of a node that is ready, if possible one that is reached from outside. */
+/** Returns the address of a ready node, preferably an external one. */
 async function nodeAddress(host: Client): Promise<string | undefined> {
   const { items } = await host.list(resources.nodes, { limit: 100 })
   const ready = items.filter((node) =>

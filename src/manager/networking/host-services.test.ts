@@ -6,7 +6,7 @@ import { Fronts, FrontTaken } from './host-services.ts'
 const namespace = 'fronts'
 const where = { namespace }
 
-suite('Services in front of a virtual cluster', () => {
+suite('ControlPlaneServices', () => {
   let host: HostCluster
   before(async () => {
     host = await createCluster({ nodes: 0 })
@@ -22,7 +22,7 @@ suite('Services in front of a virtual cluster', () => {
   const ports = async (name: string) =>
     (await host.client.get(resources.endpointslices, `${name}-ipv4`, where))['ports'].map((p: { port: number }) => p.port) // prettier-ignore
 
-  test('keep their address when the manager comes back elsewhere', async () => {
+  test('keeps the cluster IP when the manager returns at another address', async () => {
     const owner = { namespace, name: 'team-a' }
     const first = await start('10.244.0.5')
     const front = await first.ensure(owner, 'api')
@@ -44,7 +44,7 @@ suite('Services in front of a virtual cluster', () => {
       assert.deepEqual((await host.client.list(resource, where)).items, [])
   })
 
-  test('a Service of others is neither taken nor changed', async () => {
+  test('neither adopts nor changes an unrelated Service', async () => {
     const theirs = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } }
     const before = await host.client.create(resources.services, theirs, where)
     const fronts = await start('10.244.0.5')
@@ -62,12 +62,12 @@ suite('Services in front of a virtual cluster', () => {
     assert.equal(left.find((s) => s.metadata.name === 'web')!.metadata.resourceVersion, before.metadata.resourceVersion)
   })
 
-  test('names that no Service can have get another', async () => {
+  test('derives a valid Service name from a name that is not one', async () => {
     const fronts = await start()
     assert.match((await fronts.ensure({ namespace, name: '2026.ci' }, 'api')).name, /^vc-2026-ci-[0-9a-f]{6}$/)
   })
 
-  test('Fronts waits for the address of a deleted Service, also if its slices are gone', async () => {
+  test('waits for the address of a deleted Service, even if its slices are gone', async () => {
     const owner = { namespace, name: 'deleted' }
     let pauses = 0
     // The host releases the address during the second pause.
@@ -87,7 +87,7 @@ suite('Services in front of a virtual cluster', () => {
     assert.deepEqual(fronts.takeMoves(owner), [])
   })
 
-  test("Fronts refers to the manager's pod in endpoints", async () => {
+  test("refers to the manager's pod in endpoints", async () => {
     const owner = { namespace, name: 'targeted' }
     const pod = { namespace: 'tenantry', name: 'tenantry-0' }
     const fronts = new Fronts(host.client, ['10.244.0.5'], { pod })
@@ -97,7 +97,7 @@ suite('Services in front of a virtual cluster', () => {
     assert.deepEqual(slice['endpoints'][0].targetRef, { kind: 'Pod', ...pod })
   })
 
-  test('without an address that pods can dial they lead nowhere', async () => {
+  test('publishes no endpoints without an address that pods can reach', async () => {
     const fronts = await start('127.0.0.1')
     assert.equal(fronts.reachable, false)
     const owner = { namespace, name: 'local' }

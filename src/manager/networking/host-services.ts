@@ -1,13 +1,14 @@
 /**
- * Services on the host in front of what the manager answers for a virtual cluster: pods and others on the host find it
- * there. Each has a cluster IP that stays, and an EndpointSlice that says where this manager is now.
+ * The host Services of a virtual cluster's API server and DNS server. Each has a stable cluster IP, and EndpointSlices
+ * that point to the manager's current address.
  *
- * They carry no owner: a VirtualCluster that is made again from a backup finds its Service, and running pods go on
- * dialling the address that they know. {@link Fronts.remove} takes them away at the virtual cluster's end.
+ * The Services have no owner reference, so a VirtualCluster that is recreated from a backup finds them, and running
+ * pods keep using the address that they know. {@link ControlPlaneServices.remove} deletes them with the virtual
+ * cluster.
  *
- * It is named like the virtual cluster, and its cluster IP is that of `kubernetes.default` in the tenant, so that pods,
- * programs of the host and the certificate agree. `spec.expose` opens it to the outside (`exposure.ts`); endpoint,
- * kubeconfig and certificate follow.
+ * The API server's Service is named after the virtual cluster. Its cluster IP is also that of `kubernetes.default` in
+ * the virtual cluster, so pods, host clients and the certificate agree. `spec.expose` exposes it externally
+ * (`exposure.ts`).
  */
 import { createHash } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -21,7 +22,7 @@ import { isReason } from '../../machinery/status.ts'
 import { ADDRESSES, ANSWERS, type Owner } from '../../syncer/host/control-plane-services.ts'
 import type { PublishedPorts } from './dns-ports.ts'
 
-/** What is answered: the API server, or names. */
+/** The server behind a Service. */
 export type Answers = 'api' | 'dns'
 
 /** `namespace/name` of the VirtualCluster. */
@@ -56,15 +57,15 @@ export interface FrontsOptions {
 export interface Front {
   /** The Service's name, in the VirtualCluster's namespace. */
   readonly name: string
-  /** Its cluster IPs, the first one first. */
+  /** The cluster IPs, primary first. */
   readonly addresses: readonly [string, ...string[]]
-  /** Names under which the host's DNS knows it, the shortest first. */
+  /** The Service's DNS names on the host. The first is `NAME.NAMESPACE.svc`. */
   readonly names: readonly string[]
-  /** As it is on the host. */
+  /** The Service object on the host. */
   readonly service: KubeObject
 }
 
-/** Names that all belong to others: nothing of theirs is touched. */
+/** Unrelated Services have all candidate names. They are left unchanged. */
 export class FrontTaken extends Error {}
 
 export class Fronts {
@@ -85,8 +86,8 @@ export class Fronts {
   }
 
   /**
-   * @param addresses where pods reach this process, one of each family; without any the Services lead nowhere, but have
-   * their own addresses
+   * @param addresses where pods reach this process, one per IP family. Without any, the Services get cluster IPs but no
+   * endpoints.
    */
   constructor(host: Client, addresses: readonly string[] = [], options: FrontsOptions = {}) {
     this.#options = options
@@ -114,7 +115,7 @@ export class Fronts {
     return [...(moves?.values() ?? [])]
   }
 
-  /** Whether others than this machine's own programs get through. */
+  /** Whether pods can reach this process through the Services. */
   get reachable(): boolean {
     return this.#addresses.length > 0
   }
@@ -123,7 +124,7 @@ export class Fronts {
     await Promise.all([this.#services.ready(), this.#slices.ready()])
   }
 
-  /** Calls back when a Service or its endpoints were changed or taken away by somebody. Returns the way to stop. */
+  /** Calls `handler` when a Service or an EndpointSlice is changed or deleted. Returns a function that unsubscribes. */
   onChange(handler: (owner: Owner) => void): () => void {
     const stops = [this.#services, this.#slices].map((informer) =>
       informer.onEvent(({ type, object }) => {
@@ -134,7 +135,7 @@ export class Fronts {
     return () => stops.forEach((stop) => stop())
   }
 
-  /** Whether somebody was told its address: there is the Service, or what is left of it. */
+  /** Whether the address may be in use: the Service exists, or its previous cluster IPs are known. */
   has(owner: Owner, answers: Answers): boolean {
     return serviceNames(owner.name, answers).some((name) => {
       const service = this.#services.get(owner.namespace, name)
@@ -142,7 +143,7 @@ export class Fronts {
     })
   }
 
-  /** The Service, made if it is missing. @throws FrontTaken */
+  /** Returns the Service, and creates it if it is missing. @throws ServiceNameTakenError */
   async ensure(owner: Owner, answers: Answers): Promise<Front> {
     for (const name of serviceNames(owner.name, answers)) {
       const service = this.#services.get(owner.namespace, name) ?? (await this.#create(owner, name, answers))
@@ -222,7 +223,7 @@ export class Fronts {
     await this.#host.patch(resources.endpointslices, slice.metadata.name!, { type: 'merge', body }, where)
   }
 
-  /** Takes away all that was made for a virtual cluster, and nothing else. */
+  /** Deletes the Services and EndpointSlices that were created for a virtual cluster. */
   async remove(owner: Owner): Promise<void> {
     this.#moves.delete(keyOf(owner))
     for (const name of [...serviceNames(owner.name, 'api'), ...serviceNames(owner.name, 'dns')])
@@ -259,7 +260,7 @@ export class Fronts {
       apiVersion: 'v1',
       kind: 'Service',
       metadata: { ...marks(owner, answers, name), labels: { [ANSWERS]: answers } },
-      // Both families where the host has both.
+      // The Service is dual-stack if the host is.
       spec: { type: 'ClusterIP', ipFamilyPolicy: 'PreferDualStack', ports: PORTS[answers], ...more },
     })
     try {
@@ -308,7 +309,7 @@ function marks({ namespace, name }: Owner, answers: Answers, own: string): KubeO
   }
 }
 
-/** An index of them by virtual cluster. */
+/** An index of Services and EndpointSlices by virtual cluster. */
 const OWNER = 'owner'
 /** An index of DNS EndpointSlices by port. */
 const DNS_PORT = 'dns-port'
@@ -330,7 +331,7 @@ function clusterIps({
   return isIP(first) === 0 ? undefined : [first, ...more]
 }
 
-/** The name of the virtual cluster, as users of other systems expect; another one where that is taken by something else. */
+/** Returns the candidate names: first the one derived from the cluster's name, as users expect, then a fallback. */
 function serviceNames(cluster: string, answers: Answers): readonly string[] {
   // Service names are stricter than those of custom resources: no dots, a letter first.
   const fits = /^[a-z]([-a-z0-9]*[a-z0-9])?$/.test(cluster)
@@ -339,7 +340,7 @@ function serviceNames(cluster: string, answers: Answers): readonly string[] {
   return answers === 'api' ? [base, `${base}-api`] : [`${base}-dns`, `${base}-names`]
 }
 
-/** What Kubernetes takes in EndpointSlices. */
+/** Whether Kubernetes accepts the address in an EndpointSlice. */
 function mayBeEndpoint(address: string): boolean {
   return isIP(address) !== 0 && !/^(127\.|0\.0\.0\.0$|169\.254\.|::1?$|fe80:)/i.test(address)
 }

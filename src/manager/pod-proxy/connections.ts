@@ -1,7 +1,7 @@
 /**
- * Connections into a tenant's pods: passed on to the host's API server, for the pod that the syncer made of it.
+ * Forwards exec, attach and port-forward for a tenant's pod to the host's API server, for the corresponding host pod.
  *
- * Proxies go to where the host says the pod or Service is; nodes of the host are not reached.
+ * Proxy requests go to the address that the host reports for the pod or Service. The host's nodes cannot be reached.
  */
 import type { IncomingMessage } from 'node:http'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -17,15 +17,15 @@ import { passStream } from './forward.ts'
 import { refusalText } from './host-errors.ts'
 
 export interface HostConnectionsOptions {
-  /** The host's API server, as the manager. */
+  /** Streams to the host's API server, with the manager's identity. */
   readonly streams: Pick<Streams, 'open'>
   /** The syncer, once it exists. */
   syncer(): Pick<Syncer, 'hostPod'>
-  /** Connections of one tenant that are open at a time. @default 256 */
+  /** The maximum of concurrent connections per tenant. @default 256 */
   readonly most?: number
 }
 
-/** For one virtual cluster. Pods are found by look-up; nothing is put together from what the tenant wrote but options. */
+/** Serves one virtual cluster. Host pods are looked up; of the tenant's input, only options become part of a host request. */
 export function hostConnections(
   { streams, syncer, most = 256 }: HostConnectionsOptions,
   uid: string,
@@ -47,7 +47,8 @@ export function hostConnections(
       const name = pod.metadata.name!
       if (found?.node === undefined) throw errors.badRequest(`pod ${name} does not have a host assigned`)
       if (isSimulated(found.node)) throw errors.unknown(`error dialing backend: ${nothingRuns(found.node)}`)
-      if (open >= most) throw errors.tooManyRequests('too many connections of this cluster are open', 1)
+      if (open >= most)
+        throw errors.tooManyRequests('too many exec, attach and port-forward connections are open in this cluster', 1)
       open++
       try {
         const { namespace, name: hostName } = found.pod.metadata

@@ -6,7 +6,7 @@ import type { Reply } from '../../apiserver/http/reply.ts'
 import { StatusError } from '../../machinery/status.ts'
 import { passStream } from './forward.ts'
 
-/** What a client is told of a host that answers so, without an upgrade. */
+/** Returns what a client receives if the host sends this response instead of an upgrade. */
 async function told(statusCode: number, text: string): Promise<readonly [number, string]> {
   const response = Object.assign(Readable.from([text]), { statusCode, headers: {}, headersDistinct: {} })
   const streams = { open: async () => ({ response: response as unknown as IncomingMessage, head: Buffer.alloc(0) }) }
@@ -24,10 +24,10 @@ async function told(statusCode: number, text: string): Promise<readonly [number,
   return out!
 }
 
-test('a refusal of the host is the tenant’s, unless it is this process that is refused', async () => {
+test('forwardStream relays host errors, except rejections of the manager itself', async () => {
   assert.deepEqual(await told(400, 'container x is not valid'), [400, 'told: container x is not valid'])
   for (const code of [401, 403]) {
-    const text = `Internal error occurred: the host answers with ${code} when it is asked for the connection`
+    const text = `Internal error occurred: the host rejected the manager's request for the connection with status ${code}`
     assert.deepEqual(await told(code, 'User "manager" cannot create resource "pods/exec"'), [500, text])
   }
   assert.deepEqual(await told(200, ''), [500, 'invalid upgrade response: status code 200'])

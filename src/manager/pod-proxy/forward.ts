@@ -1,4 +1,4 @@
-/** Connections and logs of a pod that are passed on to a server which serves it under another path. */
+/** Forwards a pod's streams and logs to an upstream server that serves the pod under another path. */
 import type { IncomingMessage } from 'node:http'
 import type { Log } from '../../apiserver/connect/logs.ts'
 import { withConnection } from '../../apiserver/connect/proxy.ts'
@@ -9,15 +9,15 @@ import type { Streams } from '../../client/streams/streams.ts'
 import { errors } from '../../machinery/status.ts'
 
 export interface Passage {
-  /** The server, as this process. */
+  /** Streams to the upstream server, with this process's identity. */
   readonly streams: Pick<Streams, 'open'>
-  /** There, from the root of the server, with its query. */
+  /** The absolute upstream path, with its query. */
   readonly path: string
-  /** The text of a refusal as this server's clients are told it. */
+  /** Returns the body of an upstream error, rewritten for this server's client. */
   told(response: IncomingMessage): Promise<string>
 }
 
-/** Answers an exchange that wants another protocol as the server answers. @throws StatusError */
+/** Forwards a protocol upgrade request and relays the upstream response. @throws StatusError */
 export function passStream({ streams, path, told }: Passage, reply: Reply): Promise<void> {
   const { exchange } = reply
   return withConnection(exchange, async (signal) => {
@@ -31,13 +31,13 @@ export function passStream({ streams, path, told }: Passage, reply: Reply): Prom
     const { statusCode = 502 } = response
     if (statusCode < 400) throw errors.unknown(`invalid upgrade response: status code ${statusCode}`)
     if (isOurs(statusCode))
-      throw errors.internal(`the host answers with ${statusCode} when it is asked for the connection`)
+      throw errors.internal(`the host rejected the manager's request for the connection with status ${statusCode}`)
     const type = answeredHeaders(response)['content-type'] ?? 'text/plain; charset=utf-8'
     reply.raw(statusCode, type, await told(response))
   })
 }
 
-/** The bytes of a log, until `signal` fires. @throws StatusError */
+/** Streams a log until `signal` is aborted. @throws StatusError */
 export async function passLog({ streams, path, told }: Passage, signal: AbortSignal): Promise<Log> {
   const headers = { accept: 'application/json, */*' }
   const { response, socket } = await streams.open({ method: 'GET', path, headers, signal }).catch(unreached)
@@ -45,12 +45,12 @@ export async function passLog({ streams, path, told }: Passage, signal: AbortSig
   if (socket === undefined && statusCode >= 200 && statusCode <= 206) return response
   socket?.destroy()
   if (statusCode < 400 || isOurs(statusCode))
-    throw errors.internal(`the host answers with ${statusCode} when it is asked for the log`)
+    throw errors.internal(`the host responded to the manager's request for the log with status ${statusCode}`)
   const retry = Number(response.headers['retry-after'])
   throw failureOf(statusCode, await told(response), retry > 0 ? retry : undefined)
 }
 
-/** It is this process that is not let in, not its client; the text may name it. */
+/** Such a rejection concerns this process, not its client, and its body may reveal this process's identity. */
 const isOurs = (code: number): boolean => code === 401 || code === 403
 
 function unreached(error: unknown): never {

@@ -1,12 +1,12 @@
-/** What the host says against a tenant's pod, told of the pod that the tenant knows. */
+/** Rewrites the host's errors about a host pod so that they name the tenant's pod. */
 import type { IncomingMessage } from 'node:http'
 import { textUpTo } from '../../client/streams/streams.ts'
 import type { ObjectMeta } from '../../machinery/object.ts'
 
-/** Bytes of a refusal that are passed on. */
+/** Longer error bodies are truncated. */
 const MOST = 64 * 1024
 
-/** The body of an answer of the host, with the names that the pod has `here` in the place of those `there`. */
+/** Reads the body of a host response, and replaces the host pod's namespace and name with those of the tenant's pod. */
 export async function refusalText(
   response: IncomingMessage,
   { namespace: hostNamespace = '', name: hostName = '' }: ObjectMeta,

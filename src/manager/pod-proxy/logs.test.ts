@@ -29,7 +29,7 @@ const NONE: LogQuery = {
 const POD = { metadata: { namespace: 'shop', name: 'web' } }
 const THERE = { metadata: { namespace: 'host-ns', name: 'web-x-shop-x-team' }, spec: { nodeName: 'one' } }
 
-/** The log source of a tenant whose host answers so. */
+/** The log source of a tenant whose host sends the given response. */
 async function world(t: TestContext, answer: RequestListener, most = 256) {
   const server = createServer(answer)
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
@@ -47,7 +47,7 @@ async function world(t: TestContext, answer: RequestListener, most = 256) {
 
 const NEVER = new AbortController().signal
 
-test('the host is asked for its pod, with every option that was given and no other', async (t) => {
+test("createLogSource requests the host pod's log with exactly the given options", async (t) => {
   const asked: unknown[] = []
   const logs = await world(t, ({ url, headers }, response) => {
     asked.push([url, headers.authorization])
@@ -69,7 +69,7 @@ test('the host is asked for its pod, with every option that was given and no oth
   ])
 })
 
-test('what the host says against it is told of the tenant’s pod', async (t) => {
+test("createLogSource rewrites host errors to name the tenant's pod", async (t) => {
   const answers: [number, string][] = [
     [404, JSON.stringify({ kind: 'Status', message: 'pods "web-x-shop-x-team" not found', reason: 'NotFound' })],
     [500, 'Get "https://node/containerLogs/host-ns/web-x-shop-x-team/main": refused'],
@@ -92,7 +92,8 @@ test('what the host says against it is told of the tenant’s pod', async (t) =>
       },
     )
   }
-  const unsaid = (code: number) => `Internal error occurred: the host answers with ${code} when it is asked for the log`
+  const unsaid = (code: number) =>
+    `Internal error occurred: the host responded to the manager's request for the log with status ${code}`
   assert.deepEqual(told, [
     [404, 'pods "web" not found'],
     [500, 'the server answered with 500: Get "https://node/containerLogs/shop/web/main": refused'],
@@ -106,7 +107,7 @@ test('what the host says against it is told of the tenant’s pod', async (t) =>
   )
 })
 
-test('a tenant reads a bounded number of logs, and its place is free when one ends', async (t) => {
+test("createLogSource limits a tenant's concurrent logs, and frees a slot when one ends", async (t) => {
   const logs = await world(t, (_, response) => void response.write('a'), 2)
   const readers = [new AbortController(), new AbortController()]
   for (const { signal } of readers) await logs(POD, ALL, undefined, signal)

@@ -1,4 +1,4 @@
-/** Logs of a tenant's pods: from the host's API server, for the pod that the syncer made, as long as they are read. */
+/** Streams the logs of a tenant's pods from the corresponding host pods. */
 import type { LogQuery, LogSource } from '../../apiserver/connect/logs.ts'
 import type { Streams } from '../../client/streams/streams.ts'
 import { isSimulated } from '../../controllers/simulation/annotations.ts'
@@ -9,12 +9,12 @@ import { passLog } from './forward.ts'
 import { refusalText } from './host-errors.ts'
 
 export interface HostLogsOptions {
-  /** The host's API server, as the manager. */
+  /** Streams to the host's API server, with the manager's identity. */
   readonly streams: Pick<Streams, 'open'>
   /** The syncer, once it exists. */
   syncer(): Pick<Syncer, 'hostPod'>
   now(): number
-  /** Logs of one tenant that are read at a time. @default 256 */
+  /** The maximum of concurrent log streams per tenant. @default 256 */
   readonly most?: number
 }
 
@@ -28,7 +28,7 @@ export function hostLogs({ streams, syncer, now, most = 256 }: HostLogsOptions, 
       throw errors.badRequest(`container "${query.container}" in pod "${name}" is waiting to start: ContainerCreating`)
     }
     if (found.node !== undefined && isSimulated(found.node)) return simulatedLog(found.pod, query, now())
-    if (open >= most) throw errors.tooManyRequests('too many logs of this cluster are being read', 1)
+    if (open >= most) throw errors.tooManyRequests('too many log streams are open in this cluster', 1)
     signal.throwIfAborted()
     open++
     signal.addEventListener('abort', () => open--, { once: true })
@@ -38,7 +38,7 @@ export function hostLogs({ streams, syncer, now, most = 256 }: HostLogsOptions, 
   }
 }
 
-/** The query of a log: of the options that were read, none of which is text but a time and a checked name. */
+/** Builds the query from parsed options. The only strings among them are a timestamp and a validated container name. */
 export function logQueryText(query: LogQuery): string {
   const { container, follow, previous, timestamps, tailLines, limitBytes, sinceSeconds, sinceTime } = query
   const out = new URLSearchParams({ container })

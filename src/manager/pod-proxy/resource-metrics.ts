@@ -1,4 +1,4 @@
-/** What a tenant's pods and nodes use, as the host's metrics API says it. */
+/** The resource usage of a tenant's pods and nodes, from the host's metrics API. */
 import type { Named, Used, UsageSource } from '../../apiserver/usage/contract.ts'
 import type { Client } from '../../client/contract.ts'
 import { StatusError } from '../../machinery/status.ts'
@@ -15,12 +15,12 @@ export interface HostUsageOptions {
 type Measured = ReadonlyMap<string, Used> | undefined
 
 const API = '/apis/metrics.k8s.io/v1beta1'
-/** Milliseconds for which an answer of the host is good: it measures every 15 seconds at most. */
+/** metrics-server scrapes at most every 15 seconds, so a short cache loses little. */
 const GOOD_FOR = 5000
-/** Codes by which a host says that nobody measures there, or that it is not for this manager to see. */
+/** These status codes mean that the host has no metrics API, or that the manager may not read it. */
 const UNMEASURED: ReadonlySet<number> = new Set([403, 404, 503])
 
-/** For all virtual clusters; each asks by the id of its state. */
+/** One cache for all virtual clusters. */
 export class HostUsage {
   readonly #options: HostUsageOptions
   /** By path. */
@@ -76,7 +76,7 @@ export class HostUsage {
   }
 }
 
-/** Nothing else of what the host says reaches tenants. */
+/** Copies only these fields, so that nothing else from the host reaches tenants. */
 function usedOf({ timestamp, window, usage, containers }: Used): Used {
   return {
     timestamp,

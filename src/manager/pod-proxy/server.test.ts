@@ -10,7 +10,7 @@ import { openGate } from './server.ts'
 const POD = '/api/v1/namespaces/shop/pods/web'
 const UPGRADE = { connection: 'Upgrade', upgrade: 'SPDY/3.1' }
 
-/** A gate that writes down what it lets through. */
+/** A pod proxy that records the requests that it forwards. */
 async function world(t: TestContext, log: Log = 'line\n', signals: AbortSignal[] = []) {
   const through: unknown[] = []
   const connections: Elsewhere = {
@@ -48,7 +48,7 @@ async function textOf(response: IncomingMessage): Promise<string> {
   return text
 }
 
-test('only who has the certificate that this gate gave is let in', async (t) => {
+test('the pod proxy accepts only the client certificate that it issued', async (t) => {
   const { gate, ask, through } = await world(t)
   const other = await world(t)
   const { server, ca = '' } = gate.connection
@@ -66,7 +66,7 @@ test('only who has the certificate that this gate gave is let in', async (t) => 
   await assert.rejects(ask(`${POD}/log`, { as: { ...other.gate.connection, server } }), /certificate/)
 })
 
-test('nothing is reached but connections and logs of pods', async (t) => {
+test('the pod proxy serves only streams and logs of pods', async (t) => {
   const { ask, through } = await world(t)
   for (const path of [
     '/',
@@ -89,7 +89,7 @@ test('nothing is reached but connections and logs of pods', async (t) => {
   assert.deepEqual(through, [])
 })
 
-test('options are read and written anew', async (t) => {
+test('the pod proxy parses and re-encodes options', async (t) => {
   const { ask, through } = await world(t)
   const headers = UPGRADE
   const exec = `${POD}/exec?container=a%26b%2F..&command=x%26stdin%3Dtrue&command=%2F..%2F&stdout=1&evil=1&pretty=true`
@@ -116,7 +116,7 @@ test('options are read and written anew', async (t) => {
   ])
 })
 
-test('a log ends when nobody reads it', async (t) => {
+test('the pod proxy ends a log when its client disconnects', async (t) => {
   const untilEnded = async function* () {
     while (signals[0]?.aborted !== true) {
       yield Buffer.from('line\n')

@@ -1,11 +1,10 @@
 /**
- * The door through which the process of one virtual cluster gets into its pods. The process has no credentials of the
- * host: it proves to be the one that was started for the cluster, says which of the cluster's pods it means, and the
- * manager looks up what that pod is on the host.
+ * The proxy through which a dedicated control plane reaches its pods. The child process has no host credentials. It
+ * authenticates to the proxy and names a tenant pod, and the manager looks up the host pod.
  *
- * It is a port on this machine, opened when the process first wants in, with an authority of its own whose one client
- * certificate goes over the channel to that process. Options are read and written anew; look-ups and bounds are those
- * of packed clusters.
+ * The proxy listens on loopback and starts at the child's first request. It has its own CA, whose only client
+ * certificate is sent to the child over the IPC channel. Options are parsed and re-encoded. Lookups and limits are
+ * those of packed clusters.
  */
 import { connectOptions } from '../../apiserver/http/connect-options.ts'
 import { streamRest, type Elsewhere } from '../../apiserver/connect/elsewhere.ts'
@@ -21,7 +20,7 @@ import { createCa, issueCertificate } from '../../machinery/pki/certificate.ts'
 import { errors } from '../../machinery/status.ts'
 
 export interface GateOptions {
-  /** Into the pods of the cluster. */
+  /** Access to the cluster's pods. */
   readonly connections: Elsewhere
   readonly logs: LogSource
   /** Milliseconds since the epoch. */
@@ -29,18 +28,18 @@ export interface GateOptions {
 }
 
 export interface Gate {
-  /** For the process of the cluster alone. */
+  /** Must be given only to the cluster's own process. */
   readonly connection: Connection
   close(): Promise<void>
 }
 
 const ADDRESS = '127.0.0.1'
-/** Connections and logs are bounded for each cluster; this is for both, and for those that are refused. */
+/** Leaves room for a cluster's maximum of streams and of logs, and for rejected requests. */
 const LIMITS = { ...defaultLimits, connections: 600 }
 const PATH = /^\/api\/v1\/namespaces\/([a-z0-9-]+)\/pods\/([a-z0-9.-]+)\/(exec|attach|portforward|log)$/
 const OPTIONS = { exec: 'PodExecOptions', attach: 'PodAttachOptions', portforward: 'PodPortForwardOptions' } as const
 
-/** Opens it on this machine, with an authority of its own that nobody else has a certificate of. */
+/** Starts the proxy on loopback, with a new CA that issues a single client certificate. */
 export async function openGate(options: GateOptions): Promise<Gate> {
   const now = options.now()
   const ca = createCa({ commonName: 'tenantry-gate', now })
@@ -74,7 +73,7 @@ function gateHandler(options: GateOptions): Handler {
   }
 }
 
-/** What is asked is read and written anew: no text of the other process becomes part of a path on the host. */
+/** The request is parsed and re-encoded, so no raw input from the child becomes part of a path on the host. */
 async function answer({ connections, logs }: GateOptions, reply: Reply): Promise<void> {
   const { exchange } = reply
   if (exchange.clientCertificate === undefined) throw errors.unauthorized()

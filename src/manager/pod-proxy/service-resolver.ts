@@ -1,4 +1,4 @@
-/** Services of a tenant for what its API server calls: reached as the host's Service, whose pods run there. */
+/** Resolves the Services that a tenant's API server calls to the corresponding host Services, whose pods run on the host. */
 import type { Address, ServiceResolver } from '../../apiserver/dial/contract.ts'
 import { refusedAt } from '../../apiserver/dial/failure.ts'
 import { endpointResolver } from '../../apiserver/dial/services.ts'
@@ -13,11 +13,11 @@ export interface HostServicesOptions {
   /** The syncer, once it exists. */
   syncer(): Syncer
   /**
-   * How the manager gets to a Service: by its cluster IP where there is a kube-proxy, or straight to the endpoints
-   * that the host has of it. Headless Services have endpoints only.
+   * How the manager connects to a Service: by its cluster IP if the host has kube-proxy, or directly to its endpoints.
+   * Headless Services always use endpoints.
    */
   readonly by: 'cluster-ip' | 'endpoints'
-  /** Whether nobody is at an address of the host's network. */
+  /** Whether an address in the host's network is unused. */
   vacant(address: string): boolean | Promise<boolean>
   /** A number in [0, 1). */
   random(): number
@@ -31,8 +31,8 @@ interface Spec {
 }
 
 /**
- * The resolver of a virtual cluster. What the tenant wrote names a Service of its own; where it is comes from the host
- * object that the syncer made of it, found by look-up.
+ * Returns the resolver of one virtual cluster. The tenant only names one of its own Services; the address comes from
+ * the host Service that the syncer created for it.
  */
 export function hostServices(options: HostServicesOptions, uid: string): ServiceResolver {
   return {
@@ -66,7 +66,7 @@ async function atEndpoints(
     if (await vacant(address.host)) throw refusedAt(address.host, address.port)
     return address
   } catch (error) {
-    // The tenant knows it by its own name.
+    // The error must name the tenant's Service, not the host's.
     const message = (error as Error).message.replaceAll(JSON.stringify(name), JSON.stringify(shown))
     throw new Error(message, { cause: error })
   }

@@ -19,31 +19,35 @@ interface Expected extends Pick<Identified, 'state'> {
 }
 
 const CASES: readonly (readonly [string, Given, Expected])[] = [
-  ['nothing was there', {}, { id: 'uid', state: 'new' }],
-  ['a creation was cut short', { named: 'uid' }, { id: 'uid', state: 'new' }],
-  ['it goes on', { named: 'uid', recorded: 'uid', kept: ['uid'], ran: true }, { id: 'uid', state: 'kept' }],
-  ['of a version without records', { kept: ['uid'], ran: true }, { id: 'uid', state: 'kept' }],
-  ['made again from a backup', { named: 'old', kept: ['old'] }, { id: 'old', state: 'kept' }],
-  ['made again from Git', { recorded: 'old', kept: ['old'] }, { id: 'old', state: 'kept' }],
-  ['made again, and only the host tells', { onHost: ['old'], kept: ['old'] }, { id: 'old', state: 'kept' }],
+  ['nothing exists yet', {}, { id: 'uid', state: 'new' }],
+  ['a creation was interrupted', { named: 'uid' }, { id: 'uid', state: 'new' }],
+  ['a restart', { named: 'uid', recorded: 'uid', kept: ['uid'], ran: true }, { id: 'uid', state: 'kept' }],
+  ['data from a version without records', { kept: ['uid'], ran: true }, { id: 'uid', state: 'kept' }],
+  ['recreated from a backup', { named: 'old', kept: ['old'] }, { id: 'old', state: 'kept' }],
+  ['recreated from Git', { recorded: 'old', kept: ['old'] }, { id: 'old', state: 'kept' }],
+  ['recreated, and only host objects name the state', { onHost: ['old'], kept: ['old'] }, { id: 'old', state: 'kept' }],
   ['the directory is empty', { named: 'uid', onHost: ['uid'], ran: true }, { id: 'uid', state: 'lost' }],
-  ['empty, and nothing was on the host', { named: 'uid', ran: true }, { id: 'uid', state: 'lost' }],
-  ['empty, of a version without annotations', { ran: true }, { id: 'uid', state: 'lost' }],
-  ['empty, and made again', { onHost: ['old'] }, { id: 'old', state: 'lost' }],
+  ['empty directory, and nothing was on the host', { named: 'uid', ran: true }, { id: 'uid', state: 'lost' }],
+  ['empty directory, from a version without annotations', { ran: true }, { id: 'uid', state: 'lost' }],
+  ['empty directory, and a recreated object', { onHost: ['old'] }, { id: 'old', state: 'lost' }],
   ['a backup without its state', { named: 'old' }, { id: 'old', state: 'lost' }],
   ['a part of the directory is gone', { recorded: 'uid', ran: true }, { id: 'uid', state: 'lost' }],
   [
-    'a directory from before, under the same name',
+    'an older directory, under the same name',
     { named: 'new', recorded: 'old', kept: ['old'] },
     { id: 'new', state: 'lost', instead: 'old' },
   ],
-  ['a copy of another one', { named: 'its', kept: ['its'], others: ['its'] }, { id: 'uid', state: 'new' }],
-  ['the host lies about whose it is', { onHost: ['its'], kept: ['its'], others: ['its'] }, { id: 'uid', state: 'new' }],
-  ['made from the file of a deleted one', { named: 'old', deleted: ['old'] }, { id: 'uid', state: 'new' }],
+  ['a copy of another VirtualCluster', { named: 'its', kept: ['its'], others: ['its'] }, { id: 'uid', state: 'new' }],
+  [
+    'host objects name the state of another cluster',
+    { onHost: ['its'], kept: ['its'], others: ['its'] },
+    { id: 'uid', state: 'new' },
+  ],
+  ['created from the manifest of a deleted cluster', { named: 'old', deleted: ['old'] }, { id: 'uid', state: 'new' }],
 ]
 
 for (const [what, given, expected] of CASES) {
-  test(what, () => {
+  test(`identify finds a ${expected.state} state: ${what}`, () => {
     const evidence: Evidence = {
       uid: 'uid' as ObjectUid,
       named: given.named as StateId | undefined,

@@ -1,25 +1,24 @@
 /**
- * Which state is a virtual cluster's. A state has an id of its own: the uid of the VirtualCluster that it was made for.
- * It stands in three places that are compared here: in the manager's store, in the VirtualCluster's annotation, and on
- * host objects. What is missing in one of them is no reason to delete anything in another.
+ * Determines which state belongs to a virtual cluster. A state's id is the uid of the VirtualCluster that it was
+ * created for. The id is recorded in three places, which are compared here: the manager's store, the VirtualCluster's
+ * annotation, and host objects. Its absence from one place never justifies a deletion in another.
  */
 import { toStateId, type ObjectUid, type StateId } from '../api/ids.ts'
 
-/** What is known of a virtual cluster when it is to run. */
+/** The facts about a virtual cluster that is about to run. */
 export interface Evidence {
-  /** The VirtualCluster's. */
   readonly uid: ObjectUid
-  /** The id that its annotation names. */
+  /** The id in the VirtualCluster's annotation. */
   readonly named: StateId | undefined
-  /** The id that this manager's store has for its namespace and name. */
+  /** The id that the manager's store records for the VirtualCluster's namespace and name. */
   readonly recorded: StateId | undefined
-  /** Ids on host objects that say that they are this virtual cluster's. */
+  /** The ids on host objects that name this virtual cluster as their owner. */
   readonly onHost: readonly StateId[]
-  /** Whether its status says that it ran. */
+  /** Whether the status shows that the cluster has run before. */
   readonly ran: boolean
-  /** Whether this manager keeps a state of this id. */
+  /** Whether this manager stores a state with this id. */
   kept(id: StateId): boolean
-  /** The other virtual cluster, `namespace/name`, that a state belongs to. */
+  /** Returns the `namespace/name` of another virtual cluster that the state belongs to, if there is one. */
   ownerOf(id: StateId): string | undefined
   /** Whether a state was deleted with its virtual cluster. */
   deleted(id: StateId): boolean
@@ -27,22 +26,22 @@ export interface Evidence {
 
 export interface Identified {
   readonly id: StateId
-  /** `kept`: it is here. `new`: there was none yet. `lost`: there was one, and it is not here. */
+  /** `kept`: this manager stores the state. `new`: no state exists yet. `lost`: a state existed but is not stored here. */
   readonly state: 'kept' | 'new' | 'lost'
-  /** A state that is here under the same name and is not the one that was looked for. */
+  /** A different state that is stored under the same namespace and name. */
   readonly instead?: StateId
 }
 
 export function identify(evidence: Evidence): Identified {
   const { recorded, onHost, ran, kept } = evidence
   const uid = toStateId(evidence.uid)
-  // Who copies a VirtualCluster, or makes one of an old file, brings the old annotation.
+  // A copied VirtualCluster, or one applied from an old manifest, carries an annotation that is not its own.
   const foreign = evidence.named === undefined || evidence.ownerOf(evidence.named) !== undefined
   const named = foreign || evidence.deleted(evidence.named!) ? undefined : evidence.named!
   const here = [recorded, uid].find((id) => id !== undefined && kept(id))
   if (named !== undefined) {
     if (kept(named)) return { id: named, state: 'kept' }
-    // Its creation was cut short before anything was there.
+    // The creation was interrupted before anything was stored.
     if (named === uid && !ran && onHost.length === 0) return { id: uid, state: 'new' }
     return { id: named, state: 'lost', ...(here !== undefined && { instead: here }) }
   }

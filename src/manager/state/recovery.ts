@@ -1,9 +1,9 @@
-/** A state that is missing or old: its operator decides, and nothing is changed on the host before. */
+/** A lost or outdated state needs a decision of the host administrator. Until then, nothing is changed on the host. */
 import type { Identified } from './identify.ts'
 import { Unacceptable } from '../api/errors.ts'
 import { DECISIONS, LOST_STATE, STATE, type Decision, type VirtualCluster } from '../api/virtual-cluster.ts'
 
-/** Something that the operator has to decide: until then nothing is changed on the host. */
+/** The virtual cluster cannot start yet. Its phase becomes Waiting, and nothing is changed on the host. */
 export class Undecided extends Error {
   readonly reason: 'StateLost' | 'StateOutdated' | 'Restoring' | 'InsufficientMemory'
 
@@ -13,24 +13,24 @@ export class Undecided extends Error {
   }
 }
 
-export const choices = `Bring the state back and start the manager again, or annotate the virtual cluster with ${LOST_STATE}=discard to go on with what is here and delete the rest from the host.`
+export const choices = `Restore the data directory and restart the manager, or annotate the virtual cluster with ${LOST_STATE}=discard to continue with the data that is present and delete all other synced objects from the host.`
 
-/** What was never meant to be kept is not lost. */
+/** An in-memory state is expected to disappear, so it never counts as lost. */
 export function isLost(object: VirtualCluster, { state }: Pick<Identified, 'state'>): boolean {
   return state === 'lost' && object.status?.state?.volatile !== true
 }
 
-/** A state that is lost is not made anew unless somebody says so. @throws Undecided */
+/** A lost state is replaced with an empty one only if the administrator has decided so. @throws RecoveryRequiredError */
 export function demandState(object: VirtualCluster, { id, state, instead }: Identified): void {
   if (decisionOf(object) !== undefined || !isLost(object, { state })) return
-  const other = instead === undefined ? '' : ` (another one of this name is there: to take it, set the annotation ${STATE} to ${instead})` // prettier-ignore
+  const other = instead === undefined ? '' : ` (a different state is stored under this name: to use it, set the annotation ${STATE} to ${instead})` // prettier-ignore
   throw new Undecided(
     'StateLost',
-    `its state ${id} is not in this manager's data directory${other}. Nothing was changed on the host. ${choices}`,
+    `the virtual cluster's state ${id} is not in this manager's data directory${other}. Nothing was changed on the host. ${choices}`,
   )
 }
 
-/** @throws Unacceptable */
+/** @throws InvalidSpecError */
 export function decisionOf({ metadata }: VirtualCluster): Decision | undefined {
   const text = metadata.annotations?.[LOST_STATE]
   if (text === undefined) return undefined

@@ -1,8 +1,9 @@
 /**
- * Which state belongs to which virtual cluster, and which are to go: kept in a range of the manager's own store.
+ * Records which state belongs to which virtual cluster, and which states are being deleted, in the manager's own
+ * keyspace.
  *
- * A tombstone is the proof by which a state and what it has on the host are deleted: it is written before anything goes,
- * and taken away when nothing is left. What nobody knows is left alone.
+ * Only a tombstone authorizes deleting a state and its host objects. It is written before the first deletion and
+ * removed after the last. Unknown states are never deleted.
  */
 import type { Informer } from '../../client/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
@@ -15,7 +16,7 @@ import { parseJson } from '../../machinery/codec/json.ts'
 
 type EngineName = VirtualClusterSpec['engine']
 
-/** What a virtual cluster is made of for good. */
+/** The properties of a virtual cluster that are fixed at its creation. */
 export interface StateRecord {
   readonly id: StateId
   readonly engine: EngineName
@@ -25,27 +26,27 @@ export interface StateRecord {
 export interface Tombstone {
   readonly id: StateId
   readonly engine: EngineName
-  /** `namespace/name` of the virtual cluster that it was. */
+  /** The `namespace/name` of the deleted VirtualCluster. */
   readonly of: string
 }
 
-/** The id of their range in the manager's store. */
+/** The id of the registry's keyspace in the manager's store. */
 export const STATES = 'manager'
 const RECORDS = 'tenantry.internal/states/'
 const TOMBSTONES = 'tenantry.internal/tombstones//'
 const DELETED = 'tenantry.internal/deleted//'
-/** Deleted states that are remembered: who makes a virtual cluster of a file from before gets a new one. */
+/** Ids of deleted states are remembered, so that a VirtualCluster applied from an old manifest gets a new state. */
 const MAX_DELETED = 1000
 
 export interface StatesOptions {
   readonly store: Store
   /** Returns the ids of the states that an engine stores. */
   listStoredIds(engine: EngineName): Promise<readonly StateId[]>
-  /** Those of the host, filled. */
+  /** An informer whose cache has synced. */
   readonly virtualClusters: Informer<VirtualCluster>
-  /** States that have objects on the host, and the virtual clusters that these say they are of. */
+  /** The ids of states that have host objects, each with the `namespace/name` of the owners that those objects name. */
   readonly onHost: ReadonlyMap<string, ReadonlySet<string>>
-  /** Whether a state is here as a backup that it will be made of. */
+  /** Whether a backup is waiting to be restored into the state. */
   arrived(id: StateId): boolean
 }
 
@@ -53,12 +54,12 @@ export class States {
   readonly #range: Range
   readonly #virtualClusters: Informer<VirtualCluster>
   readonly #arrived: (id: StateId) => boolean
-  /** Engines by the states that they keep. */
+  /** The engine that stores each state. */
   readonly #kept: Map<StateId, EngineName>
-  /** By `namespace/name`: states of which the host had objects when this process started. */
+  /** By `namespace/name`: the states that had host objects when this process started. */
   readonly #onHost = new Map<string, StateId[]>()
   readonly #records = new Map<string, StateRecord>()
-  /** By id; also those that are only about to be recorded. */
+  /** The `namespace/name` that owns each state, including states that are not recorded yet. */
   readonly #owners = new Map<StateId, string>()
   readonly #tombstones = new Map<StateId, Tombstone>()
   /** Oldest first. */
@@ -87,7 +88,7 @@ export class States {
     this.#deleted = new Set(deleted.map(({ key }) => toStateId(key.slice(DELETED.length))))
     for (const [label, owners] of onHost) {
       const id = toStateId(label)
-      // Of a deleted one there may be a namespace that the host cannot end yet.
+      // A deleted state may leave a host namespace that is still terminating.
       if (this.#tombstones.has(id) || this.#deleted.has(id)) continue
       for (const of of owners) this.#onHost.set(of, [...(this.#onHost.get(of) ?? []), id])
     }
@@ -100,7 +101,7 @@ export class States {
     return new States(await options.store.open(STATES), kept, options)
   }
 
-  /** Finds the state of a virtual cluster, and keeps others from getting it. */
+  /** Finds the state of a virtual cluster and reserves it, so that no other cluster gets it. */
   identify(object: VirtualCluster): Identified {
     const of = keyOf(object)
     const identified = identify({
@@ -120,7 +121,7 @@ export class States {
     return identified
   }
 
-  /** What must be as it was for a state to be of use; undefined where nothing says how it was. */
+  /** Returns the immutable settings that the state was created with, as far as they are known. */
   madeWith(object: VirtualCluster, id: StateId): Partial<StateRecord> {
     const record = this.#records.get(keyOf(object))
     if (record?.id === id) return record
@@ -128,7 +129,7 @@ export class States {
     return engine === undefined ? {} : { engine }
   }
 
-  /** A state that is being served now belongs to a virtual cluster for good. */
+  /** Durably binds a state that is being served to its virtual cluster. */
   async record(object: VirtualCluster, id: StateId): Promise<void> {
     const { engine, placement } = object.spec
     const record: StateRecord = { id, engine, placement }
@@ -144,7 +145,7 @@ export class States {
     return [...this.#tombstones.values()]
   }
 
-  /** The state of a virtual cluster is to go, with all that it has on the host. */
+  /** Marks a state and its host objects for deletion. */
   async condemn(tombstone: Tombstone): Promise<void> {
     const { id, of } = tombstone
     if (this.#tombstones.has(id)) return
@@ -157,7 +158,7 @@ export class States {
     if (recorded) this.#records.delete(of)
   }
 
-  /** Nothing of a condemned state is left. */
+  /** Records that a state has been deleted completely. */
   async buried(id: StateId): Promise<void> {
     const tombstone = this.#tombstones.get(id)
     if (tombstone === undefined) return

@@ -11,7 +11,7 @@ export async function finalize(context: ReconcileContext, object: VirtualCluster
   const { id } = states.identify(object)
   await statusWriter.mark(object, toStateId(annotations?.[STATE] ?? id), true)
   await statusWriter.status(object, 'Terminating', {}, [
-    ['Ready', 'False', 'Terminating', 'its objects are being removed from the host cluster'],
+    ['Ready', 'False', 'Terminating', "the virtual cluster's objects are being removed from the host cluster"],
   ])
   const engine = states.madeWith(object, id).engine ?? object.spec.engine
   tracker.forgetUid(getUid(object))

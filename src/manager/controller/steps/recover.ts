@@ -13,7 +13,9 @@ export async function reportRestore(
 ): Promise<void> {
   // The message of a failure is more useful, so it stays until the failure is resolved.
   if (transfers.incoming(id) === undefined || object.status?.phase === 'Failed') return
-  await statusWriter.status(object, 'Pending', {}, [['Ready', 'False', 'Restoring', 'its state is made of a backup']])
+  await statusWriter.status(object, 'Pending', {}, [
+    ['Ready', 'False', 'Restoring', 'restoring the virtual cluster from a backup'],
+  ])
 }
 
 /**
@@ -35,7 +37,7 @@ export async function recoverState(
   if (state.state !== 'kept' && transfers.awaited(object) && decisionOf(object) === undefined)
     throw new Undecided(
       'Restoring',
-      `it waits for its state from a backup. If none comes, restore it again, or annotate it with ${LOST_STATE}=discard to begin without one.`,
+      `the virtual cluster is waiting for a backup to be uploaded. If the upload failed, run the restore again, or annotate the virtual cluster with ${LOST_STATE}=discard to start without the backup.`,
     )
   demandState(object, state)
   return backup

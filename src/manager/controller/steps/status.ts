@@ -54,15 +54,20 @@ export async function reportRunning(
     state: previous !== undefined && previous.volatile === observed.volatile ? previous : observed,
   }
   const scope = confinement(context.host)
-  const serving = `the API server answers at ${endpoint}`
+  const serving = `the API server is serving at ${endpoint}`
   // These writes may be concurrent, because an annotation of the VirtualCluster already names the state.
   await Promise.all([
     wasStarted ? recordState(context, current) : undefined,
     statusWriter.status(object, 'Running', fields, [
       ['Ready', 'True', 'Serving', serving],
       hasOwnNodes
-        ? ['Synced', 'True', 'OwnNodes', 'its pods run on nodes of its own, which join with "tenantry node-token"']
-        : ['Synced', 'True', 'Syncing', 'pods are carried to the host cluster'],
+        ? [
+            'Synced',
+            'True',
+            'OwnNodes',
+            'pods run on the virtual cluster\'s own nodes, which join with "tenantry node-token"',
+          ]
+        : ['Synced', 'True', 'Syncing', 'pods are synced to the host cluster'],
       ...storeConditions,
       ...context.exposures.observe(state.id, statusWriter.latest(object), exposure, plane),
       ...(secret.copiesEnd === undefined ? [] : [describeRenewal(secret.name, secret.copiesEnd)]),
@@ -100,6 +105,6 @@ async function recordState(
 }
 
 function describeRenewal(secret: string, end: string): Finding {
-  const message = `certificates were renewed: copies of the kubeconfig from before end at ${end}; take them from the Secret ${secret} again`
+  const message = `certificates were renewed: earlier copies of the kubeconfig expire at ${end}; get the new kubeconfig from the Secret ${secret}`
   return ['Renewed', 'True', 'CopiesEnd', message]
 }

@@ -25,23 +25,23 @@ export function validateSpec({ host, states }: ReconcileContext, { object, state
   const name = metadata.name!
   const scope = confinement(host)
   if (name.length > MAX_NAME)
-    throw new Unacceptable(`the name has ${name.length} characters, at most ${MAX_NAME} are possible`)
+    throw new Unacceptable(`metadata.name has ${name.length} characters; use a name of at most ${MAX_NAME} characters`)
   if (scope !== undefined && spec.placement !== 'single')
     throw new Unacceptable(
-      `placement ${spec.placement} makes namespaces on the host, and ${scope.where}; create the virtual cluster anew with placement single`,
+      `spec.placement ${spec.placement} creates namespaces on the host, but ${scope.where}; recreate the virtual cluster with placement single`,
     )
   if (spec.nodes === 'own' && spec.isolation !== undefined)
     throw new Unacceptable(
-      'spec.isolation is about pods on the host, and this virtual cluster has nodes of its own: remove it',
+      'spec.isolation applies only to pods on the host and cannot be used with spec.nodes: own; remove it',
     )
   if (running !== undefined && running.immutableFingerprint !== fingerprintImmutableFields(spec))
     throw new Unacceptable(
-      'engine, placement, nodeView and nodes cannot be changed; put the old values back, or delete and create the virtual cluster',
+      'spec.engine, spec.placement, spec.nodeView and spec.nodes cannot be changed; restore the previous values, or delete and recreate the virtual cluster',
     )
   const original = states.madeWith(object, state.id)
   for (const field of ['engine', 'placement'] as const) {
     if (original[field] !== undefined && original[field] !== spec[field])
-      throw new Unacceptable(`${field} was ${original[field]} and cannot be changed; put it back`)
+      throw new Unacceptable(`spec.${field} was ${original[field]} and cannot be changed; restore the previous value`)
   }
 }
 
@@ -68,7 +68,7 @@ async function readAuthenticationText(
     return undefined
   }
   if (spec.authentication !== undefined)
-    throw new Unacceptable('spec.authentication and spec.authenticationFrom exclude each other')
+    throw new Unacceptable('spec.authentication and spec.authenticationFrom are mutually exclusive; remove one of them')
   try {
     return await references.read(getUid(object), metadata.namespace!, spec.authenticationFrom)
   } catch (error) {
