@@ -160,7 +160,7 @@ export class Manager {
     this.#references = new References(this.#host, (uid) => this.#again(uid))
     this.#fronts = new Fronts(this.#host, options.advertised, { pod: options.pod, clock: options.clock })
     this.#names = new Names({
-      fronts: this.#fronts,
+      services: this.#fronts,
       portRange: options.dnsPortRange,
       log: options.log,
       now,
@@ -211,20 +211,20 @@ export class Manager {
       onHost,
       arrived: (id) => this.#transfers.incoming(id) !== undefined,
     })
-    const claims = new Claims(this.#options.host, this.#tenure)
-    const notes = new Notes({
+    const ownership = new Claims(this.#options.host, this.#tenure)
+    const statusWriter = new Notes({
       host: this.#host,
-      claims,
+      ownership,
       virtualClusters: informer,
       now: () => this.#options.clock.now(),
     })
-    const reconciler = this.#createReconciler(states, claims, notes)
+    const reconciler = this.#createReconciler(states, ownership, statusWriter)
     this.#reconciler = reconciler
     this.#finishDeletions(informer, states, reconciler)
     this.#tellStrangers(informer, states, onHost)
-    const look = ({ namespace, name }: Item) => this.#queue.add(`${namespace}/${name}`, 'virtualcluster', { namespace, name }) // prettier-ignore
+    const enqueue = ({ namespace, name }: Item) => this.#queue.add(`${namespace}/${name}`, 'virtualcluster', { namespace, name }) // prettier-ignore
     const changes = informer.onEvent((event) => {
-      notes.heard(event.object)
+      statusWriter.heard(event.object)
       const { namespace, name } = event.object.metadata
       const own = {
         [STATE]: reconciler.tracker.getStateId(getUid(event.object)),
@@ -233,43 +233,43 @@ export class Manager {
         [TRANSFER]: undefined,
       }
       if (event.type === 'update' && !asksForWork(event.old, event.object, own)) return
-      look({ namespace: namespace!, name: name! })
+      enqueue({ namespace: namespace!, name: name! })
     })
     this.#unsubscribe.push(
       changes,
       this.#fronts.onChange((owner) => {
-        if (informer.get(owner.namespace, owner.name) !== undefined) look(owner)
+        if (informer.get(owner.namespace, owner.name) !== undefined) enqueue(owner)
       }),
       followKubeconfigs(this.#host, (owner, text) => {
         const object = informer.get(owner.namespace, owner.name)
-        if (object !== undefined && !reconciler.isKubeconfigCurrent(object, text)) look(owner)
+        if (object !== undefined && !reconciler.isKubeconfigCurrent(object, text)) enqueue(owner)
       }),
     )
     this.#unsubscribe.push(every(this.#options.clock, DAY, () => void this.#forgetLogs(informer)))
     void this.#forgetLogs(informer)
     for (let i = 0; i < (this.#options.workers ?? 64); i++) this.#workers.push(this.#work(reconciler))
-    this.#unsubscribe.push(this.#tellStanding(informer, reconciler, notes))
+    this.#unsubscribe.push(this.#tellStanding(informer, reconciler, statusWriter))
     this.#provider.start()
   }
 
   /** One timer for all virtual clusters. */
-  #tellStanding(informer: Informer<VirtualCluster>, reconciler: Reconciler, notes: Notes): () => void {
+  #tellStanding(informer: Informer<VirtualCluster>, reconciler: Reconciler, statusWriter: Notes): () => void {
     const { clock, log } = this.#options
-    let telling = false
+    let updating = false
     return every(clock, STANDING, () => {
-      if (telling) return
-      telling = true
+      if (updating) return
+      updating = true
       tellStanding({
-        notes,
+        statusWriter,
         inUse: () => this.#inUse(informer, reconciler),
         outdatedPods: (id) => this.syncer.outdatedPods(id),
-        wait: (id, told) => this.#waits.of(id, told),
+        wait: (id, reported) => this.#waits.of(id, reported),
         onTold: (id) => this.#waits.forget(id),
       })
         .catch((error: unknown) =>
           log.debug('cannot update the usage in the status of virtual clusters', { error: String(error) }),
         )
-        .finally(() => (telling = false))
+        .finally(() => (updating = false))
     })
   }
 
@@ -293,7 +293,7 @@ export class Manager {
     )
   }
 
-  #createReconciler(states: States, claims: Claims, notes: Notes): Reconciler {
+  #createReconciler(states: States, ownership: Claims, statusWriter: Notes): Reconciler {
     const { engines, log, clock, volatile } = this.#options
     const now = () => clock.now()
     const host = this.#host
@@ -312,8 +312,8 @@ export class Manager {
       host,
       engines,
       states,
-      ownership: claims,
-      statusWriter: notes,
+      ownership,
+      statusWriter,
       transfers: this.#transfers,
       volatile,
       syncer: this.syncer,
@@ -418,12 +418,12 @@ export class Manager {
       const { id, of } = tombstone
       log.info(`resuming the deletion of virtual cluster ${of}`, { id })
       const [namespace, name] = of.split('/') as [string, string]
-      const bury = async () => {
+      const finish = async () => {
         await reconciler.finishDeletion(tombstone)
         // A new VirtualCluster with the same name reuses the Services.
         if (informer.get(namespace, name) === undefined) await this.#fronts.remove({ namespace, name })
       }
-      const step = bury().catch((error: unknown) => {
+      const step = finish().catch((error: unknown) => {
         if (!this.#ending.signal.aborted) log.warn(`cannot finish the deletion of virtual cluster ${of}`, { id, error: String(error) }) // prettier-ignore
       })
       this.#deletions.add(step)

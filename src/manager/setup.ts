@@ -129,14 +129,14 @@ export function createManager({
   const metrics = syncerMetrics(runtime.registry)
   const streams = new Streams(connection, runtime.clock)
   embedded?.onRenewal(() => streams.use(parseKubeconfig(embedded.kubeconfig)))
-  const sources = (uid: StateId) => hostLogs({ streams, syncer: () => manager.syncer, now: runtime.now }, uid)
-  const services = (uid: StateId) =>
-    hostServices({ host, syncer: () => manager.syncer, by, vacant, random: runtime.random }, uid)
+  const sources = (stateId: StateId) => hostLogs({ streams, syncer: () => manager.syncer, now: runtime.now }, stateId)
+  const services = (stateId: StateId) =>
+    hostServices({ host, syncer: () => manager.syncer, by, vacant, random: runtime.random }, stateId)
   const serviceRange = () => manager.syncer.serviceRange
-  const serviceHost = (uid: StateId) => manager.syncer.services(uid)
+  const serviceHost = (stateId: StateId) => manager.syncer.services(stateId)
   const usage = new HostUsage({ host, syncer: () => manager.syncer, now: runtime.now })
-  const connections = (uid: StateId) =>
-    hostConnections({ streams, syncer: () => manager.syncer }, uid, services(uid), usage.of(uid))
+  const connections = (stateId: StateId) =>
+    hostConnections({ streams, syncer: () => manager.syncer }, stateId, services(stateId), usage.of(stateId))
   const budget = createBudget(runtime, { storeLimitBytes, memoryLimitBytes }, (cluster) => manager.enqueue(cluster))
   budgetMetrics(runtime.registry, () => budget)
   const manager: Manager = new Manager({
@@ -163,7 +163,7 @@ export function createManager({
         connections,
         ...(reach === undefined ? {} : { reach }),
         vacant,
-        onRenewal: (uid) => manager.renewed(uid),
+        onRenewal: (stateId) => manager.renewed(stateId),
       }),
       dedicated: new DedicatedEngine({
         budget,
@@ -178,10 +178,10 @@ export function createManager({
         clock: runtime.clock,
         ...(reach === undefined ? {} : { reach }),
         vacant,
-        onRenewal: (uid) => manager.renewed(uid),
-        onExit: (uid, reason) => {
-          log.warn('a dedicated control plane exited', { uid, reason })
-          manager.revisit(uid)
+        onRenewal: (stateId) => manager.renewed(stateId),
+        onExit: (stateId, reason) => {
+          log.warn('a dedicated control plane exited', { uid: stateId, reason })
+          manager.revisit(stateId)
         },
       }),
     },

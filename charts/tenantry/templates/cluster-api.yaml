@@ -50,12 +50,12 @@ spec:
               properties:
                 version:
                   type: string
-                  description: The least version of Kubernetes that it should have, such as v1.37.1. Which one it has comes with the version of Tenantry.
+                  description: The minimum Kubernetes version, such as v1.37.1. The version that is served depends on the Tenantry version.
                   pattern: ^v?(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)\.(0|[1-9][0-9]*)([-+][-+.0-9A-Za-z]*)?$
                   maxLength: 256
                 controlPlaneEndpoint:
                   type: object
-                  description: Where its API server answers. Tenantry writes it.
+                  description: The endpoint of the API server. Set by Tenantry.
                   properties:
                     host:
                       type: string
@@ -69,48 +69,48 @@ spec:
                   type: object
                   required:
                     - kubeconfigSecret
-                  description: 'The cluster that the virtual cluster is on, where a manager of Tenantry works. Left out: this one. A control plane that is moved to another management cluster needs it.'
+                  description: The host cluster that runs the virtual cluster. It must have a Tenantry manager. Defaults to the management cluster. Required if the control plane is moved to another management cluster.
                   properties:
                     kubeconfigSecret:
                       type: string
-                      description: A Secret in this namespace, of type cluster.x-k8s.io/secret, whose key "value" has a kubeconfig.
+                      description: A Secret of type cluster.x-k8s.io/secret in this namespace, with a kubeconfig under the key "value".
                       minLength: 1
                       maxLength: 253
                 virtualCluster:
                   type: object
-                  description: The spec of its VirtualCluster.
+                  description: The spec of the VirtualCluster that is created.
                   properties:
                     engine:
                       type: string
                       enum:
                         - packed
                         - dedicated
-                      description: packed runs in the manager, dedicated in a process of its own. Cannot be changed.
+                      description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own process. Cannot be changed.'
                     placement:
                       type: string
                       enum:
                         - namespaces
                         - single
-                      description: namespaces gives each namespace of the tenant one on this cluster, single puts all objects beside this one. Cannot be changed.
+                      description: 'Where synced objects are created. namespaces: in one host namespace per tenant namespace. single: all in the namespace of the VirtualCluster. Cannot be changed.'
                     nodeView:
                       type: string
                       enum:
                         - needed
                         - all
-                      description: 'Which nodes the tenant sees: those that run its pods, or all. Cannot be changed.'
+                      description: 'Which host nodes the tenant sees. needed: those that run its pods. all: every node. Cannot be changed.'
                     nodes:
                       type: string
                       enum:
                         - shared
                         - own
                         - mixed
-                      description: 'Where its pods run: shared is on nodes of this cluster, own on nodes that join its API server with "tenantry node-token", mixed on both. Cannot be changed.'
+                      description: 'Where pods run. shared: on the host''s nodes. own: on nodes that join the virtual cluster with "tenantry node-token". mixed: on both. Cannot be changed.'
                     weight:
                       type: integer
                       format: int32
                       minimum: 1
                       maximum: 100
-                      description: Share of the syncer beside other tenants.
+                      description: The virtual cluster's share of the syncer, relative to other tenants.
                     storeLimit:
                       type: string
                       maxLength: 24
@@ -118,16 +118,16 @@ spec:
                       description: How much data the virtual cluster may store, such as 512Mi. Past it, writes that add data are rejected. The default is the manager's --store-limit, 256Mi unless set.
                     paused:
                       type: boolean
-                      description: Whether its API server is stopped and its pods are taken off this cluster. Everything else stays.
+                      description: Stops the pods and then the API server. All objects and volumes are kept.
                     authentication:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
-                      description: Issuers of identity tokens and limits of anonymous requests, as in AuthenticationConfiguration of apiserver.config.k8s.io/v1.
+                      description: JWT issuers and anonymous access, in the format of an AuthenticationConfiguration (apiserver.config.k8s.io/v1).
                     authenticationFrom:
                       type: object
                       minProperties: 1
                       maxProperties: 1
-                      description: Where an AuthenticationConfiguration of apiserver.config.k8s.io/v1 stands as text, instead of authentication. It is read again when it changes.
+                      description: A reference to an AuthenticationConfiguration document (apiserver.config.k8s.io/v1), which is reloaded when it changes. Mutually exclusive with authentication.
                       properties:
                         configMapKeyRef:
                           type: object
@@ -165,7 +165,7 @@ spec:
                               pattern: ^[-._a-zA-Z0-9]+$
                     isolation:
                       type: object
-                      description: What its pods are kept behind. Its tenant may choose stronger for a pod, never weaker.
+                      description: How the virtual cluster's pods are isolated on the host. A tenant may choose stricter settings for a pod, but never weaker ones.
                       properties:
                         profile:
                           type: string
@@ -174,75 +174,75 @@ spec:
                             - sandboxed
                             - dedicated
                             - trusted
-                          description: 'shared: nodes with others. sandboxed: a runtime class with a kernel of its own. dedicated: nodes of its own. trusted: pods may have what is the node''s. The fields below change parts of it.'
+                          description: 'The isolation profile. shared: pods share nodes with other tenants. sandboxed: pods use a RuntimeClass with its own kernel. dedicated: pods run on nodes reserved for this virtual cluster. trusted: pods may be privileged. The other fields override parts of the profile.'
                         podSecurity:
                           type: string
                           enum:
                             - privileged
                             - baseline
                             - restricted
-                          description: The Pod Security Standard that every pod keeps to.
+                          description: The Pod Security Standard that every pod must meet.
                         runtimeClass:
                           type: string
-                          description: The runtime class of pods that name none.
+                          description: The RuntimeClass of pods that do not specify one.
                         runtimeClasses:
                           type: array
                           items:
                             type: string
-                          description: Runtime classes that pods may name.
+                          description: The RuntimeClasses that pods may specify.
                         nodeSelector:
                           type: object
                           additionalProperties:
                             type: string
-                          description: Labels of the nodes that its pods run on.
+                          description: Labels of the host nodes that pods must run on.
                         tolerations:
                           type: array
                           items:
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
-                          description: Tolerations that every pod gets, as in a pod.
+                          description: Tolerations that are added to every pod.
                         networkPolicy:
                           type: object
-                          description: 'A wall around the network of its pods: others get no further than the rest of the world, and pods of other tenants not in. By default there is one with the profiles sandboxed and dedicated.'
+                          description: 'Network isolation with a NetworkPolicy on the host: the virtual cluster''s pods cannot reach other pods of the host cluster, and other tenants'' pods cannot reach them. Enabled by default for the profiles sandboxed and dedicated.'
                           properties:
                             enabled:
                               type: boolean
-                              description: Whether there is one; true, where anything of it is said.
+                              description: Whether network isolation is enabled. Defaults to true if networkPolicy is set.
                             publicEgress:
                               type: object
-                              description: Where its pods may go outside of the host cluster, whose own addresses are always left out.
+                              description: Egress to addresses outside the host cluster. The host cluster's own addresses are always excluded.
                               properties:
                                 enabled:
                                   type: boolean
-                                  description: Whether they may at all; true by default.
+                                  description: Whether public egress is allowed. Defaults to true.
                                 cidr:
                                   type: string
-                                  description: A range of addresses; all by default.
+                                  description: The CIDR that pods may connect to. Defaults to all addresses.
                                 except:
                                   type: array
                                   items:
                                     type: string
-                                  description: Ranges of it where they may not go; private and link-local addresses by default.
+                                  description: CIDRs within cidr that pods may not connect to. Defaults to private and link-local addresses.
                             ingress:
                               type: array
                               maxItems: 100
                               items:
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
-                              description: 'Who may reach its pods besides: rules of a NetworkPolicy on the host.'
+                              description: Additional ingress rules for the NetworkPolicy on the host.
                             egress:
                               type: array
                               maxItems: 100
                               items:
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
-                              description: 'What its pods may reach besides: rules of a NetworkPolicy on the host.'
+                              description: Additional egress rules for the NetworkPolicy on the host.
                         services:
                           type: string
                           enum:
                             - host
                             - node
-                          description: 'Who leads its pods to Services. host: the rules of the nodes, as a kube-proxy has them; the default. node: the DaemonSet tenantry-node, inside of each pod, for pods whose traffic does not pass these rules.'
+                          description: 'How Service traffic from pods is routed. host (default): by kube-proxy or its replacement on the nodes. node: by the node agent (DaemonSet tenantry-node) inside each pod, for pods whose traffic bypasses kube-proxy.'
                         quota:
                           type: object
                           additionalProperties:
@@ -253,11 +253,11 @@ spec:
                               enum:
                                 - true
                                 - false
-                          description: 'What all its namespaces may use together, by the names of a ResourceQuota: pods, requests.cpu …'
+                          description: The total quota of all namespaces, with the resource names of a ResourceQuota, such as pods or requests.cpu.
                         limits:
                           type: array
                           maxItems: 16
-                          description: Defaults and bounds in each of its namespaces, as limits of a LimitRange.
+                          description: Defaults and constraints for every namespace, in the format of spec.limits of a LimitRange.
                           items:
                             type: object
                             required:
@@ -276,7 +276,7 @@ spec:
                                     enum:
                                       - true
                                       - false
-                                description: Limits of containers that have none.
+                                description: Default limits for containers that specify none.
                               defaultRequest:
                                 type: object
                                 additionalProperties:
@@ -287,7 +287,7 @@ spec:
                                     enum:
                                       - true
                                       - false
-                                description: Requests of containers that have none.
+                                description: Default requests for containers that specify none.
                               min:
                                 type: object
                                 additionalProperties:
@@ -298,7 +298,7 @@ spec:
                                     enum:
                                       - true
                                       - false
-                                description: The least.
+                                description: The minimum amount of each resource.
                               max:
                                 type: object
                                 additionalProperties:
@@ -309,7 +309,7 @@ spec:
                                     enum:
                                       - true
                                       - false
-                                description: The most.
+                                description: The maximum amount of each resource.
                               maxLimitRequestRatio:
                                 type: object
                                 additionalProperties:
@@ -320,33 +320,33 @@ spec:
                                     enum:
                                       - true
                                       - false
-                                description: How many times its request a limit may be.
+                                description: The maximum ratio of limit to request for each resource.
                     expose:
                       type: object
-                      description: How it is reached from outside of this cluster. TLS ends at the virtual cluster, whose certificate follows.
+                      description: How the API server is exposed outside the host cluster. TLS terminates at the virtual cluster, whose certificate is updated to cover the endpoint.
                       properties:
                         loadBalancer:
                           type: object
-                          description: Its Service becomes one of type LoadBalancer.
+                          description: Exposes the API server with a Service of type LoadBalancer.
                           properties:
                             class:
                               type: string
-                              description: As loadBalancerClass of a Service.
+                              description: The loadBalancerClass of the Service.
                             annotations:
                               type: object
                               additionalProperties:
                                 type: string
-                              description: For the controller that serves it.
+                              description: Annotations for the created object, read by the controller that implements it.
                             sourceRanges:
                               type: array
                               items:
                                 type: string
-                              description: Who may come, as in a Service.
+                              description: The client CIDRs that may connect (loadBalancerSourceRanges).
                             host:
                               type: string
                               minLength: 1
                               maxLength: 253
-                              description: A name that leads to it, instead of the address that it gets.
+                              description: A DNS name of the load balancer, used instead of its assigned address.
                             port:
                               type: integer
                               format: int32
@@ -355,71 +355,71 @@ spec:
                               description: The port of the load balancer, if not 443. Another port uses a second Service, NAME-lb.
                         nodePort:
                           type: object
-                          description: Its Service becomes one of type NodePort.
+                          description: Exposes the API server with a Service of type NodePort.
                           properties:
                             port:
                               type: integer
                               format: int32
                               minimum: 1
                               maximum: 65535
-                              description: One of the node ports, instead of a free one.
+                              description: The node port. By default the host assigns one.
                             host:
                               type: string
                               minLength: 1
                               maxLength: 253
-                              description: A name or address of the nodes, instead of the address of one of them.
+                              description: A DNS name or address of the nodes. Defaults to the address of a ready node.
                         ingress:
                           type: object
                           required:
                             - host
-                          description: An Ingress whose controller passes TLS on.
+                          description: Exposes the API server with an Ingress. The ingress controller must support TLS passthrough.
                           properties:
                             host:
                               type: string
                               minLength: 1
                               maxLength: 253
-                              description: The name that clients use.
+                              description: The host name that clients connect to.
                             class:
                               type: string
-                              description: As ingressClassName of an Ingress.
+                              description: The ingressClassName of the Ingress.
                             annotations:
                               type: object
                               additionalProperties:
                                 type: string
-                              description: For the controller that serves it.
+                              description: Annotations for the created object, read by the controller that implements it.
                             port:
                               type: integer
                               format: int32
                               minimum: 1
                               maximum: 65535
-                              description: Where the controller listens, if not at 443.
+                              description: The port of the ingress controller. Defaults to 443.
                         gateway:
                           type: object
                           required:
                             - host
                             - name
-                          description: A TLSRoute at a Gateway with a listener in mode Passthrough.
+                          description: Exposes the API server with a TLSRoute. The Gateway needs a listener with the TLS mode Passthrough.
                           properties:
                             host:
                               type: string
                               minLength: 1
                               maxLength: 253
-                              description: The name that clients use.
+                              description: The host name that clients connect to.
                             name:
                               type: string
-                              description: The Gateway.
+                              description: The name of the Gateway.
                             namespace:
                               type: string
-                              description: Its namespace, if it is another one.
+                              description: The namespace of the Gateway. Defaults to that of the VirtualCluster.
                             section:
                               type: string
-                              description: One of its listeners.
+                              description: The name of the Gateway's listener (sectionName).
                             port:
                               type: integer
                               format: int32
                               minimum: 1
                               maximum: 65535
-                              description: Where the listener listens, if not at 443.
+                              description: The port of the listener. Defaults to 443.
                         names:
                           type: array
                           maxItems: 64
@@ -427,31 +427,31 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 253
-                            description: A name or an address.
-                          description: What its certificate is good for, beside what is known.
+                            description: A DNS name or an IP address.
+                          description: Additional subject alternative names for the API server's certificate.
                     audit:
                       type: object
                       required:
                         - policy
-                      description: What is logged of which requests.
+                      description: Audit logging of the virtual cluster's API server.
                       properties:
                         policy:
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
-                          description: As Policy of audit.k8s.io/v1.
+                          description: An audit Policy (audit.k8s.io/v1).
             status:
               type: object
               properties:
                 initialization:
                   type: object
-                  description: What the Cluster API waits for.
+                  description: The initial provisioning status, which the Cluster API waits for.
                   properties:
                     controlPlaneInitialized:
                       type: boolean
-                      description: Whether the API server has answered.
+                      description: Whether the API server has become available.
                 versions:
                   type: array
-                  description: The version of Kubernetes that it has.
+                  description: The Kubernetes version that is served.
                   items:
                     type: object
                     required:
@@ -465,7 +465,7 @@ spec:
                         format: int32
                 externalManagedControlPlane:
                   type: boolean
-                  description: 'True: it has no machines.'
+                  description: Always true, because the control plane has no Machines.
                 observedGeneration:
                   type: integer
                   format: int64
@@ -544,7 +544,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: What a ClusterClass makes a TenantryControlPlane of.
+          description: A template from which a ClusterClass creates a TenantryControlPlane.
           properties:
             apiVersion:
               type: string
@@ -580,48 +580,48 @@ spec:
                           type: object
                           required:
                             - kubeconfigSecret
-                          description: 'The cluster that the virtual cluster is on, where a manager of Tenantry works. Left out: this one. A control plane that is moved to another management cluster needs it.'
+                          description: The host cluster that runs the virtual cluster. It must have a Tenantry manager. Defaults to the management cluster. Required if the control plane is moved to another management cluster.
                           properties:
                             kubeconfigSecret:
                               type: string
-                              description: A Secret in this namespace, of type cluster.x-k8s.io/secret, whose key "value" has a kubeconfig.
+                              description: A Secret of type cluster.x-k8s.io/secret in this namespace, with a kubeconfig under the key "value".
                               minLength: 1
                               maxLength: 253
                         virtualCluster:
                           type: object
-                          description: The spec of its VirtualCluster.
+                          description: The spec of the VirtualCluster that is created.
                           properties:
                             engine:
                               type: string
                               enum:
                                 - packed
                                 - dedicated
-                              description: packed runs in the manager, dedicated in a process of its own. Cannot be changed.
+                              description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own process. Cannot be changed.'
                             placement:
                               type: string
                               enum:
                                 - namespaces
                                 - single
-                              description: namespaces gives each namespace of the tenant one on this cluster, single puts all objects beside this one. Cannot be changed.
+                              description: 'Where synced objects are created. namespaces: in one host namespace per tenant namespace. single: all in the namespace of the VirtualCluster. Cannot be changed.'
                             nodeView:
                               type: string
                               enum:
                                 - needed
                                 - all
-                              description: 'Which nodes the tenant sees: those that run its pods, or all. Cannot be changed.'
+                              description: 'Which host nodes the tenant sees. needed: those that run its pods. all: every node. Cannot be changed.'
                             nodes:
                               type: string
                               enum:
                                 - shared
                                 - own
                                 - mixed
-                              description: 'Where its pods run: shared is on nodes of this cluster, own on nodes that join its API server with "tenantry node-token", mixed on both. Cannot be changed.'
+                              description: 'Where pods run. shared: on the host''s nodes. own: on nodes that join the virtual cluster with "tenantry node-token". mixed: on both. Cannot be changed.'
                             weight:
                               type: integer
                               format: int32
                               minimum: 1
                               maximum: 100
-                              description: Share of the syncer beside other tenants.
+                              description: The virtual cluster's share of the syncer, relative to other tenants.
                             storeLimit:
                               type: string
                               maxLength: 24
@@ -629,16 +629,16 @@ spec:
                               description: How much data the virtual cluster may store, such as 512Mi. Past it, writes that add data are rejected. The default is the manager's --store-limit, 256Mi unless set.
                             paused:
                               type: boolean
-                              description: Whether its API server is stopped and its pods are taken off this cluster. Everything else stays.
+                              description: Stops the pods and then the API server. All objects and volumes are kept.
                             authentication:
                               type: object
                               x-kubernetes-preserve-unknown-fields: true
-                              description: Issuers of identity tokens and limits of anonymous requests, as in AuthenticationConfiguration of apiserver.config.k8s.io/v1.
+                              description: JWT issuers and anonymous access, in the format of an AuthenticationConfiguration (apiserver.config.k8s.io/v1).
                             authenticationFrom:
                               type: object
                               minProperties: 1
                               maxProperties: 1
-                              description: Where an AuthenticationConfiguration of apiserver.config.k8s.io/v1 stands as text, instead of authentication. It is read again when it changes.
+                              description: A reference to an AuthenticationConfiguration document (apiserver.config.k8s.io/v1), which is reloaded when it changes. Mutually exclusive with authentication.
                               properties:
                                 configMapKeyRef:
                                   type: object
@@ -676,7 +676,7 @@ spec:
                                       pattern: ^[-._a-zA-Z0-9]+$
                             isolation:
                               type: object
-                              description: What its pods are kept behind. Its tenant may choose stronger for a pod, never weaker.
+                              description: How the virtual cluster's pods are isolated on the host. A tenant may choose stricter settings for a pod, but never weaker ones.
                               properties:
                                 profile:
                                   type: string
@@ -685,75 +685,75 @@ spec:
                                     - sandboxed
                                     - dedicated
                                     - trusted
-                                  description: 'shared: nodes with others. sandboxed: a runtime class with a kernel of its own. dedicated: nodes of its own. trusted: pods may have what is the node''s. The fields below change parts of it.'
+                                  description: 'The isolation profile. shared: pods share nodes with other tenants. sandboxed: pods use a RuntimeClass with its own kernel. dedicated: pods run on nodes reserved for this virtual cluster. trusted: pods may be privileged. The other fields override parts of the profile.'
                                 podSecurity:
                                   type: string
                                   enum:
                                     - privileged
                                     - baseline
                                     - restricted
-                                  description: The Pod Security Standard that every pod keeps to.
+                                  description: The Pod Security Standard that every pod must meet.
                                 runtimeClass:
                                   type: string
-                                  description: The runtime class of pods that name none.
+                                  description: The RuntimeClass of pods that do not specify one.
                                 runtimeClasses:
                                   type: array
                                   items:
                                     type: string
-                                  description: Runtime classes that pods may name.
+                                  description: The RuntimeClasses that pods may specify.
                                 nodeSelector:
                                   type: object
                                   additionalProperties:
                                     type: string
-                                  description: Labels of the nodes that its pods run on.
+                                  description: Labels of the host nodes that pods must run on.
                                 tolerations:
                                   type: array
                                   items:
                                     type: object
                                     x-kubernetes-preserve-unknown-fields: true
-                                  description: Tolerations that every pod gets, as in a pod.
+                                  description: Tolerations that are added to every pod.
                                 networkPolicy:
                                   type: object
-                                  description: 'A wall around the network of its pods: others get no further than the rest of the world, and pods of other tenants not in. By default there is one with the profiles sandboxed and dedicated.'
+                                  description: 'Network isolation with a NetworkPolicy on the host: the virtual cluster''s pods cannot reach other pods of the host cluster, and other tenants'' pods cannot reach them. Enabled by default for the profiles sandboxed and dedicated.'
                                   properties:
                                     enabled:
                                       type: boolean
-                                      description: Whether there is one; true, where anything of it is said.
+                                      description: Whether network isolation is enabled. Defaults to true if networkPolicy is set.
                                     publicEgress:
                                       type: object
-                                      description: Where its pods may go outside of the host cluster, whose own addresses are always left out.
+                                      description: Egress to addresses outside the host cluster. The host cluster's own addresses are always excluded.
                                       properties:
                                         enabled:
                                           type: boolean
-                                          description: Whether they may at all; true by default.
+                                          description: Whether public egress is allowed. Defaults to true.
                                         cidr:
                                           type: string
-                                          description: A range of addresses; all by default.
+                                          description: The CIDR that pods may connect to. Defaults to all addresses.
                                         except:
                                           type: array
                                           items:
                                             type: string
-                                          description: Ranges of it where they may not go; private and link-local addresses by default.
+                                          description: CIDRs within cidr that pods may not connect to. Defaults to private and link-local addresses.
                                     ingress:
                                       type: array
                                       maxItems: 100
                                       items:
                                         type: object
                                         x-kubernetes-preserve-unknown-fields: true
-                                      description: 'Who may reach its pods besides: rules of a NetworkPolicy on the host.'
+                                      description: Additional ingress rules for the NetworkPolicy on the host.
                                     egress:
                                       type: array
                                       maxItems: 100
                                       items:
                                         type: object
                                         x-kubernetes-preserve-unknown-fields: true
-                                      description: 'What its pods may reach besides: rules of a NetworkPolicy on the host.'
+                                      description: Additional egress rules for the NetworkPolicy on the host.
                                 services:
                                   type: string
                                   enum:
                                     - host
                                     - node
-                                  description: 'Who leads its pods to Services. host: the rules of the nodes, as a kube-proxy has them; the default. node: the DaemonSet tenantry-node, inside of each pod, for pods whose traffic does not pass these rules.'
+                                  description: 'How Service traffic from pods is routed. host (default): by kube-proxy or its replacement on the nodes. node: by the node agent (DaemonSet tenantry-node) inside each pod, for pods whose traffic bypasses kube-proxy.'
                                 quota:
                                   type: object
                                   additionalProperties:
@@ -764,11 +764,11 @@ spec:
                                       enum:
                                         - true
                                         - false
-                                  description: 'What all its namespaces may use together, by the names of a ResourceQuota: pods, requests.cpu …'
+                                  description: The total quota of all namespaces, with the resource names of a ResourceQuota, such as pods or requests.cpu.
                                 limits:
                                   type: array
                                   maxItems: 16
-                                  description: Defaults and bounds in each of its namespaces, as limits of a LimitRange.
+                                  description: Defaults and constraints for every namespace, in the format of spec.limits of a LimitRange.
                                   items:
                                     type: object
                                     required:
@@ -787,7 +787,7 @@ spec:
                                             enum:
                                               - true
                                               - false
-                                        description: Limits of containers that have none.
+                                        description: Default limits for containers that specify none.
                                       defaultRequest:
                                         type: object
                                         additionalProperties:
@@ -798,7 +798,7 @@ spec:
                                             enum:
                                               - true
                                               - false
-                                        description: Requests of containers that have none.
+                                        description: Default requests for containers that specify none.
                                       min:
                                         type: object
                                         additionalProperties:
@@ -809,7 +809,7 @@ spec:
                                             enum:
                                               - true
                                               - false
-                                        description: The least.
+                                        description: The minimum amount of each resource.
                                       max:
                                         type: object
                                         additionalProperties:
@@ -820,7 +820,7 @@ spec:
                                             enum:
                                               - true
                                               - false
-                                        description: The most.
+                                        description: The maximum amount of each resource.
                                       maxLimitRequestRatio:
                                         type: object
                                         additionalProperties:
@@ -831,33 +831,33 @@ spec:
                                             enum:
                                               - true
                                               - false
-                                        description: How many times its request a limit may be.
+                                        description: The maximum ratio of limit to request for each resource.
                             expose:
                               type: object
-                              description: How it is reached from outside of this cluster. TLS ends at the virtual cluster, whose certificate follows.
+                              description: How the API server is exposed outside the host cluster. TLS terminates at the virtual cluster, whose certificate is updated to cover the endpoint.
                               properties:
                                 loadBalancer:
                                   type: object
-                                  description: Its Service becomes one of type LoadBalancer.
+                                  description: Exposes the API server with a Service of type LoadBalancer.
                                   properties:
                                     class:
                                       type: string
-                                      description: As loadBalancerClass of a Service.
+                                      description: The loadBalancerClass of the Service.
                                     annotations:
                                       type: object
                                       additionalProperties:
                                         type: string
-                                      description: For the controller that serves it.
+                                      description: Annotations for the created object, read by the controller that implements it.
                                     sourceRanges:
                                       type: array
                                       items:
                                         type: string
-                                      description: Who may come, as in a Service.
+                                      description: The client CIDRs that may connect (loadBalancerSourceRanges).
                                     host:
                                       type: string
                                       minLength: 1
                                       maxLength: 253
-                                      description: A name that leads to it, instead of the address that it gets.
+                                      description: A DNS name of the load balancer, used instead of its assigned address.
                                     port:
                                       type: integer
                                       format: int32
@@ -866,71 +866,71 @@ spec:
                                       description: The port of the load balancer, if not 443. Another port uses a second Service, NAME-lb.
                                 nodePort:
                                   type: object
-                                  description: Its Service becomes one of type NodePort.
+                                  description: Exposes the API server with a Service of type NodePort.
                                   properties:
                                     port:
                                       type: integer
                                       format: int32
                                       minimum: 1
                                       maximum: 65535
-                                      description: One of the node ports, instead of a free one.
+                                      description: The node port. By default the host assigns one.
                                     host:
                                       type: string
                                       minLength: 1
                                       maxLength: 253
-                                      description: A name or address of the nodes, instead of the address of one of them.
+                                      description: A DNS name or address of the nodes. Defaults to the address of a ready node.
                                 ingress:
                                   type: object
                                   required:
                                     - host
-                                  description: An Ingress whose controller passes TLS on.
+                                  description: Exposes the API server with an Ingress. The ingress controller must support TLS passthrough.
                                   properties:
                                     host:
                                       type: string
                                       minLength: 1
                                       maxLength: 253
-                                      description: The name that clients use.
+                                      description: The host name that clients connect to.
                                     class:
                                       type: string
-                                      description: As ingressClassName of an Ingress.
+                                      description: The ingressClassName of the Ingress.
                                     annotations:
                                       type: object
                                       additionalProperties:
                                         type: string
-                                      description: For the controller that serves it.
+                                      description: Annotations for the created object, read by the controller that implements it.
                                     port:
                                       type: integer
                                       format: int32
                                       minimum: 1
                                       maximum: 65535
-                                      description: Where the controller listens, if not at 443.
+                                      description: The port of the ingress controller. Defaults to 443.
                                 gateway:
                                   type: object
                                   required:
                                     - host
                                     - name
-                                  description: A TLSRoute at a Gateway with a listener in mode Passthrough.
+                                  description: Exposes the API server with a TLSRoute. The Gateway needs a listener with the TLS mode Passthrough.
                                   properties:
                                     host:
                                       type: string
                                       minLength: 1
                                       maxLength: 253
-                                      description: The name that clients use.
+                                      description: The host name that clients connect to.
                                     name:
                                       type: string
-                                      description: The Gateway.
+                                      description: The name of the Gateway.
                                     namespace:
                                       type: string
-                                      description: Its namespace, if it is another one.
+                                      description: The namespace of the Gateway. Defaults to that of the VirtualCluster.
                                     section:
                                       type: string
-                                      description: One of its listeners.
+                                      description: The name of the Gateway's listener (sectionName).
                                     port:
                                       type: integer
                                       format: int32
                                       minimum: 1
                                       maximum: 65535
-                                      description: Where the listener listens, if not at 443.
+                                      description: The port of the listener. Defaults to 443.
                                 names:
                                   type: array
                                   maxItems: 64
@@ -938,18 +938,18 @@ spec:
                                     type: string
                                     minLength: 1
                                     maxLength: 253
-                                    description: A name or an address.
-                                  description: What its certificate is good for, beside what is known.
+                                    description: A DNS name or an IP address.
+                                  description: Additional subject alternative names for the API server's certificate.
                             audit:
                               type: object
                               required:
                                 - policy
-                              description: What is logged of which requests.
+                              description: Audit logging of the virtual cluster's API server.
                               properties:
                                 policy:
                                   type: object
                                   x-kubernetes-preserve-unknown-fields: true
-                                  description: As Policy of audit.k8s.io/v1.
+                                  description: An audit Policy (audit.k8s.io/v1).
 metadata:
   name: tenantrycontrolplanetemplates.tenantry.dev
   labels:
@@ -998,7 +998,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: The infrastructure of a Cluster, for a ClusterClass that wants one.
+          description: The infrastructure of a Cluster, for a ClusterClass that requires one.
           properties:
             apiVersion:
               type: string
@@ -1008,18 +1008,18 @@ spec:
               type: object
             spec:
               type: object
-              description: 'Nothing: pods run on the nodes of the host.'
+              description: Empty, because pods run on the host's nodes.
               properties: {}
             status:
               type: object
               properties:
                 initialization:
                   type: object
-                  description: What the Cluster API waits for.
+                  description: The initial provisioning status, which the Cluster API waits for.
                   properties:
                     provisioned:
                       type: boolean
-                      description: Whether it is there, which is at once.
+                      description: Whether the infrastructure is provisioned, which happens immediately.
                 conditions:
                   type: array
                   x-kubernetes-list-type: map
@@ -1095,7 +1095,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: What a ClusterClass makes a TenantryCluster of.
+          description: A template from which a ClusterClass creates a TenantryCluster.
           properties:
             apiVersion:
               type: string

@@ -58,20 +58,20 @@ spec:
           type: object
           x-kubernetes-validations:
             - rule: size(self.metadata.name) <= 40 || has(self.status)
-              message: a name has at most 40 characters
+              message: metadata.name must have at most 40 characters
             - rule: self.spec.engine == oldSelf.spec.engine || (has(oldSelf.status) && oldSelf.status.phase == 'Failed')
               fieldPath: .spec.engine
-              message: cannot be changed; delete the virtual cluster and make it again
+              message: cannot be changed; delete and recreate the virtual cluster
             - rule: self.spec.placement == oldSelf.spec.placement || (has(oldSelf.status) && oldSelf.status.phase == 'Failed')
               fieldPath: .spec.placement
-              message: cannot be changed; delete the virtual cluster and make it again
+              message: cannot be changed; delete and recreate the virtual cluster
             - rule: self.spec.nodeView == oldSelf.spec.nodeView || (has(oldSelf.status) && oldSelf.status.phase == 'Failed')
               fieldPath: .spec.nodeView
-              message: cannot be changed; delete the virtual cluster and make it again
+              message: cannot be changed; delete and recreate the virtual cluster
             - rule: self.spec.nodes == oldSelf.spec.nodes || (has(oldSelf.status) && oldSelf.status.phase == 'Failed')
               fieldPath: .spec.nodes
-              message: cannot be changed; delete the virtual cluster and make it again
-          description: A Kubernetes cluster of its own for one tenant, whose pods run on this cluster.
+              message: cannot be changed; delete and recreate the virtual cluster
+          description: A virtual Kubernetes cluster for one tenant, whose pods run on this host cluster.
           properties:
             apiVersion:
               type: string
@@ -82,7 +82,7 @@ spec:
             spec:
               type: object
               default: {}
-              description: What the virtual cluster should be.
+              description: The desired state of the virtual cluster.
               properties:
                 engine:
                   type: string
@@ -90,7 +90,7 @@ spec:
                     - packed
                     - dedicated
                   default: packed
-                  description: packed runs in the manager, dedicated in a process of its own. Cannot be changed.
+                  description: 'Where the control plane runs. packed: in the manager''s process. dedicated: in its own process. Cannot be changed.'
                 placement:
                   type: string
                   enum:
@@ -101,14 +101,14 @@ spec:
                   {{- else }}
                   default: namespaces
                   {{- end }}
-                  description: namespaces gives each namespace of the tenant one on this cluster, single puts all objects beside this one. Cannot be changed.
+                  description: 'Where synced objects are created. namespaces: in one host namespace per tenant namespace. single: all in the namespace of the VirtualCluster. Cannot be changed.'
                 nodeView:
                   type: string
                   enum:
                     - needed
                     - all
                   default: needed
-                  description: 'Which nodes the tenant sees: those that run its pods, or all. Cannot be changed.'
+                  description: 'Which host nodes the tenant sees. needed: those that run its pods. all: every node. Cannot be changed.'
                 nodes:
                   type: string
                   enum:
@@ -116,14 +116,14 @@ spec:
                     - own
                     - mixed
                   default: shared
-                  description: 'Where its pods run: shared is on nodes of this cluster, own on nodes that join its API server with "tenantry node-token", mixed on both. Cannot be changed.'
+                  description: 'Where pods run. shared: on the host''s nodes. own: on nodes that join the virtual cluster with "tenantry node-token". mixed: on both. Cannot be changed.'
                 weight:
                   type: integer
                   format: int32
                   minimum: 1
                   maximum: 100
                   default: 1
-                  description: Share of the syncer beside other tenants.
+                  description: The virtual cluster's share of the syncer, relative to other tenants.
                 storeLimit:
                   type: string
                   maxLength: 24
@@ -131,16 +131,16 @@ spec:
                   description: How much data the virtual cluster may store, such as 512Mi. Past it, writes that add data are rejected. The default is the manager's --store-limit, 256Mi unless set.
                 paused:
                   type: boolean
-                  description: Whether its API server is stopped and its pods are taken off this cluster. Everything else stays.
+                  description: Stops the pods and then the API server. All objects and volumes are kept.
                 authentication:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
-                  description: Issuers of identity tokens and limits of anonymous requests, as in AuthenticationConfiguration of apiserver.config.k8s.io/v1.
+                  description: JWT issuers and anonymous access, in the format of an AuthenticationConfiguration (apiserver.config.k8s.io/v1).
                 authenticationFrom:
                   type: object
                   minProperties: 1
                   maxProperties: 1
-                  description: Where an AuthenticationConfiguration of apiserver.config.k8s.io/v1 stands as text, instead of authentication. It is read again when it changes.
+                  description: A reference to an AuthenticationConfiguration document (apiserver.config.k8s.io/v1), which is reloaded when it changes. Mutually exclusive with authentication.
                   properties:
                     configMapKeyRef:
                       type: object
@@ -178,7 +178,7 @@ spec:
                           pattern: ^[-._a-zA-Z0-9]+$
                 isolation:
                   type: object
-                  description: What its pods are kept behind. Its tenant may choose stronger for a pod, never weaker.
+                  description: How the virtual cluster's pods are isolated on the host. A tenant may choose stricter settings for a pod, but never weaker ones.
                   properties:
                     profile:
                       type: string
@@ -187,75 +187,75 @@ spec:
                         - sandboxed
                         - dedicated
                         - trusted
-                      description: 'shared: nodes with others. sandboxed: a runtime class with a kernel of its own. dedicated: nodes of its own. trusted: pods may have what is the node''s. The fields below change parts of it.'
+                      description: 'The isolation profile. shared: pods share nodes with other tenants. sandboxed: pods use a RuntimeClass with its own kernel. dedicated: pods run on nodes reserved for this virtual cluster. trusted: pods may be privileged. The other fields override parts of the profile.'
                     podSecurity:
                       type: string
                       enum:
                         - privileged
                         - baseline
                         - restricted
-                      description: The Pod Security Standard that every pod keeps to.
+                      description: The Pod Security Standard that every pod must meet.
                     runtimeClass:
                       type: string
-                      description: The runtime class of pods that name none.
+                      description: The RuntimeClass of pods that do not specify one.
                     runtimeClasses:
                       type: array
                       items:
                         type: string
-                      description: Runtime classes that pods may name.
+                      description: The RuntimeClasses that pods may specify.
                     nodeSelector:
                       type: object
                       additionalProperties:
                         type: string
-                      description: Labels of the nodes that its pods run on.
+                      description: Labels of the host nodes that pods must run on.
                     tolerations:
                       type: array
                       items:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
-                      description: Tolerations that every pod gets, as in a pod.
+                      description: Tolerations that are added to every pod.
                     networkPolicy:
                       type: object
-                      description: 'A wall around the network of its pods: others get no further than the rest of the world, and pods of other tenants not in. By default there is one with the profiles sandboxed and dedicated.'
+                      description: 'Network isolation with a NetworkPolicy on the host: the virtual cluster''s pods cannot reach other pods of the host cluster, and other tenants'' pods cannot reach them. Enabled by default for the profiles sandboxed and dedicated.'
                       properties:
                         enabled:
                           type: boolean
-                          description: Whether there is one; true, where anything of it is said.
+                          description: Whether network isolation is enabled. Defaults to true if networkPolicy is set.
                         publicEgress:
                           type: object
-                          description: Where its pods may go outside of the host cluster, whose own addresses are always left out.
+                          description: Egress to addresses outside the host cluster. The host cluster's own addresses are always excluded.
                           properties:
                             enabled:
                               type: boolean
-                              description: Whether they may at all; true by default.
+                              description: Whether public egress is allowed. Defaults to true.
                             cidr:
                               type: string
-                              description: A range of addresses; all by default.
+                              description: The CIDR that pods may connect to. Defaults to all addresses.
                             except:
                               type: array
                               items:
                                 type: string
-                              description: Ranges of it where they may not go; private and link-local addresses by default.
+                              description: CIDRs within cidr that pods may not connect to. Defaults to private and link-local addresses.
                         ingress:
                           type: array
                           maxItems: 100
                           items:
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
-                          description: 'Who may reach its pods besides: rules of a NetworkPolicy on the host.'
+                          description: Additional ingress rules for the NetworkPolicy on the host.
                         egress:
                           type: array
                           maxItems: 100
                           items:
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
-                          description: 'What its pods may reach besides: rules of a NetworkPolicy on the host.'
+                          description: Additional egress rules for the NetworkPolicy on the host.
                     services:
                       type: string
                       enum:
                         - host
                         - node
-                      description: 'Who leads its pods to Services. host: the rules of the nodes, as a kube-proxy has them; the default. node: the DaemonSet tenantry-node, inside of each pod, for pods whose traffic does not pass these rules.'
+                      description: 'How Service traffic from pods is routed. host (default): by kube-proxy or its replacement on the nodes. node: by the node agent (DaemonSet tenantry-node) inside each pod, for pods whose traffic bypasses kube-proxy.'
                     quota:
                       type: object
                       additionalProperties:
@@ -266,11 +266,11 @@ spec:
                           enum:
                             - true
                             - false
-                      description: 'What all its namespaces may use together, by the names of a ResourceQuota: pods, requests.cpu …'
+                      description: The total quota of all namespaces, with the resource names of a ResourceQuota, such as pods or requests.cpu.
                     limits:
                       type: array
                       maxItems: 16
-                      description: Defaults and bounds in each of its namespaces, as limits of a LimitRange.
+                      description: Defaults and constraints for every namespace, in the format of spec.limits of a LimitRange.
                       items:
                         type: object
                         required:
@@ -289,7 +289,7 @@ spec:
                                 enum:
                                   - true
                                   - false
-                            description: Limits of containers that have none.
+                            description: Default limits for containers that specify none.
                           defaultRequest:
                             type: object
                             additionalProperties:
@@ -300,7 +300,7 @@ spec:
                                 enum:
                                   - true
                                   - false
-                            description: Requests of containers that have none.
+                            description: Default requests for containers that specify none.
                           min:
                             type: object
                             additionalProperties:
@@ -311,7 +311,7 @@ spec:
                                 enum:
                                   - true
                                   - false
-                            description: The least.
+                            description: The minimum amount of each resource.
                           max:
                             type: object
                             additionalProperties:
@@ -322,7 +322,7 @@ spec:
                                 enum:
                                   - true
                                   - false
-                            description: The most.
+                            description: The maximum amount of each resource.
                           maxLimitRequestRatio:
                             type: object
                             additionalProperties:
@@ -333,33 +333,33 @@ spec:
                                 enum:
                                   - true
                                   - false
-                            description: How many times its request a limit may be.
+                            description: The maximum ratio of limit to request for each resource.
                 expose:
                   type: object
-                  description: How it is reached from outside of this cluster. TLS ends at the virtual cluster, whose certificate follows.
+                  description: How the API server is exposed outside the host cluster. TLS terminates at the virtual cluster, whose certificate is updated to cover the endpoint.
                   properties:
                     loadBalancer:
                       type: object
-                      description: Its Service becomes one of type LoadBalancer.
+                      description: Exposes the API server with a Service of type LoadBalancer.
                       properties:
                         class:
                           type: string
-                          description: As loadBalancerClass of a Service.
+                          description: The loadBalancerClass of the Service.
                         annotations:
                           type: object
                           additionalProperties:
                             type: string
-                          description: For the controller that serves it.
+                          description: Annotations for the created object, read by the controller that implements it.
                         sourceRanges:
                           type: array
                           items:
                             type: string
-                          description: Who may come, as in a Service.
+                          description: The client CIDRs that may connect (loadBalancerSourceRanges).
                         host:
                           type: string
                           minLength: 1
                           maxLength: 253
-                          description: A name that leads to it, instead of the address that it gets.
+                          description: A DNS name of the load balancer, used instead of its assigned address.
                         port:
                           type: integer
                           format: int32
@@ -368,71 +368,71 @@ spec:
                           description: The port of the load balancer, if not 443. Another port uses a second Service, NAME-lb.
                     nodePort:
                       type: object
-                      description: Its Service becomes one of type NodePort.
+                      description: Exposes the API server with a Service of type NodePort.
                       properties:
                         port:
                           type: integer
                           format: int32
                           minimum: 1
                           maximum: 65535
-                          description: One of the node ports, instead of a free one.
+                          description: The node port. By default the host assigns one.
                         host:
                           type: string
                           minLength: 1
                           maxLength: 253
-                          description: A name or address of the nodes, instead of the address of one of them.
+                          description: A DNS name or address of the nodes. Defaults to the address of a ready node.
                     ingress:
                       type: object
                       required:
                         - host
-                      description: An Ingress whose controller passes TLS on.
+                      description: Exposes the API server with an Ingress. The ingress controller must support TLS passthrough.
                       properties:
                         host:
                           type: string
                           minLength: 1
                           maxLength: 253
-                          description: The name that clients use.
+                          description: The host name that clients connect to.
                         class:
                           type: string
-                          description: As ingressClassName of an Ingress.
+                          description: The ingressClassName of the Ingress.
                         annotations:
                           type: object
                           additionalProperties:
                             type: string
-                          description: For the controller that serves it.
+                          description: Annotations for the created object, read by the controller that implements it.
                         port:
                           type: integer
                           format: int32
                           minimum: 1
                           maximum: 65535
-                          description: Where the controller listens, if not at 443.
+                          description: The port of the ingress controller. Defaults to 443.
                     gateway:
                       type: object
                       required:
                         - host
                         - name
-                      description: A TLSRoute at a Gateway with a listener in mode Passthrough.
+                      description: Exposes the API server with a TLSRoute. The Gateway needs a listener with the TLS mode Passthrough.
                       properties:
                         host:
                           type: string
                           minLength: 1
                           maxLength: 253
-                          description: The name that clients use.
+                          description: The host name that clients connect to.
                         name:
                           type: string
-                          description: The Gateway.
+                          description: The name of the Gateway.
                         namespace:
                           type: string
-                          description: Its namespace, if it is another one.
+                          description: The namespace of the Gateway. Defaults to that of the VirtualCluster.
                         section:
                           type: string
-                          description: One of its listeners.
+                          description: The name of the Gateway's listener (sectionName).
                         port:
                           type: integer
                           format: int32
                           minimum: 1
                           maximum: 65535
-                          description: Where the listener listens, if not at 443.
+                          description: The port of the listener. Defaults to 443.
                     names:
                       type: array
                       maxItems: 64
@@ -440,21 +440,21 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 253
-                        description: A name or an address.
-                      description: What its certificate is good for, beside what is known.
+                        description: A DNS name or an IP address.
+                      description: Additional subject alternative names for the API server's certificate.
                 audit:
                   type: object
                   required:
                     - policy
-                  description: What is logged of which requests.
+                  description: Audit logging of the virtual cluster's API server.
                   properties:
                     policy:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
-                      description: As Policy of audit.k8s.io/v1.
+                      description: An audit Policy (audit.k8s.io/v1).
             status:
               type: object
-              description: What is known of the virtual cluster.
+              description: The observed state of the virtual cluster.
               properties:
                 phase:
                   type: string
@@ -468,19 +468,19 @@ spec:
                     - Terminating
                 endpoint:
                   type: string
-                  description: Where the API server answers.
+                  description: The URL of the API server.
                 version:
                   type: string
-                  description: The version of Kubernetes that it has.
+                  description: The Kubernetes version of the API server.
                 isolation:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
-                  description: What its pods are kept behind.
+                  description: The effective isolation settings.
                 used:
                   type: object
                   additionalProperties:
                     type: string
-                  description: What it uses of the quota.
+                  description: Current usage of the quota.
                 store:
                   type: object
                   description: How much data the virtual cluster stores.
@@ -494,31 +494,31 @@ spec:
                 outdatedPods:
                   type: integer
                   format: int32
-                  description: Pods that run and would be refused today.
+                  description: The number of running pods that the current isolation settings would reject.
                 waitMilliseconds:
                   type: integer
                   format: int64
-                  description: How long its last changes waited until the host was told, about.
+                  description: The approximate time that recent changes waited to be synced to the host.
                 rules:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
-                  description: What its objects may say to the host, where that is not the default.
+                  description: The manager's host rules that differ from the defaults.
                 kubeconfigSecret:
                   type: string
                   description: The Secret in this namespace that holds a kubeconfig.
                 state:
                   type: object
-                  description: What was seen of its state.
+                  description: What the manager has observed of the virtual cluster's stored data.
                   required:
                     - revision
                   properties:
                     revision:
                       type: integer
                       format: int64
-                      description: A revision that it had.
+                      description: A revision that the data has reached. Data with a lower revision is outdated.
                     volatile:
                       type: boolean
-                      description: Whether it ends with the manager's process.
+                      description: Whether the data is kept only in memory and is lost when the manager exits.
                 observedGeneration:
                   type: integer
                   format: int64

@@ -22,11 +22,11 @@ const NAME = definition.metadata.name!
  */
 export async function installDefinition(host: Client, log: Log, beforeCreate?: () => Promise<void>): Promise<void> {
   if (host.namespaces !== undefined) return void (await host.list(resources.virtualclusters, { limit: 1 }))
-  const there = await find(host)
-  if (there === undefined) {
+  const existing = await find(host)
+  if (existing === undefined) {
     await beforeCreate?.()
     await create(host)
-  } else if (!includes(there['spec'], definition['spec'])) {
+  } else if (!includes(existing['spec'], definition['spec'])) {
     try {
       await host.patch(crds, NAME, { type: 'merge', body: { spec: definition['spec'] } })
     } catch (error) {

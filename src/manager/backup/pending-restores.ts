@@ -55,9 +55,9 @@ export class Arrivals {
   }
 
   async remove(id: StateId): Promise<void> {
-    const there = this.#files.get(id)
+    const pending = this.#files.get(id)
     this.#files.delete(id)
-    if (there !== undefined) await rm(there.file, { force: true })
+    if (pending !== undefined) await rm(pending.file, { force: true })
   }
 
   #note(id: StateId, kind: ArrivalKind): void {

@@ -31,8 +31,8 @@ export interface Announcement {
  * Only a reader of the kubeconfig Secret can compute the seal. Otherwise a forged endpoint could receive the client's
  * data.
  */
-export function sealOf(door: Omit<Announcement, 'seal'>, kubeconfigHash: string): string {
-  return hashOf(JSON.stringify([door.for, door.port, door.pod, door.machine, kubeconfigHash]))
+export function sealOf(endpoint: Omit<Announcement, 'seal'>, kubeconfigHash: string): string {
+  return hashOf(JSON.stringify([endpoint.for, endpoint.port, endpoint.pod, endpoint.machine, kubeconfigHash]))
 }
 
 export interface Guest {
@@ -87,15 +87,15 @@ export class Door {
     return this.#guests.has(hash)
   }
 
-  async expect(hash: string, guest: Guest, kubeconfigHash: string): Promise<Announcement> {
+  async expect(hash: string, transfer: Guest, kubeconfigHash: string): Promise<Announcement> {
     if (this.#guests.size >= MAX_GUESTS) this.#guests.delete(this.#guests.keys().next().value!)
-    this.#guests.set(hash, guest)
+    this.#guests.set(hash, transfer)
     this.#closeLater()
     const { pod } = this.#options
     const server = await (this.#server ??= this.#open())
     const { port } = server.address() as AddressInfo
-    const door = { for: hash, port, ...(pod && { pod: `${pod.namespace}/${pod.name}` }), machine: hostname() }
-    return { ...door, seal: sealOf(door, kubeconfigHash) }
+    const endpoint = { for: hash, port, ...(pod && { pod: `${pod.namespace}/${pod.name}` }), machine: hostname() }
+    return { ...endpoint, seal: sealOf(endpoint, kubeconfigHash) }
   }
 
   async #open(): Promise<Server> {
@@ -131,34 +131,34 @@ export class Door {
   /** Never rejects. */
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const [, token = ''] = /^Bearer (\S+)$/.exec(request.headers.authorization ?? '') ?? []
-    const guest = this.#guests.get(hashOf(token))
+    const transfer = this.#guests.get(hashOf(token))
     this.#busy++
     try {
-      if (guest === undefined || request.method !== (guest.verb === 'backup' ? 'GET' : 'PUT'))
+      if (transfer === undefined || request.method !== (transfer.verb === 'backup' ? 'GET' : 'PUT'))
         throw new Refused(401, 'no backup or restore is expected for this token; run the command again')
-      await guest.check(request.headers['x-kubeconfig-hash'] as string | undefined)
-      if (guest.verb === 'backup') {
-        const file = await guest.give()
+      await transfer.check(request.headers['x-kubeconfig-hash'] as string | undefined)
+      if (transfer.verb === 'backup') {
+        const file = await transfer.give()
         response.writeHead(200, { 'content-type': 'application/gzip' })
         await pipeline(file, response)
       } else {
         // Validating the upload takes time, during which the connection is idle.
         request.once('end', () => request.socket.setTimeout(0))
-        await guest.take(request, request.headers['x-new-volumes'] === 'true')
+        await transfer.take(request, request.headers['x-new-volumes'] === 'true')
         response.writeHead(200).end()
       }
       this.#guests.delete(hashOf(token))
     } catch (error) {
-      this.#refuse(error, guest, response)
+      this.#refuse(error, transfer, response)
     } finally {
       this.#busy--
     }
   }
 
-  #refuse(error: unknown, guest: Guest | undefined, response: ServerResponse): void {
+  #refuse(error: unknown, transfer: Guest | undefined, response: ServerResponse): void {
     const message = error instanceof Error ? error.message : String(error)
     const known = error instanceof Refused || error instanceof BackupError
-    if (guest !== undefined) this.#options.log.warn(`a ${guest.verb} of virtual cluster ${guest.of} failed`, { error: message }) // prettier-ignore
+    if (transfer !== undefined) this.#options.log.warn(`a ${transfer.verb} of virtual cluster ${transfer.of} failed`, { error: message }) // prettier-ignore
     // A client that has received part of a file must see that the transfer was aborted.
     if (response.headersSent || response.destroyed) return void response.destroy()
     response.writeHead(error instanceof Refused ? error.code : known ? 422 : 500, { connection: 'close' })

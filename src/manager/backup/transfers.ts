@@ -74,15 +74,15 @@ export class Transfers {
     const request = asked(object)
     if (request === undefined || this.#door.expects(request.hash)) return
     const { namespace = '', name = '' } = object.metadata
-    const guest: Guest = {
+    const transfer: Guest = {
       verb: request.verb,
       of: keyOf(object),
       check: (hash) => this.#check(object, state, hash),
       give: () => this.#give(object, state),
       take: (file, newVolumes) => this.#take(object, state, file, newVolumes),
     }
-    const door = await this.#door.expect(request.hash, guest, (await this.#kubeconfigHash(object)) ?? '')
-    const body = { metadata: { uid: object.metadata.uid, annotations: { [DOOR]: JSON.stringify(door) } } }
+    const endpoint = await this.#door.expect(request.hash, transfer, (await this.#kubeconfigHash(object)) ?? '')
+    const body = { metadata: { uid: object.metadata.uid, annotations: { [DOOR]: JSON.stringify(endpoint) } } }
     await this.#options.host.patch(resources.virtualclusters, name, { type: 'merge', body }, { namespace })
   }
 
@@ -172,14 +172,14 @@ async function onlyOne(place: string): Promise<{ readonly head: Head; readonly u
   const usage = new UsageCounter()
   let head: Head | undefined
   let bytes = 0
-  let looked = 0
+  let checkedBytes = 0
   for await (const part of partsOf(createReadStream(place))) {
     if ('item' in part) {
       bytes += part.item.bytes.length
       usage.replace(part.item.key, undefined, part.item.bytes.length)
     }
     // A small compressed file may expand to a lot of data.
-    if (bytes - looked > LOOK) await demandRoom(place, (looked = bytes))
+    if (bytes - checkedBytes > LOOK) await demandRoom(place, (checkedBytes = bytes))
     if (!('head' in part)) continue
     if (head !== undefined) throw broken('it contains more than one virtual cluster')
     head = part.head

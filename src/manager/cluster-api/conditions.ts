@@ -6,9 +6,9 @@ export type Told = readonly [type: string, status: boolean, reason: string, mess
 
 export function tell(
   before: readonly Condition[] = [],
-  told: readonly Told[],
+  updates: readonly Told[],
   at: { readonly now: number; readonly generation: number },
 ): readonly Condition[] {
-  const all = told.map(([type, is, reason, message = '']) => [type, is ? 'True' : 'False', reason, message] as const)
+  const all = updates.map(([type, is, reason, message = '']) => [type, is ? 'True' : 'False', reason, message] as const)
   return withConditions<Condition>(before, all, at)
 }

@@ -79,20 +79,20 @@ export class ControlPlanes {
     const { client } = this.#options
     const current = await this.#mark(object)
     const host = await this.#hostOf(current)
-    const made = await this.#virtualCluster(current, cluster, host)
-    const [available, endpoint] = [availability(made), endpointOf(made)]
+    const virtualCluster = await this.#virtualCluster(current, cluster, host)
+    const [available, endpoint] = [availability(virtualCluster), endpointOf(virtualCluster)]
     // An adopted VirtualCluster still has its Secret under the old name at first.
-    const known = made.status?.kubeconfigSecret === kubeconfigSecretName(made.metadata)
+    const known = virtualCluster.status?.kubeconfigSecret === kubeconfigSecretName(virtualCluster.metadata)
     if (known && endpoint !== undefined) {
-      const secret = await host.get(resources.secrets, kubeconfigSecretName(made.metadata), { namespace: made.metadata.namespace! }) // prettier-ignore
+      const secret = await host.get(resources.secrets, kubeconfigSecretName(virtualCluster.metadata), { namespace: virtualCluster.metadata.namespace! }) // prettier-ignore
       const text = Buffer.from((secret['data']?.[KUBECONFIG_KEY] as string | undefined) ?? '', 'base64').toString()
       await writeKubeconfig(client, current, cluster, text)
       if (!equalJson(current.spec.controlPlaneEndpoint, endpoint))
         await this.#patch(current, { spec: { controlPlaneEndpoint: endpoint } })
     }
-    await this.#status(current, known ? statusOf(current.status, made) : {}, [
+    await this.#status(current, known ? statusOf(current.status, virtualCluster) : {}, [
       known || !available[1] ? available : ['Available', false, 'Pending', 'the kubeconfig Secret is being created'],
-      rollout(current.spec.version, made.status?.version),
+      rollout(current.spec.version, virtualCluster.status?.version),
       ['Deleting', false, 'NotDeleting'],
       ['Paused', false, 'NotPaused'],
     ])
@@ -143,18 +143,18 @@ export class ControlPlanes {
         'Invalid',
         `the Cluster name ${cluster} is too long; use a name of at most ${MAX_NAME} characters`,
       )
-    const there = await found(host.get<VirtualCluster>(resources.virtualclusters, cluster, where))
-    if (there === undefined && id !== metadata.uid)
+    const existing = await found(host.get<VirtualCluster>(resources.virtualclusters, cluster, where))
+    if (existing === undefined && id !== metadata.uid)
       throw new Unable(
         'NotHere',
         `the control plane was moved here without its virtual cluster ${where.namespace}/${cluster}: set spec.host to the host cluster that runs it`,
       )
-    if (there !== undefined && there.metadata.annotations?.[CONTROL_PLANE] !== id)
+    if (existing !== undefined && existing.metadata.annotations?.[CONTROL_PLANE] !== id)
       throw new Unable(
         'NameTaken',
         `the VirtualCluster ${where.namespace}/${cluster} exists and is not this control plane's; to adopt it, give it the annotation ${CONTROL_PLANE}=${id}`,
       )
-    if (there?.metadata.deletionTimestamp !== undefined) return there
+    if (existing?.metadata.deletionTimestamp !== undefined) return existing
     const body = {
       apiVersion: 'tenantry.dev/v1alpha1',
       kind: 'VirtualCluster',
@@ -183,10 +183,13 @@ export class ControlPlanes {
     const id = object.metadata.annotations?.[CONTROL_PLANE]
     const where = { namespace: object.metadata.namespace! }
     const host = await this.#hostOf(object)
-    const there = await found(host.get<VirtualCluster>(resources.virtualclusters, cluster, where))
-    if (there !== undefined && id !== undefined && there.metadata.annotations?.[CONTROL_PLANE] === id) {
-      if (there.metadata.deletionTimestamp === undefined)
-        await host.delete(resources.virtualclusters, cluster, { ...where, preconditions: { uid: there.metadata.uid! } })
+    const existing = await found(host.get<VirtualCluster>(resources.virtualclusters, cluster, where))
+    if (existing !== undefined && id !== undefined && existing.metadata.annotations?.[CONTROL_PLANE] === id) {
+      if (existing.metadata.deletionTimestamp === undefined)
+        await host.delete(resources.virtualclusters, cluster, {
+          ...where,
+          preconditions: { uid: existing.metadata.uid! },
+        })
       const message = `the virtual cluster ${where.namespace}/${cluster} is being deleted`
       return this.#status(object, {}, [
         ['Available', false, 'Deleting', message],
@@ -208,10 +211,10 @@ export class ControlPlanes {
     return this.#options.client.patch<ControlPlane>(kinds.controlPlanes, metadata.name!, { type: 'merge', body: whole }, { namespace: metadata.namespace! }) // prettier-ignore
   }
 
-  async #status(object: ControlPlane, more: ControlPlaneStatus, told: readonly Told[]): Promise<void> {
+  async #status(object: ControlPlane, more: ControlPlaneStatus, updates: readonly Told[]): Promise<void> {
     const { metadata, status: before } = object
     const generation = metadata.generation ?? 1
-    const conditions = tell(before?.conditions, told, { now: this.#options.now(), generation })
+    const conditions = tell(before?.conditions, updates, { now: this.#options.now(), generation })
     const status = { ...before, ...more, observedGeneration: generation, conditions }
     if (equalJson(status, before)) return
     const body = { metadata: { uid: metadata.uid }, status }
@@ -221,6 +224,6 @@ export class ControlPlanes {
   }
 }
 
-async function found<T>(asked: Promise<T>): Promise<T | undefined> {
-  return ifThere(asked)
+async function found<T>(request: Promise<T>): Promise<T | undefined> {
+  return ifThere(request)
 }

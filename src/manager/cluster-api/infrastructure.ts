@@ -12,14 +12,14 @@ export async function reconcileInfrastructure(
 ): Promise<void> {
   const { metadata, status: before } = object
   if (metadata.deletionTimestamp !== undefined || clusterOf(object) === undefined || cluster === undefined) return
-  const told: readonly Told[] = isPaused(cluster, object)
+  const updates: readonly Told[] = isPaused(cluster, object)
     ? [['Paused', true, 'Paused']]
     : [
         ['Ready', true, 'Ready'],
         ['Paused', false, 'NotPaused'],
       ]
-  const conditions = tell(before?.conditions, told, { now, generation: metadata.generation ?? 1 })
-  const status = { ...before, ...(told.length > 1 && { initialization: { provisioned: true } }), conditions }
+  const conditions = tell(before?.conditions, updates, { now, generation: metadata.generation ?? 1 })
+  const status = { ...before, ...(updates.length > 1 && { initialization: { provisioned: true } }), conditions }
   if (equalJson(status, before)) return
   const body = { metadata: { uid: metadata.uid }, status }
   await client.patch(kinds.infrastructures, metadata.name!, { type: 'merge', body }, { namespace: metadata.namespace!, subresource: 'status' }) // prettier-ignore

@@ -65,12 +65,12 @@ export class Provider {
   /** Does not wait for the CRDs. */
   start(): void {
     const { clock } = this.#options
-    const look = (): void => {
+    const check = (): void => {
       this.#look(stop).catch((error: unknown) => this.#options.log.debug('cannot discover the Cluster API CRDs', { error: String(error) })) // prettier-ignore
     }
-    const stop = every(clock, LOOK, look)
+    const stop = every(clock, LOOK, check)
     this.#stops.push(stop)
-    look()
+    check()
   }
 
   async stop(): Promise<void> {
@@ -150,16 +150,16 @@ export class Provider {
   /** Watches the VirtualClusters and kubeconfig Secrets on a host. */
   #followHost(host: Client): () => void {
     const virtualClusters = host.informer<VirtualCluster>(resources.virtualclusters)
-    const look = (object: VirtualCluster | undefined): void => {
+    const check = (object: VirtualCluster | undefined): void => {
       const id = object?.metadata.annotations?.[CONTROL_PLANE]
       if (id === undefined) return
       for (const one of this.#informers.controlPlanes!.byIndex('id', id)) this.#add('controlPlanes', one)
     }
     const stops = [
       virtualClusters.onEvent((event) => {
-        if (event.type !== 'update' || !equalJson(toldOf(event.old), toldOf(event.object))) look(event.object)
+        if (event.type !== 'update' || !equalJson(toldOf(event.old), toldOf(event.object))) check(event.object)
       }),
-      followKubeconfigs(host, ({ namespace, name }) => look(virtualClusters.get(namespace, name))),
+      followKubeconfigs(host, ({ namespace, name }) => check(virtualClusters.get(namespace, name))),
     ]
     return () => stops.forEach((stop) => stop())
   }
@@ -226,11 +226,11 @@ function idsOf({ metadata }: KubeObject): readonly string[] {
 
 /** Whether an update changes more than the status. */
 function asksForWork(old: KubeObject, now: KubeObject): boolean {
-  const told = ({ metadata, ['spec']: spec }: KubeObject) => {
+  const selectFields = ({ metadata, ['spec']: spec }: KubeObject) => {
     const { annotations, ownerReferences, deletionTimestamp, uid } = metadata
     return { annotations, ownerReferences, deletionTimestamp, uid, spec }
   }
-  return !equalJson(told(old), told(now))
+  return !equalJson(selectFields(old), selectFields(now))
 }
 
 /** The fields that a control plane depends on. Usage is excluded, because it changes every few seconds. */

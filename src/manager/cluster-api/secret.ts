@@ -28,16 +28,16 @@ export async function writeKubeconfig(host: Client, of: ControlPlane, cluster: s
   } catch (error) {
     if (!isReason(error, 'AlreadyExists')) throw error
   }
-  const there = await host.get(resources.secrets, name, where)
-  if (there['type'] === TYPE && there.metadata.ownerReferences?.[0]?.name === cluster) {
+  const existing = await host.get(resources.secrets, name, where)
+  if (existing['type'] === TYPE && existing.metadata.ownerReferences?.[0]?.name === cluster) {
     // The VirtualCluster was adopted. This is its old Secret; the current one has another name.
-    await host.delete(resources.secrets, name, { ...where, preconditions: { uid: there.metadata.uid! } })
+    await host.delete(resources.secrets, name, { ...where, preconditions: { uid: existing.metadata.uid! } })
     return void (await create())
   }
-  const owned = there.metadata.ownerReferences?.find(({ controller }) => controller === true)
-  if (there['type'] !== SECRET_TYPE || (owned !== undefined && owned.kind !== kind))
+  const owned = existing.metadata.ownerReferences?.find(({ controller }) => controller === true)
+  if (existing['type'] !== SECRET_TYPE || (owned !== undefined && owned.kind !== kind))
     throw new Error(`the Secret ${where.namespace}/${name} exists and is not this control plane's; delete or rename it`)
-  if (owned?.uid === owner.uid && there['data']?.[SECRET_KEY] === data[SECRET_KEY]) return
-  const body = { metadata: { uid: there.metadata.uid, ...metadata }, data }
+  if (owned?.uid === owner.uid && existing['data']?.[SECRET_KEY] === data[SECRET_KEY]) return
+  const body = { metadata: { uid: existing.metadata.uid, ...metadata }, data }
   await host.patch(resources.secrets, name, { type: 'merge', body }, where)
 }

@@ -22,21 +22,21 @@ export function availability({ status }: VirtualCluster): Told {
 }
 
 /** Each Tenantry version serves one Kubernetes version, so a newer one needs an upgrade of Tenantry. */
-export function rollout(asked: string, served: string | undefined): Told {
+export function rollout(requested: string, served: string | undefined): Told {
   if (served === undefined) return ['RollingOut', false, 'NotRollingOut']
-  if (isOlder(served, asked))
+  if (isOlder(served, requested))
     return [
       'RollingOut',
       true,
       'OlderTenantry',
-      `the control plane serves ${served}; ${asked} requires an upgrade of Tenantry`,
+      `the control plane serves ${served}; ${requested} requires an upgrade of Tenantry`,
     ]
-  const same = !isOlder(asked, served)
+  const same = !isOlder(requested, served)
   return [
     'RollingOut',
     false,
     'NotRollingOut',
-    same ? '' : `the control plane serves ${served}, which is newer than ${asked}`,
+    same ? '' : `the control plane serves ${served}, which is newer than ${requested}`,
   ]
 }
 
@@ -45,9 +45,9 @@ export function endpointOf({ status }: VirtualCluster): ControlPlaneSpec['contro
 }
 
 /** Returns the status without conditions. */
-export function statusOf(before: ControlPlaneStatus | undefined, made: VirtualCluster): ControlPlaneStatus {
-  const { version } = made.status ?? {}
-  const initialized = before?.initialization?.controlPlaneInitialized === true || availability(made)[1]
+export function statusOf(before: ControlPlaneStatus | undefined, virtualCluster: VirtualCluster): ControlPlaneStatus {
+  const { version } = virtualCluster.status ?? {}
+  const initialized = before?.initialization?.controlPlaneInitialized === true || availability(virtualCluster)[1]
   return {
     externalManagedControlPlane: true,
     ...(initialized && { initialization: { controlPlaneInitialized: true } }),

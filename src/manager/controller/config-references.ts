@@ -33,16 +33,16 @@ export class References {
   async read(uid: ObjectUid, namespace: string, source: TextSource): Promise<string> {
     const [kind, { name, key }] = whichOf(source)
     const id = JSON.stringify([kind, namespace, name, key])
-    let followed = this.#followed.get(uid)
-    if (followed?.id !== id) {
+    let watch = this.#followed.get(uid)
+    if (watch?.id !== id) {
       this.forget(uid)
-      followed = this.#follow(uid, id, namespace, { kind, name, key })
+      watch = this.#follow(uid, id, namespace, { kind, name, key })
     }
-    const { informer } = followed
+    const { informer } = watch
     await informer.ready()
     const object = informer.get(namespace, name)
     const text = object === undefined ? undefined : textOf(object, kind, key)
-    followed.text = text
+    watch.text = text
     if (object === undefined) throw new ReferenceError(`${kind} ${JSON.stringify(name)} not found`)
     if (text === undefined)
       throw new ReferenceError(`${kind} ${JSON.stringify(name)} has no key ${JSON.stringify(key)}`)
@@ -51,20 +51,20 @@ export class References {
 
   /** Starts a watch on the single object. The watch stops when the reference is removed. */
   #follow(uid: ObjectUid, id: string, namespace: string, { kind, name, key }: Named): Followed {
-    const over = new AbortController()
+    const controller = new AbortController()
     const resource = kind === 'Secret' ? resources.secrets : resources.configmaps
-    const selection = { namespace, fieldSelector: `metadata.name=${name}`, signal: over.signal }
+    const selection = { namespace, fieldSelector: `metadata.name=${name}`, signal: controller.signal }
     const informer = this.#host.informer(resource, selection)
-    const followed: Followed = { id, informer, text: UNREAD, stop: () => over.abort() }
-    this.#followed.set(uid, followed)
+    const watch: Followed = { id, informer, text: UNREAD, stop: () => controller.abort() }
+    this.#followed.set(uid, watch)
     const unsubscribe = informer.onEvent(({ type, object }) => {
       const { metadata } = object
-      if (metadata.namespace !== namespace || metadata.name !== name || followed.text === UNREAD) return
+      if (metadata.namespace !== namespace || metadata.name !== name || watch.text === UNREAD) return
       const now = type === 'delete' ? undefined : textOf(object, kind, key)
-      if (now !== followed.text) this.#onChange(uid)
+      if (now !== watch.text) this.#onChange(uid)
     })
-    over.signal.addEventListener('abort', unsubscribe, { once: true })
-    return followed
+    controller.signal.addEventListener('abort', unsubscribe, { once: true })
+    return watch
   }
 
   forget(uid: ObjectUid): void {

@@ -41,30 +41,30 @@ export async function writeKubeconfig(
   }
   const metadata = { name, namespace: where.namespace, ownerReferences: [owner] }
   // A cluster that has run before has its Secret, and a get costs the host less than a rejected create.
-  let there = object.status?.kubeconfigSecret === undefined ? undefined : await ifThere(host.get(resources.secrets, name, where)) // prettier-ignore
-  if (there === undefined) {
+  let existing = object.status?.kubeconfigSecret === undefined ? undefined : await ifThere(host.get(resources.secrets, name, where)) // prettier-ignore
+  if (existing === undefined) {
     try {
       await host.create(resources.secrets, { apiVersion: 'v1', kind: 'Secret', metadata, type: TYPE, data }, where)
       return { name }
     } catch (error) {
       if (!isReason(error, 'AlreadyExists')) throw error
     }
-    there = await host.get(resources.secrets, name, where)
+    existing = await host.get(resources.secrets, name, where)
   }
   // The Secret of an earlier VirtualCluster with the same name is adopted.
-  const before = there['type'] === TYPE && there.metadata.ownerReferences?.[0]?.name === owner.name
-  if (!owned(there, object) && !before) {
+  const before = existing['type'] === TYPE && existing.metadata.ownerReferences?.[0]?.name === owner.name
+  if (!owned(existing, object) && !before) {
     throw new Unacceptable(
       `the Secret ${where.namespace}/${name} exists and is not this virtual cluster's; delete or rename it`,
     )
   }
-  const old = there['data']?.[KUBECONFIG_KEY] as string | undefined
-  let copiesEnd = there.metadata.annotations?.[COPIES_END]
-  if (old !== data[KUBECONFIG_KEY] || !owned(there, object)) {
-    const ended = old === undefined ? undefined : endOfCopies(Buffer.from(old, 'base64').toString(), text)
-    if (ended !== undefined) copiesEnd = ended ?? undefined
-    const annotations = ended !== undefined && { annotations: { [COPIES_END]: ended } }
-    const body = { metadata: { uid: there.metadata.uid, ownerReferences: [owner], ...annotations }, data }
+  const old = existing['data']?.[KUBECONFIG_KEY] as string | undefined
+  let copiesEnd = existing.metadata.annotations?.[COPIES_END]
+  if (old !== data[KUBECONFIG_KEY] || !owned(existing, object)) {
+    const expiry = old === undefined ? undefined : endOfCopies(Buffer.from(old, 'base64').toString(), text)
+    if (expiry !== undefined) copiesEnd = expiry ?? undefined
+    const annotations = expiry !== undefined && { annotations: { [COPIES_END]: expiry } }
+    const body = { metadata: { uid: existing.metadata.uid, ownerReferences: [owner], ...annotations }, data }
     await host.patch(resources.secrets, name, { type: 'merge', body }, where)
   }
   return copiesEnd !== undefined && Date.parse(copiesEnd) > now ? { name, copiesEnd } : { name }
@@ -75,10 +75,10 @@ function endOfCopies(old: string, text: string): string | null | undefined {
   try {
     const [before, after] = [parseKubeconfig(old), parseKubeconfig(text)]
     if (before.clientCertificate === after.clientCertificate) return undefined
-    const [certificate, authority] = [before.clientCertificate!, before.ca!].map((pem) => new X509Certificate(pem))
+    const [certificate, ca] = [before.clientCertificate!, before.ca!].map((pem) => new X509Certificate(pem))
     const renewed = new X509Certificate(after.ca!).publicKey
-    if (!authority!.publicKey.equals(renewed)) return null
-    const end = Math.min(certificate!.validToDate.getTime(), authority!.validToDate.getTime())
+    if (!ca!.publicKey.equals(renewed)) return null
+    const end = Math.min(certificate!.validToDate.getTime(), ca!.validToDate.getTime())
     return timestamp(end)
   } catch {
     // The Secret was overwritten with something other than a kubeconfig.
@@ -94,13 +94,16 @@ export function followKubeconfigs(
   host: Client,
   onChange: (owner: { readonly namespace: string; readonly name: string }, text: string | undefined) => void,
 ): () => void {
-  const tell = ({ metadata }: KubeObject, data?: string): void => {
+  const notify = ({ metadata }: KubeObject, data?: string): void => {
     const name = metadata.ownerReferences?.find(({ kind }) => kind === 'VirtualCluster')?.name
     if (name === undefined) return
     onChange({ namespace: metadata.namespace!, name }, data === undefined ? undefined : Buffer.from(data, 'base64').toString()) // prettier-ignore
   }
-  const put = (secret: KubeObject): void => tell(secret, (secret['data']?.[KUBECONFIG_KEY] as string | undefined) ?? '')
-  return follow(host, resources.secrets, { fieldSelector: `type=${TYPE}` }, put, { onDelete: (secret) => tell(secret) })
+  const put = (secret: KubeObject): void =>
+    notify(secret, (secret['data']?.[KUBECONFIG_KEY] as string | undefined) ?? '')
+  return follow(host, resources.secrets, { fieldSelector: `type=${TYPE}` }, put, {
+    onDelete: (secret) => notify(secret),
+  })
 }
 
 /** Deletes the Secret only if the VirtualCluster owns it. */
@@ -108,9 +111,9 @@ export async function deleteKubeconfig(host: Client, object: VirtualCluster): Pr
   const name = kubeconfigSecretName(object.metadata)
   const where = { namespace: object.metadata.namespace! }
   try {
-    const there = await host.get(resources.secrets, name, where)
-    if (!owned(there, object)) return
-    await host.delete(resources.secrets, name, { ...where, preconditions: { uid: there.metadata.uid! } })
+    const existing = await host.get(resources.secrets, name, where)
+    if (!owned(existing, object)) return
+    await host.delete(resources.secrets, name, { ...where, preconditions: { uid: existing.metadata.uid! } })
   } catch (error) {
     if (!isReason(error, 'NotFound')) throw error
   }

@@ -19,8 +19,8 @@ test('StatusWriter writes the right status however late the informer is, and sen
   const at = { namespace: 'default' }
   const first = await host.create<VirtualCluster>(resources.virtualclusters, { metadata: { name: 'a', ...at }, spec: {} } as VirtualCluster) // prettier-ignore
   let told = first
-  const claims = { own: 'default' } as Claims
-  const notes = new Notes({ host, claims, virtualClusters: { get: () => told }, now: () => 0 })
+  const ownership = { own: 'default' } as Claims
+  const notes = new Notes({ host, ownership, virtualClusters: { get: () => told }, now: () => 0 })
   const now = () => host.get<VirtualCluster>(resources.virtualclusters, 'a', at)
 
   await notes.status(first, 'Running', { endpoint: 'https://a' }, [READY])

@@ -32,7 +32,7 @@ export type Standing = Pick<VirtualClusterStatus, 'used' | 'outdatedPods' | 'wai
 
 export interface NotesOptions {
   readonly host: Client
-  readonly claims: Claims
+  readonly ownership: Claims
   /** The informer cache. */
   readonly virtualClusters: Pick<Informer<VirtualCluster>, 'get'>
   now(): number
@@ -52,18 +52,18 @@ export class Notes {
    * @throws OwnershipLostError, or a Conflict if another writer was faster
    */
   async mark(object: VirtualCluster, id: StateId, take: boolean): Promise<VirtualCluster> {
-    const { claims } = this.#options
+    const { ownership } = this.#options
     const { finalizers = [], annotations, resourceVersion, deletionTimestamp } = object.metadata
     const before = annotations?.[MANAGER]
-    const taken = !take || before === claims.own
+    const taken = !take || before === ownership.own
     const marked = finalizers.includes(FINALIZER)
     if (marked && annotations?.[STATE] === id && taken) return object
     const written = await this.#patch(object, {
       resourceVersion,
-      annotations: { [STATE]: id, ...(!taken && { [MANAGER]: claims.own }) },
+      annotations: { [STATE]: id, ...(!taken && { [MANAGER]: ownership.own }) },
       ...(!marked && deletionTimestamp === undefined && { finalizers: [...finalizers, FINALIZER] }),
     })
-    if (taken || before === undefined || !(await claims.returned(before))) return written
+    if (taken || before === undefined || !(await ownership.returned(before))) return written
     await this.#patch(written, {
       resourceVersion: written.metadata.resourceVersion,
       annotations: { [MANAGER]: before },
@@ -89,42 +89,42 @@ export class Notes {
   }
 
   /** Removes one-shot annotations that have been carried out, so that they do not apply again. */
-  async settle(object: VirtualCluster, carried: readonly string[]): Promise<void> {
-    if (carried.every((name) => object.metadata.annotations?.[name] === undefined)) return
-    await this.#patch(object, { annotations: Object.fromEntries(carried.map((name) => [name, null])) })
+  async settle(object: VirtualCluster, fulfilled: readonly string[]): Promise<void> {
+    if (fulfilled.every((name) => object.metadata.annotations?.[name] === undefined)) return
+    await this.#patch(object, { annotations: Object.fromEntries(fulfilled.map((name) => [name, null])) })
   }
 
   async status(
     object: VirtualCluster,
     phase: Phase,
     more: Omit<VirtualClusterStatus, 'phase' | 'conditions'>,
-    findings: readonly Finding[],
+    updates: readonly Finding[],
   ): Promise<void> {
     const generation = object.metadata.generation ?? 1
-    const told = new Set(findings.map(([type]) => type))
-    const over = new Set<Condition['type']>([
+    const updated = new Set(updates.map(([type]) => type))
+    const obsolete = new Set<Condition['type']>([
       ...(object.spec.expose === undefined ? (['Exposed'] as const) : []),
       ...(this.#options.host.namespaces === undefined ? (['Limited'] as const) : []),
       ...(phase === 'Running' ? (['Renewed', 'StorePressure'] as const) : []),
     ])
     const at = { now: this.#options.now(), generation }
     const before = this.latest(object).status
-    const conditions = withConditions<Condition>(before?.conditions ?? [], findings, at)
+    const conditions = withConditions<Condition>(before?.conditions ?? [], updates, at)
     const { rules: _, ...old } = before ?? {}
     await this.#write(object, {
       ...old,
       phase,
       ...more,
       observedGeneration: generation,
-      conditions: conditions.filter(({ type }) => told.has(type) || !over.has(type)),
+      conditions: conditions.filter(({ type }) => updated.has(type) || !obsolete.has(type)),
     }).catch(ignoreNotFound)
   }
 
   /** Replaces the usage fields. A field that is absent is removed. */
-  async standing(object: VirtualCluster, standing: Standing): Promise<void> {
+  async standing(object: VirtualCluster, usage: Standing): Promise<void> {
     const { used: _used, outdatedPods: _outdated, waitMilliseconds: _wait, ...status } = this.latest(object).status!
     try {
-      await this.#write(object, { ...status, ...standing })
+      await this.#write(object, { ...status, ...usage })
     } catch (error) {
       // The VirtualCluster was deleted or recreated.
       if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
@@ -143,8 +143,8 @@ export class Notes {
    */
   latest(object: VirtualCluster): VirtualCluster {
     const { name, namespace, uid } = object.metadata
-    const told = this.#options.virtualClusters.get(namespace!, name!)
-    const newest = told?.metadata.uid === uid && revisionOf(told!) > revisionOf(object) ? told! : object
+    const cached = this.#options.virtualClusters.get(namespace!, name!)
+    const newest = cached?.metadata.uid === uid && revisionOf(cached!) > revisionOf(object) ? cached! : object
     const written = this.#written.get(getUid(object))
     return written !== undefined && revisionOf(written) > revisionOf(newest) ? written : newest
   }

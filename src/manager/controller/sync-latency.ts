@@ -19,12 +19,12 @@ export class Waits {
    * Returns the latency to report. The `reported` value stays until the mean doubles or halves, which limits status
    * writes.
    */
-  of(id: string, told: number | undefined): number | undefined {
+  of(id: string, reported: number | undefined): number | undefined {
     const sum = this.#sums.get(id)
-    if (sum === undefined) return told
+    if (sum === undefined) return reported
     const mean = Math.round(sum.total / sum.count)
-    const ratio = Math.max(mean, SHORT) / Math.max(told ?? 0, SHORT)
-    return told === undefined || ratio >= 2 || ratio <= 0.5 ? mean : told
+    const ratio = Math.max(mean, SHORT) / Math.max(reported ?? 0, SHORT)
+    return reported === undefined || ratio >= 2 || ratio <= 0.5 ? mean : reported
   }
 
   /** Resets the mean after a report, or when the cluster is removed. */

@@ -8,13 +8,13 @@ import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import type { StateId } from '../api/ids.ts'
 
 export interface StandingOptions {
-  readonly notes: Notes
+  readonly statusWriter: Notes
   /** The clusters that are being synced. Idle clusters are not started for a status update. */
   inUse(): Iterable<InUse>
   /** See {@link VirtualClusterStatus.outdatedPods}. */
   outdatedPods(id: StateId): number
   /** See {@link VirtualClusterStatus.waitMilliseconds}; `reported` is the current value in the status. */
-  wait(id: StateId, told: number | undefined): number | undefined
+  wait(id: StateId, reported: number | undefined): number | undefined
   /** Called after the status of a cluster has been written. */
   onTold(id: StateId): void
 }
@@ -34,7 +34,7 @@ export async function tellStanding(options: StandingOptions): Promise<void> {
     const outdatedPods = options.outdatedPods(id)
     const used = status.isolation?.quota === undefined ? undefined : await usedOf(client)
     const waitMilliseconds = options.wait(id, status.waitMilliseconds)
-    await options.notes.standing(object, {
+    await options.statusWriter.standing(object, {
       ...(used !== undefined && { used }),
       ...(outdatedPods > 0 && { outdatedPods }),
       ...(waitMilliseconds !== undefined && { waitMilliseconds }),

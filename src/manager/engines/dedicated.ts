@@ -46,11 +46,11 @@ export interface DedicatedOptions {
   /** With 'memory', a cluster's state is lost when its process exits. @default 'sqlite' */
   readonly store?: 'sqlite' | 'memory'
   /** Returns the source of a tenant's pod logs. */
-  logs(uid: StateId): LogSource
+  logs(stateId: StateId): LogSource
   /** Returns the access to a tenant's pods and Services on the host. */
-  connections(uid: StateId): Elsewhere
+  connections(stateId: StateId): Elsewhere
   /** Returns the allocator of a tenant's Service addresses. */
-  serviceHost(uid: StateId): ServiceHost
+  serviceHost(stateId: StateId): ServiceHost
   /** The host's ranges of cluster IPs. @default see ClusterOptions */
   serviceRange(): string | undefined
   readonly clock: Clock
@@ -59,9 +59,9 @@ export interface DedicatedOptions {
   /** See PackedOptions. */
   readonly vacant?: (address: string) => boolean | Promise<boolean>
   /** Called when a child process exits unexpectedly. */
-  readonly onExit?: (uid: StateId, reason: string) => void
+  readonly onExit?: (stateId: StateId, reason: string) => void
   /** See PackedOptions. */
-  onRenewal(uid: StateId): void
+  onRenewal(stateId: StateId): void
 }
 
 interface Running {
@@ -108,14 +108,14 @@ export class DedicatedEngine implements Engine {
 
   /** Only a changed audit policy or a changed address for the tenant's own nodes needs a new process. */
   async configure(spec: ControlPlaneSpec): Promise<boolean> {
-    const running = await this.#planes.find(spec.uid)
+    const running = await this.#planes.find(spec.stateId)
     if (running?.child.connected === true && running.fixed === fixedOf(spec)) {
       const { pods, names, authentication } = spec
       this.#options.budget.setLimit(spec)
       const changes: Changes = { pods, names, ...(authentication && { authentication: authentication.config }) }
       return running.child.send({ changes } satisfies Telling)
     }
-    await this.#planes.stop(spec.uid)
+    await this.#planes.stop(spec.stateId)
     return false
   }
 
@@ -126,14 +126,14 @@ export class DedicatedEngine implements Engine {
       .map(toStateId)
   }
 
-  async stop(uid: StateId): Promise<void> {
-    await this.#planes.stop(uid)
-    this.#options.budget.release(uid)
+  async stop(stateId: StateId): Promise<void> {
+    await this.#planes.stop(stateId)
+    this.#options.budget.release(stateId)
   }
 
-  async remove(uid: StateId): Promise<void> {
-    await this.stop(uid)
-    rmSync(this.#dir(uid), { recursive: true, force: true })
+  async remove(stateId: StateId): Promise<void> {
+    await this.stop(stateId)
+    rmSync(this.#dir(stateId), { recursive: true, force: true })
   }
 
   close(): Promise<void> {
@@ -142,14 +142,14 @@ export class DedicatedEngine implements Engine {
     return this.#planes.stopAll()
   }
 
-  async backup(uid: StateId, about: About): Promise<AsyncIterable<Uint8Array>> {
+  async backup(stateId: StateId, about: About): Promise<AsyncIterable<Uint8Array>> {
     const { store = 'sqlite', serviceRange, budget } = this.#options
     // The data is loaded into the manager, under an account that a start of the cluster does not share.
-    const account = `${uid}/backup`
-    const state = await openStore({ store, dataDir: this.#dir(uid) })
+    const account = `${stateId}/backup`
+    const state = await openStore({ store, dataDir: this.#dir(stateId) })
     const close = (): Promise<void> => state.close().finally(() => budget.release(account))
     try {
-      budget.admitBackup({ ...about.virtualCluster, uid: account }, await state.measure(ONLY_CLUSTER))
+      budget.admitBackup({ ...about.virtualCluster, stateId: account }, await state.measure(ONLY_CLUSTER))
       return closeAfter(await savedAtRest(state, ONLY_CLUSTER, serviceRange(), about), close)
     } catch (error) {
       await close()
@@ -158,8 +158,8 @@ export class DedicatedEngine implements Engine {
   }
 
   /** Returns the size of a state whose process does not run. */
-  async #measure(uid: StateId): Promise<Usage> {
-    const dataDir = this.#dir(uid)
+  async #measure(stateId: StateId): Promise<Usage> {
+    const dataDir = this.#dir(stateId)
     const sizeOf = (name: string): number => statSync(join(dataDir, name), { throwIfNoEntry: false })?.size ?? 0
     if (sizeOf('tenantry.db') + sizeOf('tenantry.db-wal') < MEASURE_FROM_BYTES) return NO_USAGE
     const state = await openStore({ store: this.#options.store ?? 'sqlite', dataDir })
@@ -170,9 +170,9 @@ export class DedicatedEngine implements Engine {
     }
   }
 
-  #dir(uid: StateId): string {
-    if (!UID.test(uid)) throw new Error(`"${uid}" is not a uid`)
-    return join(this.#options.dataDir, uid)
+  #dir(stateId: StateId): string {
+    if (!UID.test(stateId)) throw new Error(`"${stateId}" is not a uid`)
+    return join(this.#options.dataDir, stateId)
   }
 
   async #start(spec: ControlPlaneSpec): Promise<Running> {
@@ -180,9 +180,9 @@ export class DedicatedEngine implements Engine {
     const account = budget.admit(
       spec,
       'dedicated',
-      await measureWithBackup(await this.#measure(spec.uid), spec.incoming),
+      await measureWithBackup(await this.#measure(spec.stateId), spec.incoming),
     )
-    const dir = this.#dir(spec.uid)
+    const dir = this.#dir(spec.stateId)
     mkdirSync(dir, { recursive: true, mode: 0o700 })
     const kubeconfig = join(dir, 'kubeconfig')
     const args = [
@@ -245,11 +245,11 @@ export class DedicatedEngine implements Engine {
     child.once('close', followGrant(budget, account, grant, send))
     const { logs, connections, serviceHost, clock } = this.#options
     let text = ''
-    const questions = new Questions({
+    const channel = new Questions({
       vacant: this.#options.vacant,
-      logs: logs(spec.uid),
-      connections: connections(spec.uid),
-      serviceHost: serviceHost(spec.uid),
+      logs: logs(spec.stateId),
+      connections: connections(spec.stateId),
+      serviceHost: serviceHost(spec.stateId),
       now: () => clock.now(),
       onUsage: (usage) => {
         // The syncer's caches in this process grow with it.
@@ -258,11 +258,11 @@ export class DedicatedEngine implements Engine {
       },
       onRenewal: () => {
         text = readFileSync(kubeconfig, 'utf8')
-        this.#options.onRenewal(spec.uid)
+        this.#options.onRenewal(spec.stateId)
       },
     })
-    questions.follow(child)
-    child.once('exit', () => void questions.close())
+    channel.follow(child)
+    child.once('exit', () => void channel.close())
     await ready(child, spec)
     this.#processes.prepare()
     await spec.incoming?.done?.()
@@ -280,13 +280,13 @@ export class DedicatedEngine implements Engine {
       client,
       newClient,
       admin: new HttpsClient(config),
-      backup: (about: About) => questions.backup(child, about),
+      backup: (about: About) => channel.backup(child, about),
       describeStore: () => account.publishStatus(),
       revision: async () => Number((await client.list(resources.namespaces, { limit: 1 })).metadata.resourceVersion),
     }
     child.once('exit', (code, signal) => {
-      if (this.#closed || !this.#planes.forget(spec.uid)) return
-      this.#options.onExit?.(spec.uid, `its process exited with ${signal ?? code}`)
+      if (this.#closed || !this.#planes.forget(spec.stateId)) return
+      this.#options.onExit?.(spec.stateId, `its process exited with ${signal ?? code}`)
     })
     return { child, plane, fixed: fixedOf(spec) }
   }
@@ -423,46 +423,46 @@ class Questions {
 
   follow(child: ChildProcess): void {
     child.on('message', (message) => {
-      const question = message as Question & { readonly id: number }
-      void this.#answer(question)
+      const request = message as Question & { readonly id: number }
+      void this.#answer(request)
         .catch((error: unknown): Answer => ({
           error: error instanceof Error ? error.message : String(error),
           ...(error instanceof StatusError && { status: error.status }),
         }))
-        .then((answer) => child.connected && child.send({ id: question.id, ...answer }))
+        .then((answer) => child.connected && child.send({ id: request.id, ...answer }))
     })
   }
 
-  async #answer(question: Question & { readonly id: number }): Promise<Answer> {
+  async #answer(request: Question & { readonly id: number }): Promise<Answer> {
     const { connections, serviceHost } = this.#options
-    if ('ask' in question) {
-      const given = await serviceHost.ask(question.ask)
+    if ('ask' in request) {
+      const given = await serviceHost.ask(request.ask)
       // The child process has exited in the meantime.
       if (this.#closed) given.end()
-      else if (!question.ask.dryRun) this.#asked.set(question.id, given)
+      else if (!request.ask.dryRun) this.#asked.set(request.id, given)
       return { given: { spec: given.spec, warnings: given.warnings } }
     }
-    if ('end' in question) {
-      this.#asked.get(question.end)?.end(question.revision)
-      this.#asked.delete(question.end)
+    if ('end' in request) {
+      this.#asked.get(request.end)?.end(request.revision)
+      this.#asked.delete(request.end)
       return {}
     }
-    if ('stored' in question) {
-      this.#options.onUsage(question.stored)
+    if ('stored' in request) {
+      this.#options.onUsage(request.stored)
       return {}
     }
-    if ('backup' in question) return this.#pass(question)
-    if ('service' in question) {
-      const { namespace, name, port } = question.service
+    if ('backup' in request) return this.#pass(request)
+    if ('service' in request) {
+      const { namespace, name, port } = request.service
       return { address: await connections.services.resolve(namespace, name, port) }
     }
-    if ('vacant' in question) return { vacant: (await this.#options.vacant?.(question.vacant)) ?? false }
-    if ('usage' in question) {
-      const used = await connections.usage.used(question.usage, question.names)
+    if ('vacant' in request) return { vacant: (await this.#options.vacant?.(request.vacant)) ?? false }
+    if ('usage' in request) {
+      const used = await connections.usage.used(request.usage, request.names)
       return used === undefined ? {} : { used }
     }
-    if ('pod' in question) return { ip: await connections.address({ metadata: question.pod }) }
-    if ('renewed' in question) {
+    if ('pod' in request) return { ip: await connections.address({ metadata: request.pod }) }
+    if ('renewed' in request) {
       // The proxy's certificates are just as old, so the next request starts a new proxy.
       if (this.#gate !== undefined) this.#gates.push(this.#gate)
       this.#gate = undefined

@@ -15,7 +15,7 @@ import type { ApiServerAddress } from '../networking/address.ts'
 /** The settings of one control plane. */
 export interface ControlPlaneSpec {
   /** The state id, which stays the same when the VirtualCluster is recreated. See state/identify.ts. */
-  readonly uid: StateId
+  readonly stateId: StateId
   readonly namespace: string
   readonly name: string
   /** Authenticators in addition to the cluster's own certificates and tokens. @default none */
@@ -83,7 +83,7 @@ export interface Engine {
   /** Returns the ids of the states that the engine stores. */
   kept(): Promise<readonly StateId[]>
   /** Announces a new cluster whose pods run on the host, so that work that needs only its id can start early. */
-  expect?(uid: StateId): void
+  expect?(stateId: StateId): void
   /** @throws StaleStateError; RecoveryRequiredError if the data does not fit into memory */
   ensure(spec: ControlPlaneSpec): Promise<ControlPlane>
   /**
@@ -92,10 +92,10 @@ export interface Engine {
    */
   configure(spec: ControlPlaneSpec): Promise<boolean>
   /** Streams a backup of a stopped cluster. */
-  backup(uid: StateId, about: About): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>>
+  backup(stateId: StateId, about: About): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>>
   /** Stops one control plane and keeps its state. */
-  stop(uid: StateId): Promise<void>
-  remove(uid: StateId): Promise<void>
+  stop(stateId: StateId): Promise<void>
+  remove(stateId: StateId): Promise<void>
   /** Stops all control planes and keeps their states. */
   close(): Promise<void>
 }

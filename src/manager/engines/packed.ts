@@ -36,15 +36,15 @@ export interface PackedOptions {
   /** The address at which pods reach control planes. @default `address` */
   readonly advertiseAddress?: string
   /** Returns the source of a tenant's pod logs. */
-  logs(uid: StateId): LogSource
+  logs(stateId: StateId): LogSource
   /** Returns the resolver for the Services of a tenant's webhooks and aggregated API servers. */
-  services(uid: StateId): ServiceResolver
+  services(stateId: StateId): ServiceResolver
   /** Returns the allocator of a tenant's Service addresses. */
-  serviceHost(uid: StateId): ServiceHost
+  serviceHost(stateId: StateId): ServiceHost
   /** The host's ranges of cluster IPs. @default see ClusterOptions */
   serviceRange(): string | undefined
   /** Returns the access to a tenant's pods on the host. */
-  connections(uid: StateId): Elsewhere
+  connections(stateId: StateId): Elsewhere
   /**
    * The egress policy of tenants' API servers. See {@link SENSITIVE} for the addresses that are denied unless allowed
    * here.
@@ -54,7 +54,7 @@ export interface PackedOptions {
   /** Whether an address in the host's network is unused. @default every address may be in use */
   readonly vacant?: (address: string) => boolean | Promise<boolean>
   /** Called when the kubeconfig of a control plane has changed. */
-  onRenewal(uid: StateId): void
+  onRenewal(stateId: StateId): void
 }
 
 /** Separates the keyspaces of virtual clusters from that of an embedded host. */
@@ -64,7 +64,7 @@ const PREFIX = 'virtual/'
 const RESIDENT_BYTES = 4 << 20
 
 /** Returns the id of a state's keyspace, which also identifies the cluster in the runtime. */
-export const packedId = (uid: StateId): string => PREFIX + uid
+export const packedId = (stateId: StateId): string => PREFIX + stateId
 
 interface Running {
   readonly cluster: Cluster
@@ -88,9 +88,9 @@ export class PackedEngine implements Engine {
   }
 
   /** Creating the keyspace takes one commit, which can overlap with the writes to the host. */
-  expect(uid: StateId): void {
+  expect(stateId: StateId): void {
     // `ensure` reports a failure.
-    openRange(this.#options.runtime.store, packedId(uid), this.#options.serviceRange()).catch(() => undefined)
+    openRange(this.#options.runtime.store, packedId(stateId), this.#options.serviceRange()).catch(() => undefined)
   }
 
   ensure(spec: ControlPlaneSpec): Promise<ControlPlane> {
@@ -98,10 +98,10 @@ export class PackedEngine implements Engine {
   }
 
   async configure(spec: ControlPlaneSpec): Promise<boolean> {
-    const running = await this.#planes.find(spec.uid)
+    const running = await this.#planes.find(spec.stateId)
     if (running === undefined) return false
     if (running.reached !== reachedBy(spec)) {
-      await this.#planes.stop(spec.uid)
+      await this.#planes.stop(spec.stateId)
       return false
     }
     this.#options.budget.setLimit(spec)
@@ -113,13 +113,13 @@ export class PackedEngine implements Engine {
   }
 
   /** One log for each cluster, opened when its first event is written. */
-  #log({ uid, namespace, name }: ControlPlaneSpec): AuditLog {
-    let log = this.#logs.get(uid)
+  #log({ stateId, namespace, name }: ControlPlaneSpec): AuditLog {
+    let log = this.#logs.get(stateId)
     if (log === undefined) {
       const path = join(this.#options.auditDir, `${namespace}.${name}.log`)
       const onError = (error: unknown) =>
         this.#options.runtime.log.error('cannot write an audit log', { path, error: String(error) })
-      this.#logs.set(uid, (log = new AuditLog({ path, maxBackup: 10, onError, now: this.#options.runtime.now })))
+      this.#logs.set(stateId, (log = new AuditLog({ path, maxBackup: 10, onError, now: this.#options.runtime.now })))
     }
     return log
   }
@@ -129,38 +129,38 @@ export class PackedEngine implements Engine {
     return ids.filter((id) => id.startsWith(PREFIX)).map((id) => toStateId(id.slice(PREFIX.length)))
   }
 
-  async backup(uid: StateId, about: About): Promise<AsyncIterable<Uint8Array>> {
+  async backup(stateId: StateId, about: About): Promise<AsyncIterable<Uint8Array>> {
     // A cluster with only its own nodes does not use the host's Service CIDR.
     const { nodes, storeLimit } = about.virtualCluster.spec as VirtualClusterSpec
     const range = nodes === 'own' ? undefined : this.#options.serviceRange()
     const { runtime, budget } = this.#options
-    const usage = await runtime.store.measure(packedId(uid))
-    budget.admitBackup({ ...about.virtualCluster, uid, storeLimit }, usage)
-    const file = await savedAtRest(runtime.store, packedId(uid), range, about)
-    return file.once('close', () => void this.#unload(uid))
+    const usage = await runtime.store.measure(packedId(stateId))
+    budget.admitBackup({ ...about.virtualCluster, stateId, storeLimit }, usage)
+    const file = await savedAtRest(runtime.store, packedId(stateId), range, about)
+    return file.once('close', () => void this.#unload(stateId))
   }
 
   /** Frees the memory of a cluster that does not run. */
-  async #unload(uid: StateId): Promise<void> {
+  async #unload(stateId: StateId): Promise<void> {
     const { runtime, budget } = this.#options
-    if (this.#planes.has(uid)) return
-    const costBytes = budget.accounts.get(uid)?.costBytes
+    if (this.#planes.has(stateId)) return
+    const costBytes = budget.accounts.get(stateId)?.costBytes
     const released =
-      costBytes === undefined || (costBytes > RESIDENT_BYTES && (await runtime.store.release(packedId(uid))))
-    if (released && !this.#planes.has(uid)) budget.release(uid)
+      costBytes === undefined || (costBytes > RESIDENT_BYTES && (await runtime.store.release(packedId(stateId))))
+    if (released && !this.#planes.has(stateId)) budget.release(stateId)
   }
 
-  async stop(uid: StateId): Promise<void> {
-    await this.#planes.stop(uid)
-    await this.#logs.get(uid)?.close()
-    this.#logs.delete(uid)
-    await this.#unload(uid)
+  async stop(stateId: StateId): Promise<void> {
+    await this.#planes.stop(stateId)
+    await this.#logs.get(stateId)?.close()
+    this.#logs.delete(stateId)
+    await this.#unload(stateId)
   }
 
-  async remove(uid: StateId): Promise<void> {
-    await this.stop(uid)
-    await this.#options.runtime.store.drop(packedId(uid))
-    this.#options.budget.release(uid)
+  async remove(stateId: StateId): Promise<void> {
+    await this.stop(stateId)
+    await this.#options.runtime.store.drop(packedId(stateId))
+    this.#options.budget.release(stateId)
   }
 
   async close(): Promise<void> {
@@ -177,11 +177,11 @@ export class PackedEngine implements Engine {
       podGuard: guardOf(spec.pods),
       sleepers: spec.mixed === true ? mixedControllers : virtualControllers,
       ...(vacant !== undefined && { vacant }),
-      services: services(spec.uid),
-      serviceHost: serviceHost(spec.uid),
+      services: services(spec.stateId),
+      serviceHost: serviceHost(spec.stateId),
       ...(range !== undefined && { serviceCidr: range }),
-      logs: logs(spec.uid),
-      elsewhere: connections(spec.uid),
+      logs: logs(spec.stateId),
+      elsewhere: connections(spec.stateId),
     }
   }
 
@@ -198,12 +198,12 @@ export class PackedEngine implements Engine {
 
   async #start(spec: ControlPlaneSpec): Promise<Running> {
     const { runtime, budget, address, advertiseAddress } = this.#options
-    const usage = await measureWithBackup(await runtime.store.measure(packedId(spec.uid)), spec.incoming)
+    const usage = await measureWithBackup(await runtime.store.measure(packedId(spec.stateId)), spec.incoming)
     const account = budget.admit(spec, 'packed', usage)
     const cluster = await startCluster({
       runtime,
       storeLimits: account,
-      id: packedId(spec.uid),
+      id: packedId(spec.stateId),
       name: spec.name,
       ...(spec.seen !== undefined && { seen: spec.seen }),
       ...(spec.incoming !== undefined && { incoming: spec.incoming }),
@@ -225,9 +225,9 @@ export class PackedEngine implements Engine {
     range.observeUsage(() => account.report(range.usage))
     account.report(range.usage)
     const newClient = () => cluster.clientAs(SYNCER_USER)
-    cluster.onRenewal(() => this.#options.onRenewal(spec.uid))
+    cluster.onRenewal(() => this.#options.onRenewal(spec.stateId))
     // The next `ensure` starts over.
-    cluster.kept.catch(() => void this.#planes.stop(spec.uid))
+    cluster.kept.catch(() => void this.#planes.stop(spec.stateId))
     let client: Client | undefined
     return {
       cluster,

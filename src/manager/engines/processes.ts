@@ -55,7 +55,7 @@ export class Processes {
   }
 
   /** Assigns the spare or a new process to a cluster. The caller must stop the process. */
-  take(orders: Orders): Started {
+  take(assignment: Orders): Started {
     const started = this.#spare?.child.connected === true ? this.#spare : this.#options.start(false)
     const { child } = started
     this.#spare = undefined
@@ -66,7 +66,7 @@ export class Processes {
       if (--this.#used === 0 && this.#spare !== undefined) this.#after(LINGER, () => this.#dismiss())
     })
     // A failed send means that the process has exited, which the caller sees as an event.
-    if (child.connected) child.send(orders, () => undefined)
+    if (child.connected) child.send(assignment, () => undefined)
     return started
   }
 

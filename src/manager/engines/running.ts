@@ -14,36 +14,36 @@ export class RunningPlanes<R extends { readonly plane: ControlPlane }> {
 
   /** The next call retries a start that failed. */
   async ensure(spec: ControlPlaneSpec): Promise<ControlPlane> {
-    let running = this.#running.get(spec.uid)
+    let running = this.#running.get(spec.stateId)
     if (running === undefined) {
       running = this.#start(spec)
-      this.#running.set(spec.uid, running)
-      running.catch(() => this.#running.delete(spec.uid))
+      this.#running.set(spec.stateId, running)
+      running.catch(() => this.#running.delete(spec.stateId))
     }
     return (await running).plane
   }
 
-  async find(uid: StateId): Promise<R | undefined> {
-    return this.#running.get(uid)
+  async find(stateId: StateId): Promise<R | undefined> {
+    return this.#running.get(stateId)
   }
 
   /** Whether the control plane is running or starting. */
-  has(uid: StateId): boolean {
-    return this.#running.has(uid)
+  has(stateId: StateId): boolean {
+    return this.#running.has(stateId)
   }
 
   /** Removes a control plane that has exited by itself. Returns whether it was registered. */
-  forget(uid: StateId): boolean {
-    return this.#running.delete(uid)
+  forget(stateId: StateId): boolean {
+    return this.#running.delete(stateId)
   }
 
-  async stop(uid: StateId): Promise<void> {
-    const running = this.#running.get(uid)
-    this.#running.delete(uid)
+  async stop(stateId: StateId): Promise<void> {
+    const running = this.#running.get(stateId)
+    this.#running.delete(stateId)
     if (running !== undefined) await this.#stop(await running)
   }
 
   async stopAll(): Promise<void> {
-    await Promise.all([...this.#running.keys()].map((uid) => this.stop(uid)))
+    await Promise.all([...this.#running.keys()].map((stateId) => this.stop(stateId)))
   }
 }

@@ -42,14 +42,14 @@ export function wallsOf(isolation: Isolation = {}, owner: Owner, defaults: Isola
   const { profile = defaults.profile ?? 'shared', quota = defaults.quota, limits = defaults.limits, ...own } = isolation
   const podSecurity = defaultPodSecurity(profile, defaults)
   const given = { ...(podSecurity && { podSecurity }), networkPolicy: defaults.networkPolicy, ...own }
-  const { networkPolicy, ...walls } = { ...PROFILES[profile](owner, own, defaults), ...definedOf(given) }
+  const { networkPolicy, ...policy } = { ...PROFILES[profile](owner, own, defaults), ...definedOf(given) }
   try {
     const network = networkPolicy && checkNetwork(networkPolicy)
-    if (walls.services === 'node' && defaults.gate === undefined) throw new Error(UNSERVED)
+    if (policy.services === 'node' && defaults.gate === undefined) throw new Error(UNSERVED)
     return {
-      ...walls,
+      ...policy,
       ...(network && { networkPolicy: network }),
-      ...(walls.services === 'node' && { gate: defaults.gate! }),
+      ...(policy.services === 'node' && { gate: defaults.gate! }),
       ...checkAllowance({ ...(quota && { quota }), ...(limits && { limits }) }),
     }
   } catch (error) {
@@ -72,21 +72,21 @@ function definedOf<T extends object>(object: T): T {
 }
 
 /** Returns undefined if network isolation is disabled. @throws Error that names the invalid field */
-function checkNetwork(wall: NetworkWall): NetworkWall | undefined {
-  const { publicEgress: { cidr = '0.0.0.0/0', except = [] } = {}, ingress = [], egress = [] } = wall
+function checkNetwork(network: NetworkWall): NetworkWall | undefined {
+  const { publicEgress: { cidr = '0.0.0.0/0', except = [] } = {}, ingress = [], egress = [] } = network
   const range = [{ to: [{ ipBlock: { cidr, except } }] }]
   for (const [path, rules] of [
     ['publicEgress', { egress: range }],
     ['ingress', { ingress }],
     ['egress', { egress }],
   ] as const) {
-    const wrong = networkPolicyRules.validate!({ metadata: {}, spec: { podSelector: {}, ...rules } })
-    for (const { field, message } of wrong) {
+    const errors = networkPolicyRules.validate!({ metadata: {}, spec: { podSelector: {}, ...rules } })
+    for (const { field, message } of errors) {
       const at = field.replace('spec.egress[0].to[0].ipBlock', path).replace(/^spec\./, '')
       throw new Error(`networkPolicy.${at}: ${message}`)
     }
   }
-  return wall.enabled === false ? undefined : { enabled: true, ...wall }
+  return network.enabled === false ? undefined : { enabled: true, ...network }
 }
 
 const LEVELS: readonly Level[] = ['privileged', 'baseline', 'restricted']

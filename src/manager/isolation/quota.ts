@@ -46,8 +46,8 @@ function amounts(given: object, path: string): Record<string, string> {
 function checked(rules: KindRules, spec: object, field: string, shown: string): KubeObject['spec'] {
   const object: KubeObject = { metadata: {}, spec }
   rules.defaults?.(object, () => '')
-  const wrong = (rules.validate?.(object) ?? []) as readonly FieldError[]
-  if (wrong.length > 0)
-    throw new Error(wrong.map(({ field: at, message }) => `${at.replace(field, shown)}: ${message}`).join('; '))
+  const errors = (rules.validate?.(object) ?? []) as readonly FieldError[]
+  if (errors.length > 0)
+    throw new Error(errors.map(({ field: at, message }) => `${at.replace(field, shown)}: ${message}`).join('; '))
   return object['spec']
 }

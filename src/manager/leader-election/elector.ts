@@ -131,12 +131,12 @@ export class Tenure {
   }
 
   /** Waits until this process holds the Lease. @throws LeaseHeldError */
-  async take(holding: Holding, signal: AbortSignal): Promise<void> {
-    this.#holding = holding
+  async take(candidate: Holding, signal: AbortSignal): Promise<void> {
+    this.#holding = candidate
     const { log } = this.#options
     let seen: { readonly version: string; readonly since: number } | undefined
     let lost = 0
-    for (let told = false; ;) {
+    for (let logged = false; ;) {
       signal.throwIfAborted()
       const sent = this.#clocks()
       const lease = await insist(() => this.#read())
@@ -144,9 +144,9 @@ export class Tenure {
       const { resourceVersion: version = '', annotations = {} } = lease?.metadata ?? {}
       // An earlier write succeeded, but its response was lost.
       const own = holder === this.#name
-      const ended = holding.place !== undefined && annotations[PLACE] === holding.place
-      const still = seen?.version === version && this.steady() - seen.since >= lifetime(lease!)
-      if (holder === undefined || own || ended || still) {
+      const ended = candidate.place !== undefined && annotations[PLACE] === candidate.place
+      const expired = seen?.version === version && this.steady() - seen.since >= lifetime(lease!)
+      if (holder === undefined || own || ended || expired) {
         try {
           if (await this.#write(lease, sent)) break
           await delay(AGAIN, undefined, { signal })
@@ -156,13 +156,13 @@ export class Tenure {
         }
         continue
       }
-      if (seen !== undefined && seen.version !== version && annotations[DATA] !== holding.data)
+      if (seen !== undefined && seen.version !== version && annotations[DATA] !== candidate.data)
         throw new TakenError(
           `${this.#holders} ${holder} is already running on this host with different data; stop it first`,
         )
       if (seen?.version !== version) seen = { version, since: this.steady() }
-      if (!told) log.info(`${this.#holders} ${holder} holds the Lease; waiting until it is released or expires`)
-      told = true
+      if (!logged) log.info(`${this.#holders} ${holder} holds the Lease; waiting until it is released or expires`)
+      logged = true
       await delay(this.#milliseconds / 15, undefined, { signal })
     }
     this.#loop = this.#keep()
@@ -286,8 +286,8 @@ export class Tenure {
    * flight.
    */
   #extend(sent: Moment): void {
-    const good = (this.#milliseconds * 5) / 6
-    this.#until = { now: sent.now + good, steady: sent.steady + good }
+    const validMs = (this.#milliseconds * 5) / 6
+    this.#until = { now: sent.now + validMs, steady: sent.steady + validMs }
   }
 
   #clocks(): Moment {

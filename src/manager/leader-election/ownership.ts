@@ -28,9 +28,9 @@ export class Claims {
   readonly #observed = new Map<string, Observed>()
   #installed: { readonly since: number; readonly where: Promise<string | undefined> } | undefined
 
-  constructor(host: Client, tenure: Tenure) {
+  constructor(host: Client, elector: Tenure) {
     this.#host = host
-    this.#tenure = tenure
+    this.#tenure = elector
   }
 
   /** The annotation value that names this manager as the owner. */
@@ -58,10 +58,10 @@ export class Claims {
   #installation(): Promise<string | undefined> {
     const now = this.#tenure.steady()
     if (this.#installed === undefined || now - this.#installed.since >= FRESH) {
-      const asked = { since: now, where: installedIn(this.#host) }
-      this.#installed = asked
-      asked.where.catch(() => {
-        if (this.#installed === asked) this.#installed = undefined
+      const lookup = { since: now, where: installedIn(this.#host) }
+      this.#installed = lookup
+      lookup.where.catch(() => {
+        if (this.#installed === lookup) this.#installed = undefined
       })
     }
     return this.#installed.where

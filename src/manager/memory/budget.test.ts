@@ -7,7 +7,7 @@ import { MemoryBudget } from './budget.ts'
 
 const MIB = 1 << 20
 const usage = (bytes: number) => ({ storedBytes: bytes, eventBytes: 0, memoryBytes: bytes })
-const cluster = (name: string, storeLimit?: string) => ({ uid: name, namespace: 'ns', name, storeLimit })
+const cluster = (name: string, storeLimit?: string) => ({ stateId: name, namespace: 'ns', name, storeLimit })
 
 function createBudget() {
   const timers: (() => void)[] = []

@@ -38,7 +38,7 @@ export interface BudgetOptions {
 /** A virtual cluster that needs memory. */
 export interface Applicant {
   /** The id of its state. */
-  readonly uid: string
+  readonly stateId: string
   readonly namespace: string
   readonly name: string
   readonly storeLimit?: string | undefined
@@ -106,9 +106,9 @@ export class MemoryBudget implements Totals {
     return (storeLimit === undefined ? undefined : parseBytes(storeLimit)) ?? this.#options.storeLimitBytes
   }
 
-  /** Returns why data of this size cannot be loaded in place of what the state `uid` has in memory, if it cannot. */
-  explainShortage(uid: string, engine: EngineName, usage: Usage): string | undefined {
-    const account = this.#accounts.get(uid)
+  /** Returns why data of this size cannot be loaded in place of what the state `stateId` has in memory, if it cannot. */
+  explainShortage(stateId: string, engine: EngineName, usage: Usage): string | undefined {
+    const account = this.#accounts.get(stateId)
     const { memoryLimitBytes } = this.#options
     const newProcess = engine === 'dedicated' && account === undefined
     const usableBytes = computeUsableBytes(memoryLimitBytes, this.processes + Number(newProcess))
@@ -128,16 +128,16 @@ export class MemoryBudget implements Totals {
    * @throws RecoveryRequiredError with the reason InsufficientMemory
    */
   admit(cluster: Applicant, engine: EngineName, usage: Usage): Account {
-    const { uid, namespace, name } = cluster
-    const shortage = this.explainShortage(uid, engine, usage)
+    const { stateId, namespace, name } = cluster
+    const shortage = this.explainShortage(stateId, engine, usage)
     if (shortage !== undefined) {
-      this.#waiting.set(uid, { cluster: { uid, namespace, name }, engine, usage })
+      this.#waiting.set(stateId, { cluster: { stateId, namespace, name }, engine, usage })
       throw new Undecided('InsufficientMemory', `${shortage}. The data is kept, and the virtual cluster starts as soon as it fits`) // prettier-ignore
     }
-    this.#waiting.delete(uid)
-    let account = this.#accounts.get(uid)
+    this.#waiting.delete(stateId)
+    let account = this.#accounts.get(stateId)
     if (account === undefined) {
-      this.#accounts.set(uid, (account = new Account(this, cluster, engine)))
+      this.#accounts.set(stateId, (account = new Account(this, cluster, engine)))
       if (engine === 'dedicated') this.processes++
     }
     account.limitBytes = this.resolveLimitBytes(cluster)
@@ -147,14 +147,14 @@ export class MemoryBudget implements Totals {
 
   /** Opens an account for a stopped cluster whose data is loaded into the manager for a backup. @throws Undecided */
   admitBackup(cluster: Applicant, usage: Usage): void {
-    const shortage = this.explainShortage(cluster.uid, 'packed', usage)
+    const shortage = this.explainShortage(cluster.stateId, 'packed', usage)
     if (shortage !== undefined) throw new Undecided('InsufficientMemory', shortage)
     this.admit(cluster, 'packed', usage)
   }
 
   /** Applies a changed `spec.storeLimit`. */
   setLimit(cluster: Applicant): void {
-    const account = this.#accounts.get(cluster.uid)
+    const account = this.#accounts.get(cluster.stateId)
     const limitBytes = this.resolveLimitBytes(cluster)
     if (account === undefined || account.limitBytes === limitBytes) return
     account.limitBytes = limitBytes
@@ -162,12 +162,12 @@ export class MemoryBudget implements Totals {
   }
 
   /** Closes the account of a cluster whose data has left memory. The cluster also stops waiting. */
-  release(uid: string): void {
-    this.#waiting.delete(uid)
-    const account = this.#accounts.get(uid)
+  release(stateId: string): void {
+    this.#waiting.delete(stateId)
+    const account = this.#accounts.get(stateId)
     if (account === undefined) return
     account.report(NO_USAGE)
-    this.#accounts.delete(uid)
+    this.#accounts.delete(stateId)
     if (account.engine === 'dedicated') this.processes--
     if (this.#waiting.size > 0) this.noteChange()
   }
@@ -192,9 +192,9 @@ export class MemoryBudget implements Totals {
   #review(): void {
     this.#cancelReview = undefined
     for (const account of this.#accounts.values()) if (account.isStatusStale) this.#options.onChange(account)
-    for (const [uid, { cluster, engine, usage }] of this.#waiting) {
-      if (this.explainShortage(uid, engine, usage) !== undefined) continue
-      this.#waiting.delete(uid)
+    for (const [stateId, { cluster, engine, usage }] of this.#waiting) {
+      if (this.explainShortage(stateId, engine, usage) !== undefined) continue
+      this.#waiting.delete(stateId)
       this.#options.onChange(cluster)
     }
   }
@@ -203,7 +203,7 @@ export class MemoryBudget implements Totals {
 /** The share of one virtual cluster in the budget. */
 export class Account implements StoreLimits, Applicant {
   readonly #budget: MemoryBudget
-  readonly uid: string
+  readonly stateId: string
   readonly namespace: string
   readonly name: string
   readonly engine: EngineName
@@ -215,9 +215,9 @@ export class Account implements StoreLimits, Applicant {
   /** The digest of the status that was last handed out, if the cluster runs. */
   #published: string | undefined
 
-  constructor(budget: MemoryBudget, { uid, namespace, name }: Applicant, engine: EngineName) {
+  constructor(budget: MemoryBudget, { stateId, namespace, name }: Applicant, engine: EngineName) {
     this.#budget = budget
-    this.uid = uid
+    this.stateId = stateId
     this.namespace = namespace
     this.name = name
     this.engine = engine
@@ -236,7 +236,7 @@ export class Account implements StoreLimits, Applicant {
   /** Records the cluster's current size. A report to a closed account is ignored. */
   report({ storedBytes, memoryBytes }: Usage): void {
     const budget = this.#budget
-    if (budget.accounts.get(this.uid) !== this) return
+    if (budget.accounts.get(this.stateId) !== this) return
     const costBytes = memoryBytes * COPIES[this.engine]
     budget.totalBytes += costBytes - this.costBytes
     if (this.engine === 'dedicated') budget.dedicatedBytes += (costBytes - this.costBytes) / COPIES.dedicated

@@ -20,12 +20,12 @@ export async function measureWithBackup(stored: Usage, incoming: Incoming | unde
 }
 
 /**
- * Returns why a backup of this size must not replace the state `uid`, if it must not. A backup of a cluster that was full,
+ * Returns why a backup of this size must not replace the state `stateId`, if it must not. A backup of a cluster that was full,
  * with all its headroom, is accepted under the same limit.
  */
 export function explainOversizedBackup(
   budget: MemoryBudget,
-  uid: string,
+  stateId: string,
   spec: VirtualClusterSpec,
   usage: Usage,
 ): string | undefined {
@@ -35,5 +35,5 @@ export function explainOversizedBackup(
     return `the backup holds ${formatBytes(usage.storedBytes)}, and ${remedy}`
   if (usage.storedBytes + usage.eventBytes > limitBytes * (1 + MAX_HEADROOM_SHARE + EVENT_SHARE) + 2 * SLACK_BYTES)
     return `the backup holds ${formatBytes(usage.storedBytes + usage.eventBytes)} with its events, and ${remedy}`
-  return budget.explainShortage(uid, spec.engine, usage)
+  return budget.explainShortage(stateId, spec.engine, usage)
 }

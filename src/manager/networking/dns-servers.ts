@@ -18,7 +18,7 @@ import { readHostDomains, type HostDomains } from './resolv-conf.ts'
 import type { StateId } from '../api/ids.ts'
 
 export interface NamesOptions {
-  readonly fronts: Fronts
+  readonly services: Fronts
   /** Where DNS servers listen. @default '127.0.0.1' */
   readonly address?: string
   /** @default DEFAULT_DNS_PORT_RANGE */
@@ -29,7 +29,7 @@ export interface NamesOptions {
 
 /** A virtual cluster that needs a DNS server. */
 export interface Named extends Owner {
-  readonly uid: StateId
+  readonly stateId: StateId
   readonly placement: Placement
   /** Whether the cluster also has nodes of its own. Their DNS add-on owns the Service `kube-dns`. */
   readonly mixed: boolean
@@ -55,7 +55,7 @@ export class Names {
 
   constructor(options: NamesOptions) {
     this.#options = options
-    this.#ports = new DnsPorts(options.portRange ?? DEFAULT_DNS_PORT_RANGE, options.fronts.dnsPorts)
+    this.#ports = new DnsPorts(options.portRange ?? DEFAULT_DNS_PORT_RANGE, options.services.dnsPorts)
   }
 
   /** The node's search domains, which pods get after those of their cluster. */
@@ -69,8 +69,8 @@ export class Names {
 
   /** Whether this or an earlier process has given the cluster's pods the address of a DNS server. */
   has(cluster: Named): boolean {
-    const { fronts } = this.#options
-    return fronts.reachable && (this.#open.has(cluster.uid) || fronts.has(cluster, 'dns'))
+    const { services } = this.#options
+    return services.reachable && (this.#open.has(cluster.stateId) || services.has(cluster, 'dns'))
   }
 
   /**
@@ -79,17 +79,17 @@ export class Names {
    * @throws ServiceNameTakenError, DnsPortsExhaustedError
    */
   async ensure(cluster: Named): Promise<readonly string[]> {
-    const { fronts } = this.#options
-    if (!fronts.reachable) return []
-    const front = await fronts.ensure(cluster, 'dns')
-    const open = this.#open.get(cluster.uid) ?? this.#start(cluster)
-    if (open.addresses.join() !== front.addresses.join()) {
-      open.addresses.splice(0, Infinity, ...front.addresses)
+    const { services } = this.#options
+    if (!services.reachable) return []
+    const service = await services.ensure(cluster, 'dns')
+    const open = this.#open.get(cluster.stateId) ?? this.#start(cluster)
+    if (open.addresses.join() !== service.addresses.join()) {
+      open.addresses.splice(0, Infinity, ...service.addresses)
       open.published = false
     }
     const { port } = await open.listening
-    await fronts.lead(cluster, front, 'dns', { dns: port, 'dns-tcp': port })
-    return front.addresses
+    await services.lead(cluster, service, 'dns', { dns: port, 'dns-tcp': port })
+    return service.addresses
   }
 
   /** Like {@link ensure}, for a cluster that is about to run a pod. */
@@ -104,7 +104,7 @@ export class Names {
    * webhooks can delay or deny: the zone answers the name without the Service.
    */
   publish(cluster: Named): void {
-    const open = this.#open.get(cluster.uid)
+    const open = this.#open.get(cluster.stateId)
     if (open === undefined || open.published || cluster.mixed) return
     open.published = true
     const client = cluster.newClient()
@@ -118,9 +118,9 @@ export class Names {
   }
 
   /** Stops the cluster's DNS server. Its host Service stays and reserves the port. */
-  async close(uid: StateId): Promise<void> {
-    const open = this.#open.get(uid)
-    this.#open.delete(uid)
+  async close(stateId: StateId): Promise<void> {
+    const open = this.#open.get(stateId)
+    this.#open.delete(stateId)
     const listening = await open?.listening.catch(() => undefined)
     if (listening === undefined) return
     const closed = listening.server.close()
@@ -130,25 +130,25 @@ export class Names {
   }
 
   async closeAll(): Promise<void> {
-    await Promise.all([...this.#open.keys()].map((uid) => this.close(uid)))
+    await Promise.all([...this.#open.keys()].map((stateId) => this.close(stateId)))
   }
 
   #start(cluster: Named): Open {
     const addresses: string[] = []
     const open = { addresses, published: false, listening: this.#listen(cluster, addresses) }
-    this.#open.set(cluster.uid, open)
+    this.#open.set(cluster.stateId, open)
     // The next caller tries again.
-    open.listening.catch(() => this.#open.get(cluster.uid) === open && this.#open.delete(cluster.uid))
+    open.listening.catch(() => this.#open.get(cluster.stateId) === open && this.#open.delete(cluster.stateId))
     return open
   }
 
   async #listen(cluster: Named, addresses: readonly string[]): Open['listening'] {
     const { address, log, now } = this.#options
-    const { uid, placement, newClient } = cluster
+    const { stateId, placement, newClient } = cluster
     const hostDomains = this.#domains.cluster
     this.#servers ??= new NameServers({ log, now, withheld: hostDomains })
     const server = this.#servers.add({
-      id: uid,
+      id: stateId,
       open: newClient,
       zone: { addresses, hostDomains, ownsKubeDns: cluster.mixed },
       hostNameOf: (namespace, service) => `${placement.name(namespace, service)}.${placement.namespace(namespace)}`,

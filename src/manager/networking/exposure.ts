@@ -47,40 +47,40 @@ export async function expose(
   host: Client,
   owner: Exposed,
   { name, service }: Front,
-  asked: Expose | undefined,
+  requested: Expose | undefined,
 ): Promise<Exposure | undefined> {
-  const way = wayOf(asked)
+  const method = wayOf(requested)
   const before = service.metadata.annotations?.[WAY]
-  const revision = way === 'ingress' ? ` ${INGRESS_REVISION}` : ''
-  const text = way === undefined ? undefined : `${way} ${JSON.stringify(asked![way])}${revision}`
+  const revision = method === 'ingress' ? ` ${INGRESS_REVISION}` : ''
+  const text = method === undefined ? undefined : `${method} ${JSON.stringify(requested![method])}${revision}`
   const balancerName = `${name}-lb`
   const balancer =
-    asked?.loadBalancer !== undefined && needsOwnService(asked.loadBalancer)
-      ? await ensureLoadBalancer(host, owner, balancerName, asked.loadBalancer, before !== text)
+    requested?.loadBalancer !== undefined && needsOwnService(requested.loadBalancer)
+      ? await ensureLoadBalancer(host, owner, balancerName, requested.loadBalancer, before !== text)
       : undefined
   let now = service
   if (before !== text) {
     if (balancer === undefined && before?.startsWith('loadBalancer ') === true)
       await deleteLoadBalancer(host, owner, balancerName)
     for (const other of ['ingress', 'gateway'] as const)
-      if (way !== other && before?.startsWith(`${other} `) === true) await unroute(host, owner, other, name)
-    if (way === 'ingress') await applyIngress(host, owner, name, asked!.ingress!)
-    if (way === 'gateway') await applyRoute(host, owner, name, asked!.gateway!)
+      if (method !== other && before?.startsWith(`${other} `) === true) await unroute(host, owner, other, name)
+    if (method === 'ingress') await applyIngress(host, owner, name, requested!.ingress!)
+    if (method === 'gateway') await applyRoute(host, owner, name, requested!.gateway!)
     // The Service is updated last, so that an interrupted change is applied again.
-    now = await applyService(host, service, asked, text)
+    now = await applyService(host, service, requested, text)
   }
-  if (asked === undefined) return undefined
-  const reached = await addressOf(host, balancer ?? now, asked)
+  if (requested === undefined) return undefined
+  const reached = await addressOf(host, balancer ?? now, requested)
   const second = balancer && { service: balancerName }
-  const names = [...(asked.names ?? []), ...(reached === undefined ? [] : [reached.host])]
+  const names = [...(requested.names ?? []), ...(reached === undefined ? [] : [reached.host])]
   if (reached === undefined) {
-    return way === undefined
+    return method === undefined
       ? {
           names,
           reason: 'NamesOnly',
           message: 'spec.expose only adds names to the certificate; the API server is not exposed',
         }
-      : { names, ...second, reason: 'Waiting', message: describeWaiting(asked) }
+      : { names, ...second, reason: 'Waiting', message: describeWaiting(requested) }
   }
   const authority = reached.host.includes(':') ? `[${reached.host}]` : reached.host
   const endpoint = `https://${authority}:${reached.port}`
@@ -97,10 +97,13 @@ function describeWaiting({ loadBalancer }: Expose): string {
 
 type Way = 'loadBalancer' | 'nodePort' | 'ingress' | 'gateway'
 
-function wayOf(asked: Expose | undefined): Way | undefined {
-  const ways = (['loadBalancer', 'nodePort', 'ingress', 'gateway'] as const).filter((way) => asked?.[way] !== undefined)
-  if (ways.length > 1) throw new ExposeError(`spec.expose: ${ways.join(' and ')} are mutually exclusive; set only one`)
-  return ways[0]
+function wayOf(requested: Expose | undefined): Way | undefined {
+  const methods = (['loadBalancer', 'nodePort', 'ingress', 'gateway'] as const).filter(
+    (method) => requested?.[method] !== undefined,
+  )
+  if (methods.length > 1)
+    throw new ExposeError(`spec.expose: ${methods.join(' and ')} are mutually exclusive; set only one`)
+  return methods[0]
 }
 
 /** Applies the type and settings that `spec.expose` asks for to the Service that pods use. */
@@ -128,16 +131,16 @@ async function applyService(
   return apply(host, resources.services, desired)
 }
 
-function buildLoadBalancer(metadata: KubeObject['metadata'], asked: LoadBalancer): KubeObject {
+function buildLoadBalancer(metadata: KubeObject['metadata'], requested: LoadBalancer): KubeObject {
   return {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: { ...metadata, annotations: { ...asked.annotations, ...metadata.annotations } },
+    metadata: { ...metadata, annotations: { ...requested.annotations, ...metadata.annotations } },
     spec: {
       type: 'LoadBalancer',
-      ...(asked.class !== undefined && { loadBalancerClass: asked.class }),
-      ...(asked.sourceRanges !== undefined && { loadBalancerSourceRanges: asked.sourceRanges }),
-      ports: [{ ...HTTPS, port: asked.port ?? HTTPS.port }],
+      ...(requested.class !== undefined && { loadBalancerClass: requested.class }),
+      ...(requested.sourceRanges !== undefined && { loadBalancerSourceRanges: requested.sourceRanges }),
+      ports: [{ ...HTTPS, port: requested.port ?? HTTPS.port }],
     },
   }
 }
@@ -167,7 +170,7 @@ async function ensureLoadBalancer(
   host: Client,
   owner: Exposed,
   name: string,
-  asked: LoadBalancer,
+  requested: LoadBalancer,
   changed: boolean,
 ): Promise<KubeObject> {
   const existing = await free(host, resources.services, owner, name)
@@ -175,7 +178,7 @@ async function ensureLoadBalancer(
   const { namespace } = owner
   const annotations = { [CLUSTER]: `${namespace}/${owner.name}` }
   // With this label, ControlPlaneServices watches the Service and deletes it with the virtual cluster.
-  const desired = buildLoadBalancer({ name, namespace, annotations, labels: { [ANSWERS]: 'api' } }, asked)
+  const desired = buildLoadBalancer({ name, namespace, annotations, labels: { [ANSWERS]: 'api' } }, requested)
   desired['spec'].ipFamilyPolicy = 'PreferDualStack'
   return apply(host, resources.services, desired)
 }
@@ -284,21 +287,21 @@ async function tlsRoutes(host: Client): Promise<Resource | undefined> {
 
 /** Returns the virtual cluster's object of this name, if it exists. @throws ExposeError if another object has the name */
 async function free(host: Client, resource: Resource, owner: Exposed, name: string): Promise<KubeObject | undefined> {
-  const there = await find(host, resource, owner, name)
-  if (there !== undefined && !isOf(there, owner))
+  const existing = await find(host, resource, owner, name)
+  if (existing !== undefined && !isOf(existing, owner))
     throw new ExposeError(`spec.expose: the ${resource.kind} ${owner.namespace}/${name} is not this virtual cluster's`)
-  return there
+  return existing
 }
 
-async function unroute(host: Client, owner: Exposed, way: 'ingress' | 'gateway', name: string): Promise<void> {
-  const resource = way === 'ingress' ? resources.ingresses : await tlsRoutes(host)
+async function unroute(host: Client, owner: Exposed, method: 'ingress' | 'gateway', name: string): Promise<void> {
+  const resource = method === 'ingress' ? resources.ingresses : await tlsRoutes(host)
   if (resource !== undefined) await deleteOwned(host, resource, owner, name)
 }
 
 async function deleteOwned(host: Client, resource: Resource, owner: Exposed, name: string): Promise<void> {
-  const there = await find(host, resource, owner, name)
-  if (there === undefined || !isOf(there, owner)) return
-  await host.delete(resource, name, { namespace: owner.namespace, preconditions: { uid: there.metadata.uid! } })
+  const existing = await find(host, resource, owner, name)
+  if (existing === undefined || !isOf(existing, owner)) return
+  await host.delete(resource, name, { namespace: owner.namespace, preconditions: { uid: existing.metadata.uid! } })
 }
 
 async function find(
@@ -319,8 +322,8 @@ interface Address {
   readonly port: number
 }
 
-async function addressOf(host: Client, service: KubeObject, asked: Expose): Promise<Address | undefined> {
-  const { loadBalancer, nodePort, ingress, gateway } = asked
+async function addressOf(host: Client, service: KubeObject, requested: Expose): Promise<Address | undefined> {
+  const { loadBalancer, nodePort, ingress, gateway } = requested
   if (ingress !== undefined) return { host: ingress.host, port: ingress.port ?? 443 }
   if (gateway !== undefined) return { host: gateway.host, port: gateway.port ?? 443 }
   if (loadBalancer !== undefined) {

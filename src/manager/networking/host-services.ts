@@ -136,54 +136,54 @@ export class Fronts {
   }
 
   /** Whether the address may be in use: the Service exists, or its previous cluster IPs are known. */
-  has(owner: Owner, answers: Answers): boolean {
-    return serviceNames(owner.name, answers).some((name) => {
+  has(owner: Owner, role: Answers): boolean {
+    return serviceNames(owner.name, role).some((name) => {
       const service = this.#services.get(owner.namespace, name)
-      return (service !== undefined && isOf(service, owner, answers)) || this.#before(owner, name) !== undefined
+      return (service !== undefined && isOf(service, owner, role)) || this.#before(owner, name) !== undefined
     })
   }
 
   /** Returns the Service, and creates it if it is missing. @throws ServiceNameTakenError */
-  async ensure(owner: Owner, answers: Answers): Promise<Front> {
-    for (const name of serviceNames(owner.name, answers)) {
-      const service = this.#services.get(owner.namespace, name) ?? (await this.#create(owner, name, answers))
-      const addresses = isOf(service, owner, answers) ? clusterIps(service) : undefined
+  async ensure(owner: Owner, role: Answers): Promise<Front> {
+    for (const name of serviceNames(owner.name, role)) {
+      const service = this.#services.get(owner.namespace, name) ?? (await this.#create(owner, name, role))
+      const addresses = isOf(service, owner, role) ? clusterIps(service) : undefined
       if (addresses === undefined) continue
-      this.#remember(owner, name, answers, addresses)
+      this.#remember(owner, name, role, addresses)
       const full = `${name}.${owner.namespace}.svc`
       const names = [full, `${name}.${owner.namespace}`, name, `${full}.cluster.local`]
       return { name, addresses, names, service }
     }
     throw new FrontTaken(
-      `the Services ${serviceNames(owner.name, answers).join(' and ')} in namespace ${owner.namespace} are not this virtual cluster's; rename one of them`,
+      `the Services ${serviceNames(owner.name, role).join(' and ')} in namespace ${owner.namespace} are not this virtual cluster's; rename one of them`,
     )
   }
 
-  #remember(owner: Owner, name: string, answers: Answers, addresses: readonly string[]): void {
+  #remember(owner: Owner, name: string, role: Answers, addresses: readonly string[]): void {
     const previous = this.#before(owner, name)?.[0]
     this.#lastAddresses.set(`${keyOf(owner)}/${name}`, addresses)
     if (previous === undefined || previous === addresses[0]) return
     const message =
       `the Service ${owner.namespace}/${name} was deleted and its address ${previous} is no longer available; ` +
-      `the ${answers === 'api' ? 'API server' : 'DNS server'} is now at ${addresses[0]}. Running pods keep the old address: delete them so that their replacements get the new one`
+      `the ${role === 'api' ? 'API server' : 'DNS server'} is now at ${addresses[0]}. Running pods keep the old address: delete them so that their replacements get the new one`
     const moves = this.#moves.get(keyOf(owner)) ?? new Map<Answers, string>()
-    this.#moves.set(keyOf(owner), moves.set(answers, message))
+    this.#moves.set(keyOf(owner), moves.set(role, message))
   }
 
   /** Points the Service's EndpointSlices at this process. `ports` is keyed by the names in {@link PORTS}. */
-  async lead(owner: Owner, front: Front, answers: Answers, ports: Readonly<Record<string, number>>): Promise<void> {
-    for (const address of this.#addresses) await this.#lead(owner, front, answers, ports, address)
+  async lead(owner: Owner, service: Front, role: Answers, ports: Readonly<Record<string, number>>): Promise<void> {
+    for (const address of this.#addresses) await this.#lead(owner, service, role, ports, address)
   }
 
   async #lead(
     owner: Owner,
     { name, addresses }: Front,
-    answers: Answers,
+    role: Answers,
     ports: Readonly<Record<string, number>>,
     address: string,
   ): Promise<void> {
     const addressType = address.includes(':') ? 'IPv6' : 'IPv4'
-    const { annotations, ...metadata } = marks(owner, answers, `${name}-${addressType.toLowerCase()}`)
+    const { annotations, ...metadata } = marks(owner, role, `${name}-${addressType.toLowerCase()}`)
     const known = { ...annotations, [ADDRESSES]: addresses.join() }
     const { pod } = this.#options
     // Load balancer controllers that target pod IPs skip endpoints without a reference to a pod.
@@ -195,18 +195,18 @@ export class Fronts {
         ...metadata,
         annotations: known,
         labels: {
-          [ANSWERS]: answers,
+          [ANSWERS]: role,
           'kubernetes.io/service-name': name,
           'endpointslice.kubernetes.io/managed-by': 'tenantry',
         },
       },
       addressType,
       endpoints: [{ addresses: [address], conditions: { ready: true, serving: true, terminating: false }, ...target }],
-      ports: PORTS[answers].map((port) => ({ name: port.name, protocol: port.protocol, port: ports[port.name]! })),
+      ports: PORTS[role].map((port) => ({ name: port.name, protocol: port.protocol, port: ports[port.name]! })),
     }
-    const there = this.#slices.get(owner.namespace, slice.metadata.name!)
+    const existing = this.#slices.get(owner.namespace, slice.metadata.name!)
     const where = { namespace: owner.namespace }
-    if (there === undefined) {
+    if (existing === undefined) {
       try {
         await this.#host.create(resources.endpointslices, slice, where)
         return
@@ -214,9 +214,9 @@ export class Fronts {
         if (!isReason(error, 'AlreadyExists')) throw error
       }
     } else if (
-      equalJson(there['endpoints'], slice['endpoints']) &&
-      equalJson(there['ports'], slice['ports']) &&
-      there.metadata.annotations?.[ADDRESSES] === known[ADDRESSES]
+      equalJson(existing['endpoints'], slice['endpoints']) &&
+      equalJson(existing['ports'], slice['ports']) &&
+      existing.metadata.annotations?.[ADDRESSES] === known[ADDRESSES]
     )
       return
     const body = { metadata: { annotations: known }, endpoints: slice['endpoints'], ports: slice['ports'] }
@@ -254,14 +254,14 @@ export class Fronts {
     return slice?.metadata.annotations?.[ADDRESSES]?.split(',')
   }
 
-  async #create(owner: Owner, name: string, answers: Answers): Promise<KubeObject> {
+  async #create(owner: Owner, name: string, role: Answers): Promise<KubeObject> {
     const where = { namespace: owner.namespace }
     const service = (more: object): KubeObject => ({
       apiVersion: 'v1',
       kind: 'Service',
-      metadata: { ...marks(owner, answers, name), labels: { [ANSWERS]: answers } },
+      metadata: { ...marks(owner, role, name), labels: { [ANSWERS]: role } },
       // The Service is dual-stack if the host is.
-      spec: { type: 'ClusterIP', ipFamilyPolicy: 'PreferDualStack', ports: PORTS[answers], ...more },
+      spec: { type: 'ClusterIP', ipFamilyPolicy: 'PreferDualStack', ports: PORTS[role], ...more },
     })
     try {
       const clusterIPs = this.#before(owner, name)
@@ -298,13 +298,13 @@ function listDnsPorts(slice: KubeObject): number[] {
   return slice.metadata.labels?.[ANSWERS] === 'dns' && port !== undefined && ownerOf(slice) !== undefined ? [port] : []
 }
 
-function marks({ namespace, name }: Owner, answers: Answers, own: string): KubeObject['metadata'] {
+function marks({ namespace, name }: Owner, role: Answers, own: string): KubeObject['metadata'] {
   return {
     name: own,
     namespace,
     annotations: {
       [CLUSTER]: keyOf({ namespace, name }),
-      'tenantry.dev/about': `${answers === 'api' ? 'the API server' : 'DNS'} of the virtual cluster ${name}`,
+      'tenantry.dev/about': `${role === 'api' ? 'the API server' : 'DNS'} of the virtual cluster ${name}`,
     },
   }
 }
@@ -320,8 +320,8 @@ function ownerOf({ metadata }: KubeObject): Owner | undefined {
   return name === undefined || rest.length > 0 || namespace !== metadata.namespace ? undefined : { namespace: namespace!, name } // prettier-ignore
 }
 
-function isOf(service: KubeObject, { name }: Owner, answers: Answers): boolean {
-  return service.metadata.labels?.[ANSWERS] === answers && ownerOf(service)?.name === name
+function isOf(service: KubeObject, { name }: Owner, role: Answers): boolean {
+  return service.metadata.labels?.[ANSWERS] === role && ownerOf(service)?.name === name
 }
 
 function clusterIps({
@@ -332,12 +332,12 @@ function clusterIps({
 }
 
 /** Returns the candidate names: first the one derived from the cluster's name, as users expect, then a fallback. */
-function serviceNames(cluster: string, answers: Answers): readonly string[] {
+function serviceNames(cluster: string, role: Answers): readonly string[] {
   // Service names are stricter than those of custom resources: no dots, a letter first.
   const fits = /^[a-z]([-a-z0-9]*[a-z0-9])?$/.test(cluster)
   const hash = () => createHash('sha256').update(cluster).digest('hex').slice(0, 6)
   const base = fits ? cluster : `vc-${cluster.replaceAll('.', '-')}-${hash()}`
-  return answers === 'api' ? [base, `${base}-api`] : [`${base}-dns`, `${base}-names`]
+  return role === 'api' ? [base, `${base}-api`] : [`${base}-dns`, `${base}-names`]
 }
 
 /** Whether Kubernetes accepts the address in an EndpointSlice. */

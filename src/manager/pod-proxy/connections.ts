@@ -3,7 +3,6 @@
  *
  * Proxy requests go to the address that the host reports for the pod or Service. The host's nodes cannot be reached.
  */
-import type { IncomingMessage } from 'node:http'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Elsewhere } from '../../apiserver/connect/elsewhere.ts'
 import type { ServiceResolver } from '../../apiserver/dial/contract.ts'
@@ -28,12 +27,12 @@ export interface HostConnectionsOptions {
 /** Serves one virtual cluster. Host pods are looked up; of the tenant's input, only options become part of a host request. */
 export function hostConnections(
   { streams, syncer, most = 256 }: HostConnectionsOptions,
-  uid: string,
+  stateId: string,
   services: ServiceResolver,
   usage: UsageSource,
 ): Elsewhere {
   let open = 0
-  const find = ({ metadata: { namespace = '', name = '' } }: KubeObject) => syncer().hostPod(uid, namespace, name)
+  const find = ({ metadata: { namespace = '', name = '' } }: KubeObject) => syncer().hostPod(stateId, namespace, name)
   return {
     services,
     usage,
@@ -53,8 +52,10 @@ export function hostConnections(
       try {
         const { namespace, name: hostName } = found.pod.metadata
         const path = `/api/v1/namespaces/${namespace!}/pods/${hostName!}/${rest}`
-        const told = (response: IncomingMessage) => refusalText(response, found.pod.metadata, pod.metadata)
-        await passStream({ streams, path, told }, reply)
+        await passStream(
+          { streams, path, told: (response) => refusalText(response, found.pod.metadata, pod.metadata) },
+          reply,
+        )
       } finally {
         open--
       }

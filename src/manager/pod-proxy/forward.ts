@@ -18,14 +18,14 @@ export interface Passage {
 }
 
 /** Forwards a protocol upgrade request and relays the upstream response. @throws StatusError */
-export function passStream({ streams, path, told }: Passage, reply: Reply): Promise<void> {
+export function passStream(upstream: Passage, reply: Reply): Promise<void> {
   const { exchange } = reply
   return withConnection(exchange, async (signal) => {
     const headers = forwardedHeaders(exchange)
     Object.assign(headers, { connection: 'Upgrade', upgrade: exchange.headers['upgrade'] })
     delete headers['content-length']
     const { method } = exchange
-    const opened = await streams.open({ method, path, headers, signal }).catch(unreached)
+    const opened = await upstream.streams.open({ method, path: upstream.path, headers, signal }).catch(unreached)
     if (opened.socket !== undefined) return splice(opened.response, opened.socket, opened.head, reply)
     const { response } = opened
     const { statusCode = 502 } = response
@@ -33,21 +33,23 @@ export function passStream({ streams, path, told }: Passage, reply: Reply): Prom
     if (isOurs(statusCode))
       throw errors.internal(`the host rejected the manager's request for the connection with status ${statusCode}`)
     const type = answeredHeaders(response)['content-type'] ?? 'text/plain; charset=utf-8'
-    reply.raw(statusCode, type, await told(response))
+    reply.raw(statusCode, type, await upstream.told(response))
   })
 }
 
 /** Streams a log until `signal` is aborted. @throws StatusError */
-export async function passLog({ streams, path, told }: Passage, signal: AbortSignal): Promise<Log> {
+export async function passLog(upstream: Passage, signal: AbortSignal): Promise<Log> {
   const headers = { accept: 'application/json, */*' }
-  const { response, socket } = await streams.open({ method: 'GET', path, headers, signal }).catch(unreached)
+  const { response, socket } = await upstream.streams
+    .open({ method: 'GET', path: upstream.path, headers, signal })
+    .catch(unreached)
   const { statusCode = 502 } = response
   if (socket === undefined && statusCode >= 200 && statusCode <= 206) return response
   socket?.destroy()
   if (statusCode < 400 || isOurs(statusCode))
     throw errors.internal(`the host responded to the manager's request for the log with status ${statusCode}`)
   const retry = Number(response.headers['retry-after'])
-  throw failureOf(statusCode, await told(response), retry > 0 ? retry : undefined)
+  throw failureOf(statusCode, await upstream.told(response), retry > 0 ? retry : undefined)
 }
 
 /** Such a rejection concerns this process, not its client, and its body may reveal this process's identity. */

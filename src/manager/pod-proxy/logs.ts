@@ -19,11 +19,11 @@ export interface HostLogsOptions {
 }
 
 /** The log source of a virtual cluster. */
-export function hostLogs({ streams, syncer, now, most = 256 }: HostLogsOptions, uid: string): LogSource {
+export function hostLogs({ streams, syncer, now, most = 256 }: HostLogsOptions, stateId: string): LogSource {
   let open = 0
   return async (pod, query, _node, signal) => {
     const { namespace = '', name = '' } = pod.metadata
-    const found = syncer().hostPod(uid, namespace, name)
+    const found = syncer().hostPod(stateId, namespace, name)
     if (found === undefined || found.pod['spec'].nodeName === undefined) {
       throw errors.badRequest(`container "${query.container}" in pod "${name}" is waiting to start: ContainerCreating`)
     }
@@ -32,9 +32,9 @@ export function hostLogs({ streams, syncer, now, most = 256 }: HostLogsOptions, 
     signal.throwIfAborted()
     open++
     signal.addEventListener('abort', () => open--, { once: true })
-    const there = found.pod.metadata
-    const path = `/api/v1/namespaces/${there.namespace!}/pods/${there.name!}/log?${logQueryText(query)}`
-    return passLog({ streams, path, told: (response) => refusalText(response, there, pod.metadata) }, signal)
+    const hostMetadata = found.pod.metadata
+    const path = `/api/v1/namespaces/${hostMetadata.namespace!}/pods/${hostMetadata.name!}/log?${logQueryText(query)}`
+    return passLog({ streams, path, told: (response) => refusalText(response, hostMetadata, pod.metadata) }, signal)
   }
 }
 

@@ -30,12 +30,14 @@ export class HostUsage {
     this.#options = options
   }
 
-  of(uid: string): UsageSource {
-    return { used: (kind, names) => (kind === 'pods' ? this.#pods(uid, names) : this.#nodes(names)) }
+  of(stateId: string): UsageSource {
+    return { used: (kind, names) => (kind === 'pods' ? this.#pods(stateId, names) : this.#nodes(names)) }
   }
 
-  async #pods(uid: string, names: readonly Named[]): Promise<(Used | null)[] | undefined> {
-    const pods = names.map(({ namespace, name }) => this.#options.syncer().hostPod(uid, namespace, name)?.pod.metadata)
+  async #pods(stateId: string, names: readonly Named[]): Promise<(Used | null)[] | undefined> {
+    const pods = names.map(
+      ({ namespace, name }) => this.#options.syncer().hostPod(stateId, namespace, name)?.pod.metadata,
+    )
     const spaces = new Set(pods.flatMap((pod) => pod?.namespace ?? []))
     const measured = new Map<string, Measured>()
     for (const space of spaces) measured.set(space, await this.#ask(`${API}/namespaces/${space}/pods`))

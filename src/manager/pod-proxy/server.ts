@@ -84,10 +84,12 @@ async function answer({ connections, logs }: GateOptions, reply: Reply): Promise
   const pod = { metadata: { namespace, name } }
   const query = new Query(exchange.query)
   if (verb === 'log') {
-    const asked: LogQuery = { container: query.get('container') ?? '', ...logOptions(query, name) }
-    return withConnection(exchange, async (signal) => sendLog((await logs(pod, asked, undefined, signal)) ?? '', reply))
+    const options: LogQuery = { container: query.get('container') ?? '', ...logOptions(query, name) }
+    return withConnection(exchange, async (signal) =>
+      sendLog((await logs(pod, options, undefined, signal)) ?? '', reply),
+    )
   }
   if (!wantsUpgrade(exchange)) throw errors.badRequest('Upgrade request required')
-  const asked = connectOptions({ group: '', version: 'v1', kind: OPTIONS[verb] }, query, undefined)
-  await connections.stream(pod, streamRest(asked, verb, asked['container'] as string | undefined), reply)
+  const options = connectOptions({ group: '', version: 'v1', kind: OPTIONS[verb] }, query, undefined)
+  await connections.stream(pod, streamRest(options, verb, options['container'] as string | undefined), reply)
 }

@@ -34,10 +34,10 @@ interface Spec {
  * Returns the resolver of one virtual cluster. The tenant only names one of its own Services; the address comes from
  * the host Service that the syncer created for it.
  */
-export function hostServices(options: HostServicesOptions, uid: string): ServiceResolver {
+export function hostServices(options: HostServicesOptions, stateId: string): ServiceResolver {
   return {
     async resolve(namespace, name, port): Promise<Address> {
-      const service = options.syncer().hostService(uid, namespace, name)
+      const service = options.syncer().hostService(stateId, namespace, name)
       if (service === undefined) throw errors.notFound({ group: '', resource: 'service' }, name)
       const { type, externalName = '', clusterIP = '', ports = [] } = service['spec'] as Spec
       if (type === 'ExternalName') return { host: externalName, port }

@@ -60,7 +60,7 @@ function buildSpec(
   const { nodes, storeLimit } = object.spec
   const mixed = nodes === 'mixed'
   return {
-    uid: state.id,
+    stateId: state.id,
     ...owner,
     names: [
       ...service.names,

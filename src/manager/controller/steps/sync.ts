@@ -19,12 +19,11 @@ export async function ensureSync(
   const { id } = current.state
   const { nodes, nodeView, weight } = object.spec
   const tenant = {
-    uid: id,
     ...owner,
     placement: placement({ mode: object.spec.placement, uid: id, ...owner }),
     mixed: nodes === 'mixed',
   }
-  const dnsCluster = { ...tenant, newClient: plane.newClient }
+  const dnsCluster = { stateId: id, ...tenant, newClient: plane.newClient }
   // Running pods already have the DNS server's address, so the server cannot wait for the cluster's first use.
   if (dns.has(dnsCluster)) await dns.ensure(dnsCluster)
   const dnsMoved = reportAddressChanges(context, current)
@@ -44,6 +43,7 @@ export async function ensureSync(
     if (use !== 'now' && tracker.running.get(id) !== entry) return
     await syncer.add(
       {
+        uid: id,
         ...tenant,
         client: plane.client,
         nodeView,
