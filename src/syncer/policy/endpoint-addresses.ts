@@ -12,6 +12,7 @@ import { resources } from '../../client/resources.ts'
 import { formatAddress, maskAddress, parseAddress, parsePrefix } from '../../machinery/ip.ts'
 import type { KubeList, KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
+import type { Pod } from '../../machinery/types/generated/kinds.ts'
 import { identityOf } from '../identity.ts'
 
 export interface AddressesOptions {
@@ -179,12 +180,12 @@ const POD = 'it is a pod of somebody else'
 const MACHINE = 'it is a machine of the host cluster'
 
 /** The addresses of a pod that are not its node's. */
-export function podAddresses({ spec, status }: KubeObject): readonly string[] {
+export function podAddresses(pod: KubeObject): readonly string[] {
+  const { spec, status } = pod as Partial<Pod>
   if (spec?.hostNetwork === true) return []
-  const own = status as { podIP?: string; podIPs?: { ip: string }[]; phase?: string } | undefined
   // What has ended has given its address back.
-  if (own?.phase === 'Succeeded' || own?.phase === 'Failed') return []
-  return own?.podIPs?.map(({ ip }) => ip) ?? (own?.podIP === undefined ? [] : [own.podIP])
+  if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return []
+  return status?.podIPs?.map(({ ip }) => ip) ?? (status?.podIP === undefined ? [] : [status.podIP])
 }
 
 /** Addresses of nodes, and ranges that they give to pods. */

@@ -4,6 +4,7 @@ import type { Allowance } from '../../apiserver/allowance/contract.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { evaluate, violationText } from '../../machinery/podsecurity/evaluate.ts'
 import { standardText, type Level, type Standard } from '../../machinery/podsecurity/policy.ts'
+import type { Pod, PodSpec } from '../../machinery/types/generated/kinds.ts'
 import { wasOnHost } from '../resources/pod/binding.ts'
 import { refusal, undriven, unoffered } from '../resources/pod/validation.ts'
 import type { Toleration } from '../resources/pod/tolerations.ts'
@@ -38,25 +39,27 @@ export function rulesWithin(rules: HostRules, { runtimeClass, runtimeClasses }: 
 }
 
 /** Puts a pod for the host behind the walls; what it asked for itself stays where it is no weaker. */
-export function wallIn(spec: KubeObject['spec'], { runtimeClass, nodeSelector, tolerations = [] }: Walls): void {
+export function wallIn(spec: PodSpec, { runtimeClass, nodeSelector, tolerations = [] }: Walls): void {
   if (runtimeClass !== undefined) spec.runtimeClassName ??= runtimeClass
   if (nodeSelector !== undefined) spec.nodeSelector = { ...spec.nodeSelector, ...nodeSelector }
-  if (tolerations.length > 0) spec.tolerations = [...(spec.tolerations ?? []), ...tolerations]
+  if (tolerations.length > 0)
+    spec.tolerations = [...(spec.tolerations ?? []), ...(tolerations as NonNullable<PodSpec['tolerations']>)]
 }
 
 /** Returns why a pod cannot be scheduled as written: its node selector contradicts that of the isolation settings. */
-export function findSelectorConflict({ spec }: KubeObject, { nodeSelector }: Walls): string | undefined {
+export function findSelectorConflict(pod: KubeObject, { nodeSelector }: Walls): string | undefined {
+  const { spec } = pod as Pod
   if (nodeSelector === undefined || spec.nodeSelector === undefined) return undefined
   const key = Object.keys(nodeSelector).find(
-    (one) => Object.hasOwn(spec.nodeSelector, one) && spec.nodeSelector[one] !== nodeSelector[one],
+    (one) => Object.hasOwn(spec.nodeSelector!, one) && spec.nodeSelector![one] !== nodeSelector[one],
   )
   if (key === undefined) return undefined
   return `spec.nodeSelector asks for ${key}=${spec.nodeSelector[key]}, but this virtual cluster is confined to nodes with ${key}=${nodeSelector[key]!}: remove that key from the selector`
 }
 
 /** The default profile of `kubectl debug` adds SYS_PTRACE, and its other profiles are named after the Pod Security Standards. */
-function debugHint({ spec }: KubeObject, violations: string, level: Level): string {
-  const isDebugging = spec.ephemeralContainers?.length > 0 || violations.includes('SYS_PTRACE')
+function debugHint({ spec }: Pod, violations: string, level: Level): string {
+  const isDebugging = (spec.ephemeralContainers?.length ?? 0) > 0 || violations.includes('SYS_PTRACE')
   return isDebugging ? `; with kubectl debug, add --profile=${level}` : ''
 }
 
@@ -84,7 +87,7 @@ export function guardOf({ walls, rules, overheads }: PodRules): PodGuard {
       // In the words that people and programs know.
       if (violations.length > 0) {
         const text = violationText(violations)
-        return `violates PodSecurity ${JSON.stringify(standardText(standard))}: ${text}${debugHint(pod, text, standard.level)}`
+        return `violates PodSecurity ${JSON.stringify(standardText(standard))}: ${text}${debugHint(pod as Pod, text, standard.level)}`
       }
       const broken = refusal(pod, walls.podSecurity)
       if (broken !== undefined || wasOnHost(pod)) return broken

@@ -5,6 +5,7 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import { evaluate } from '../../machinery/podsecurity/evaluate.ts'
 import type { Level } from '../../machinery/podsecurity/policy.ts'
+import type { Container, Pod, PodSecurityContext, SecurityContext } from '../../machinery/types/generated/kinds.ts'
 import { refusedIn, type Fields } from './fields.ts'
 import { POD_FIELDS } from '../resources/pod/fields.ts'
 
@@ -33,7 +34,7 @@ const refusedToTrusted = refusedIn(without(POD_FIELDS, OF_THE_NODE), POD_SPEC)
  * @param level the standard that it has to keep to
  */
 export function violations(pod: KubeObject, level: Level = 'baseline'): string[] {
-  const spec = pod['spec'] as KubeObject['spec']
+  const { spec } = pod as Pod
   if (level === 'privileged') return refusedToTrusted(spec, 'spec')
   const out = refused(spec, 'spec')
   if (spec.securityContext !== undefined) podContext(spec.securityContext, out)
@@ -65,13 +66,13 @@ function without(fields: Fields, names: ReadonlySet<string>): Fields {
   return Object.fromEntries(entries)
 }
 
-function podContext(context: KubeObject['securityContext'], out: string[]): void {
+function podContext(context: PodSecurityContext, out: string[]): void {
   profiles(context, 'spec.securityContext', out)
   for (const sysctl of context.sysctls ?? [])
     if (!SYSCTLS.has(sysctl.name)) out.push(`sysctl ${sysctl.name} is not a safe one`)
 }
 
-function containerRules(container: KubeObject['container'], path: string, out: string[]): void {
+function containerRules(container: Container, path: string, out: string[]): void {
   const context = container.securityContext
   if (context === undefined) return
   profiles(context, `${path}.securityContext`, out)
@@ -82,7 +83,7 @@ function containerRules(container: KubeObject['container'], path: string, out: s
   }
 }
 
-function profiles(context: KubeObject['securityContext'], path: string, out: string[]): void {
+function profiles(context: PodSecurityContext | SecurityContext, path: string, out: string[]): void {
   if (context.seccompProfile?.type === 'Unconfined') out.push(`${path}.seccompProfile is Unconfined`)
   if (context.appArmorProfile?.type === 'Unconfined') out.push(`${path}.appArmorProfile is Unconfined`)
   const type = context.seLinuxOptions?.type ?? ''

@@ -2,11 +2,9 @@
  * Pods that choose nodes by labels which the tenant itself has put on its views. The host knows no such labels: there the
  * nodes are named.
  */
-import type { Node, NodeRequirement } from '../../../controllers/objects.ts'
+import type { Node } from '../../../controllers/objects.ts'
 import { matchesTerm } from '../../../controllers/scheduler/node-affinity.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
-
-type Spec = KubeObject['spec']
+import type { NodeSelectorRequirement, NodeSelectorTerm, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 
 const HOSTNAME = 'kubernetes.io/hostname'
 /** No node has such a name. */
@@ -25,12 +23,12 @@ export interface LabelledNodes {
  *
  * @returns sentences for events
  */
-export function chooseByOwnLabels(spec: Spec, labelled: LabelledNodes): string[] {
+export function chooseByOwnLabels(spec: PodSpec, labelled: LabelledNodes): string[] {
   const { keys } = labelled
   if (keys.size === 0) return []
-  const named = (requirement: NodeRequirement): NodeRequirement =>
+  const named = (requirement: NodeSelectorRequirement): NodeSelectorRequirement =>
     keys.has(requirement.key) ? byName(requirement, labelled.nodes()) : requirement
-  const term = (one: Spec): void => {
+  const term = (one: NodeSelectorTerm): void => {
     if (one.matchExpressions !== undefined) one.matchExpressions = one.matchExpressions.map(named)
   }
   const { requiredDuringSchedulingIgnoredDuringExecution: required, preferredDuringSchedulingIgnoredDuringExecution } =
@@ -40,11 +38,11 @@ export function chooseByOwnLabels(spec: Spec, labelled: LabelledNodes): string[]
 
   const own = Object.keys(spec.nodeSelector ?? {}).filter((key) => keys.has(key))
   if (own.length > 0) {
-    const more = own.map((key) => named({ key, operator: 'In', values: [spec.nodeSelector[key]] }))
-    spec.nodeSelector = Object.fromEntries(Object.entries(spec.nodeSelector).filter(([key]) => !keys.has(key)))
+    const more = own.map((key) => named({ key, operator: 'In', values: [spec.nodeSelector![key]!] }))
+    spec.nodeSelector = Object.fromEntries(Object.entries(spec.nodeSelector!).filter(([key]) => !keys.has(key)))
     spec.affinity ??= {}
     spec.affinity.nodeAffinity ??= {}
-    const every: Spec = {}
+    const every: NodeSelectorTerm = {}
     const all = (spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution ??= {
       nodeSelectorTerms: [every],
     })
@@ -61,7 +59,7 @@ export function chooseByOwnLabels(spec: Spec, labelled: LabelledNodes): string[]
 }
 
 /** The same nodes by their names. */
-function byName(requirement: NodeRequirement, nodes: readonly Node[]): NodeRequirement {
+function byName(requirement: NodeSelectorRequirement, nodes: readonly Node[]): NodeSelectorRequirement {
   const positive = POSITIVE.has(requirement.operator)
   const values = nodes
     .filter((node) => matchesTerm({ matchExpressions: [requirement] }, node) === positive)
@@ -69,12 +67,10 @@ function byName(requirement: NodeRequirement, nodes: readonly Node[]): NodeRequi
   return { key: HOSTNAME, operator: positive ? 'In' : 'NotIn', values: values.length > 0 ? values : [NONE] }
 }
 
-function topologies({ affinity, topologySpreadConstraints = [] }: Spec): string[] {
-  const terms = ['podAffinity', 'podAntiAffinity'].flatMap((kind) => [
+function topologies({ affinity, topologySpreadConstraints = [] }: PodSpec): string[] {
+  const terms = (['podAffinity', 'podAntiAffinity'] as const).flatMap((kind) => [
     ...(affinity?.[kind]?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
-    ...(affinity?.[kind]?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(
-      (one: Spec) => one.podAffinityTerm,
-    ),
+    ...(affinity?.[kind]?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map((one) => one.podAffinityTerm),
   ])
-  return [...new Set([...terms, ...topologySpreadConstraints].map((one: Spec) => one.topologyKey as string))]
+  return [...new Set([...terms, ...topologySpreadConstraints].map((one) => one.topologyKey))]
 }

@@ -1,12 +1,19 @@
 /** Which nodes a pod wants, and near which pods: of its own tenant alone. */
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import type {
+  LabelSelector,
+  LabelSelectorRequirement,
+  NodeSelectorRequirement,
+  NodeSelectorTerm,
+  Pod,
+  PodAffinityTerm,
+  PodSpec,
+} from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { labels } from '../../identity.ts'
 import { hostSelector } from '../../translate/metadata.ts'
 import { KARPENTER_NODE_LABEL } from './autoscaling.ts'
-
-type Spec = KubeObject['spec']
 
 /** Namespaces that one term of a pod can name: each is a text in the host's pod. */
 const MAX_NAMESPACES = 500
@@ -20,7 +27,7 @@ const HOSTNAME = 'kubernetes.io/hostname'
  *
  * @returns why it cannot be said on the host
  */
-export function restrictAffinity(spec: Spec, view: TenantView, { metadata }: KubeObject): string | undefined {
+export function restrictAffinity(spec: PodSpec, view: TenantView, { metadata }: KubeObject): string | undefined {
   const { placement } = view.tenant
   const { namespace = '', labels: labelsOf = {} } = metadata
   for (const term of affinityTerms(spec)) {
@@ -30,7 +37,7 @@ export function restrictAffinity(spec: Spec, view: TenantView, { metadata }: Kub
       return `a namespaceSelector of spec.affinity selects ${names.length} namespaces, more than ${MAX_NAMESPACES}: leave it empty for all`
     delete term.namespaces
     delete term.namespaceSelector
-    if (term.labelSelector !== undefined) term.labelSelector = hostSelector(view, term.labelSelector)
+    if (term.labelSelector !== undefined) term.labelSelector = hostSelector(view, term.labelSelector) as LabelSelector
     if (placement.mode === 'namespaces') {
       const own = { matchLabels: { [labels.cluster]: view.tenant.uid } }
       const none = { ...own, matchExpressions: [{ key: labels.cluster, operator: 'DoesNotExist' }] }
@@ -42,7 +49,7 @@ export function restrictAffinity(spec: Spec, view: TenantView, { metadata }: Kub
     // Without a selector a term matches no pod, and must go on doing so.
     if (term.labelSelector === undefined) continue
     const { 'vcluster.loft.sh/namespace': _, ...own } = placement.labels(namespace)
-    const here = { key: 'vcluster.loft.sh/namespace', operator: 'In', values: names?.length === 0 ? [NOWHERE] : names }
+    const here = { key: 'vcluster.loft.sh/namespace', operator: 'In', values: names?.length === 0 ? [NOWHERE] : names! }
     term.labelSelector = {
       ...term.labelSelector,
       matchLabels: { ...term.labelSelector.matchLabels, ...own },
@@ -52,7 +59,7 @@ export function restrictAffinity(spec: Spec, view: TenantView, { metadata }: Kub
   for (const spread of spec.topologySpreadConstraints ?? []) {
     matchKeys(spread, labelsOf)
     if (spread.labelSelector === undefined) continue
-    const selector = hostSelector(view, spread.labelSelector)
+    const selector = hostSelector(view, spread.labelSelector) as LabelSelector
     spread.labelSelector = {
       ...selector,
       ...(placement.mode === 'single' && {
@@ -64,7 +71,7 @@ export function restrictAffinity(spec: Spec, view: TenantView, { metadata }: Kub
 }
 
 /** The tenant's namespaces that a term means; `undefined`: all. What a selector selects is looked up when the pod is made. */
-function namespacesOf(term: Spec, own: string, view: TenantView): readonly string[] | undefined {
+function namespacesOf(term: PodAffinityTerm, own: string, view: TenantView): string[] | undefined {
   const { namespaces = [], namespaceSelector: selector } = term
   if (selector === undefined) return namespaces.length > 0 ? namespaces : [own]
   const { matchLabels = {}, matchExpressions = [] } = selector
@@ -76,13 +83,16 @@ function namespacesOf(term: Spec, own: string, view: TenantView): readonly strin
  * Keys whose values are this pod's own become requirements. Servers do that when they take a pod, and refuse one that has
  * both; some older ones leave it to the scheduler.
  */
-function matchKeys(term: Spec, own: StringMap): void {
+function matchKeys(
+  term: Pick<PodAffinityTerm, 'labelSelector' | 'matchLabelKeys' | 'mismatchLabelKeys'>,
+  own: StringMap,
+): void {
   const { matchLabelKeys = [], mismatchLabelKeys = [] } = term
   delete term.matchLabelKeys
   delete term.mismatchLabelKeys
   if (term.labelSelector === undefined) return
-  const there: readonly Requirement[] = term.labelSelector.matchExpressions ?? []
-  const keys = (list: readonly string[], operator: string): Requirement[] =>
+  const there = term.labelSelector.matchExpressions ?? []
+  const keys = (list: readonly string[], operator: string): LabelSelectorRequirement[] =>
     list
       .filter((key) => Object.hasOwn(own, key))
       .map((key) => ({ key, operator, values: [own[key]!] }))
@@ -91,19 +101,13 @@ function matchKeys(term: Spec, own: StringMap): void {
   if (added.length > 0) term.labelSelector = { ...term.labelSelector, matchExpressions: [...there, ...added] }
 }
 
-interface Requirement {
-  readonly key: string
-  readonly operator: string
-  readonly values?: readonly string[]
-}
-
 /** The terms of pod affinity and anti-affinity, required and preferred. */
-export function affinityTerms(spec: Spec): Spec[] {
-  return ['podAffinity', 'podAntiAffinity'].flatMap((kind) => {
+export function affinityTerms(spec: PodSpec): PodAffinityTerm[] {
+  return (['podAffinity', 'podAntiAffinity'] as const).flatMap((kind) => {
     const affinity = spec.affinity?.[kind]
     return [
       ...(affinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
-      ...(affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map((p: Spec) => p.podAffinityTerm),
+      ...(affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map((p) => p.podAffinityTerm),
     ]
   })
 }
@@ -113,7 +117,7 @@ export function affinityTerms(spec: Spec): Spec[] {
  * its name; only a node without that label needs `matchFields`. Each node has its own requirement, because a gated pod may gain
  * requirements but not change them.
  */
-export function avoidClosedNodes(spec: Spec, closed: readonly string[], view: Pick<TenantView, 'hostNode'>): void {
+export function avoidClosedNodes(spec: PodSpec, closed: readonly string[], view: Pick<TenantView, 'hostNode'>): void {
   for (const name of closed) {
     const hostname = view.hostNode(name)?.metadata.labels?.[HOSTNAME]
     if (hostname === undefined) requireOfNode(spec, 'matchFields', { key: NAME, operator: 'NotIn', values: [name] })
@@ -129,7 +133,8 @@ export function checkScaleUp(
   pod: KubeObject,
   view: Pick<TenantView, 'closedNodes' | 'labelledNodes'>,
 ): string | undefined {
-  const closed = pod['spec'].nodeName === undefined ? view.closedNodes(pod['spec'].tolerations ?? []) : []
+  const { spec } = pod as Pod
+  const closed = spec.nodeName === undefined ? view.closedNodes(spec.tolerations ?? []) : []
   if (closed.length === 0) return undefined
   if (view.labelledNodes.nodes().every(({ metadata }) => metadata.labels?.[KARPENTER_NODE_LABEL] === undefined))
     return undefined
@@ -140,14 +145,18 @@ export function checkScaleUp(
  * Leaves a pod the one node that was chosen for it. The host's scheduler puts it there, so that taints and what is free
  * there go on counting.
  */
-export function pinTo(spec: Spec, node: string): void {
+export function pinTo(spec: PodSpec, node: string): void {
   requireOfNode(spec, 'matchFields', { key: NAME, operator: 'In', values: [node] })
 }
 
-function requireOfNode(spec: Spec, list: 'matchExpressions' | 'matchFields', requirement: Requirement): void {
+function requireOfNode(
+  spec: PodSpec,
+  list: 'matchExpressions' | 'matchFields',
+  requirement: NodeSelectorRequirement,
+): void {
   spec.affinity ??= {}
   spec.affinity.nodeAffinity ??= {}
-  const every: Spec = {}
+  const every: NodeSelectorTerm = {}
   const required = (spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution ??= {
     nodeSelectorTerms: [every],
   })

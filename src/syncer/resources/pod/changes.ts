@@ -2,18 +2,27 @@
 import { hash } from 'node:crypto'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
+import type {
+  Container,
+  NodeSelectorTerm,
+  Pod,
+  PodSpec,
+  PreferredSchedulingTerm,
+  ResourceRequirements,
+} from '../../../machinery/types/generated/kinds.ts'
 import type { SubresourceChange, Touched } from '../../types.ts'
 import { isFormer } from '../../translate/last-applied.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
-
-type Spec = KubeObject['spec']
 
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution'
 const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution'
 /** Marks a record with a part for each gate. Earlier releases recorded the list as a whole. */
 const ITEMIZED = 'gates'
 
-function preferencePart({ weight, preference: { matchExpressions = [], matchFields = [] } = {} }: Spec): string {
+function preferencePart({
+  weight,
+  preference: { matchExpressions = [], matchFields = [] } = {},
+}: PreferredSchedulingTerm): string {
   const requirements = [...matchExpressions, ...matchFields].map(({ key, operator, values }) => [key, operator, values])
   return `preferred/${hash('sha256', JSON.stringify([weight, requirements]), 'base64url').slice(0, 8)}`
 }
@@ -23,7 +32,7 @@ function preferencePart({ weight, preference: { matchExpressions = [], matchFiel
  * that it adds), it stays so.
  */
 export function podParts(desired: KubeObject, pod: KubeObject): Readonly<Record<string, unknown>> {
-  const { spec } = desired
+  const { spec } = desired as Pod
   const parts: Record<string, unknown> = {}
   for (const { name, image, resources } of containersOf(spec)) {
     parts[`image/${name}`] = image
@@ -31,15 +40,15 @@ export function podParts(desired: KubeObject, pod: KubeObject): Readonly<Record<
   }
   for (const field of ['activeDeadlineSeconds', 'tolerations', 'schedulingGates', 'resources'] as const)
     if (spec[field] !== undefined) parts[field] = spec[field]
-  const debuggers: readonly Spec[] = pod['spec'].ephemeralContainers ?? []
+  const debuggers = (pod as Pod).spec.ephemeralContainers ?? []
   if (debuggers.length > 0) parts['ephemeralContainers'] = debuggers.map(({ name }) => name)
   // As the tenant has them: which nodes it has closed is no change of a pod.
   for (const field of ['nodeSelector', 'affinity'] as const)
-    if (pod['spec'][field] !== undefined) parts[field] = pod['spec'][field]
+    if ((pod as Pod).spec[field] !== undefined) parts[field] = (pod as Pod).spec[field]
   const choice = choiceOf(spec)
   if (choice !== undefined) parts['nodes'] = choice
   // The tenant may remove these items while the pod is gated. A part for each one tells them from those of the host.
-  if (spec.schedulingGates?.length > 0) {
+  if (spec.schedulingGates !== undefined && spec.schedulingGates.length > 0) {
     parts[ITEMIZED] = true
     for (const { name } of spec.schedulingGates) parts[`gate/${name}`] = true
     for (const term of spec.affinity?.nodeAffinity?.[PREFERRED] ?? []) parts[preferencePart(term)] = true
@@ -48,20 +57,20 @@ export function podParts(desired: KubeObject, pod: KubeObject): Readonly<Record<
 }
 
 /** On which nodes a host pod may be. */
-function choiceOf({ nodeSelector, affinity }: Spec): unknown {
+function choiceOf({ nodeSelector, affinity }: PodSpec): unknown {
   const choice = [nodeSelector, affinity?.nodeAffinity]
   return choice.some((one) => one !== undefined) ? choice : undefined
 }
 
 /** Whether a host pod waits for nodes that are others now. Who is not on a node yet is made anew without harm. */
-export function isElsewhere(desired: Spec, host: KubeObject, touched: Touched): boolean {
-  const { nodeName, schedulingGates = [] } = host['spec']
+export function isElsewhere(desired: PodSpec, host: KubeObject, touched: Touched): boolean {
+  const { nodeName, schedulingGates = [] } = (host as Pod).spec
   if (nodeName !== undefined || schedulingGates.length > 0 || isFormer(host)) return false
   return touched('nodes') ?? choiceOf(desired) !== undefined
 }
 
 /** The changed fields of a host pod's spec. */
-export function podChange(desired: Spec, host: Spec, touched: Touched): Record<string, unknown> {
+export function podChange(desired: PodSpec, host: PodSpec, touched: Touched): Record<string, unknown> {
   const spec: Record<string, unknown> = {}
   for (const list of ['containers', 'initContainers'] as const) {
     const changed = images(desired[list], host[list], touched)
@@ -79,14 +88,14 @@ export function podChange(desired: Spec, host: Spec, touched: Touched): Record<s
 }
 
 /** Removes the gates that the tenant removed. A queue that does so also chooses nodes, in the same request or before. */
-function gatedChange(desired: Spec, host: Spec, touched: Touched): Record<string, unknown> {
+function gatedChange(desired: PodSpec, host: PodSpec, touched: Touched): Record<string, unknown> {
   const spec: Record<string, unknown> = {}
-  const kept = new Set((desired.schedulingGates ?? []).map(({ name }: Spec) => name))
+  const kept = new Set((desired.schedulingGates ?? []).map(({ name }) => name))
   const changedAsWhole = touched(ITEMIZED) === undefined && touched('schedulingGates') === true
-  const removed = host.schedulingGates.filter(
-    ({ name }: Spec) => !kept.has(name) && (changedAsWhole || touched(`gate/${name}`) === true),
+  const removed = host.schedulingGates!.filter(
+    ({ name }) => !kept.has(name) && (changedAsWhole || touched(`gate/${name}`) === true),
   )
-  if (removed.length > 0) spec['schedulingGates'] = removed.map(({ name }: Spec) => ({ $patch: 'delete', name }))
+  if (removed.length > 0) spec['schedulingGates'] = removed.map(({ name }) => ({ $patch: 'delete', name }))
   if (touched('nodes') === false) return spec
   const labels = Object.entries(desired.nodeSelector ?? {}).filter(([key, value]) => host.nodeSelector?.[key] !== value)
   if (labels.length > 0 && touched('nodeSelector') !== false) spec['nodeSelector'] = Object.fromEntries(labels)
@@ -95,7 +104,8 @@ function gatedChange(desired: Spec, host: Spec, touched: Touched): Record<string
   const terms = narrowTerms(wanted[REQUIRED]?.nodeSelectorTerms, actual[REQUIRED]?.nodeSelectorTerms)
   if (!equalJson(terms, actual[REQUIRED]?.nodeSelectorTerms)) nodeAffinity[REQUIRED] = { nodeSelectorTerms: terms }
   const wantedParts = new Set((wanted[PREFERRED] ?? []).map(preferencePart))
-  const stays = (term: Spec): boolean => wantedParts.has(preferencePart(term)) || touched(preferencePart(term)) !== true
+  const stays = (term: PreferredSchedulingTerm): boolean =>
+    wantedParts.has(preferencePart(term)) || touched(preferencePart(term)) !== true
   const preferred = appendMissing((actual[PREFERRED] ?? []).filter(stays), wanted[PREFERRED])
   if (!equalJson(preferred, actual[PREFERRED] ?? [])) nodeAffinity[PREFERRED] = preferred
   if (Object.keys(nodeAffinity).length > 0) spec['affinity'] = { nodeAffinity }
@@ -103,18 +113,21 @@ function gatedChange(desired: Spec, host: Spec, touched: Touched): Record<string
 }
 
 /** Kubernetes lets the required terms of a gated pod gain requirements at their end, and change in no other way. */
-function narrowTerms(desired: Spec[] | undefined, actual: Spec[] | undefined): Spec[] | undefined {
+function narrowTerms(
+  desired: NodeSelectorTerm[] | undefined,
+  actual: NodeSelectorTerm[] | undefined,
+): NodeSelectorTerm[] | undefined {
   if (desired === undefined || actual === undefined || desired.length > actual.length) return desired ?? actual
   return actual.map((term, index) => {
     const wanted = desired[desired.length === 1 ? 0 : index]
     const narrowed = { ...term }
-    for (const list of ['matchExpressions', 'matchFields'])
+    for (const list of ['matchExpressions', 'matchFields'] as const)
       if (wanted?.[list] !== undefined) narrowed[list] = appendMissing(term[list] ?? [], wanted[list])
     return narrowed
   })
 }
 
-function appendMissing(list: readonly unknown[], more: readonly unknown[] = []): unknown[] {
+function appendMissing<T>(list: readonly T[], more: readonly T[] = []): T[] {
   return [...list, ...more.filter((item) => !list.some((other) => equalJson(item, other)))]
 }
 
@@ -122,19 +135,19 @@ function appendMissing(list: readonly unknown[], more: readonly unknown[] = []):
  * Debug containers and resources. Only what the tenant has changed: the host may have had reasons for other resources, and
  * changing them can restart a container.
  */
-export function podSubresources(desired: Spec, host: Spec, touched: Touched): SubresourceChange[] {
+export function podSubresources(desired: PodSpec, host: PodSpec, touched: Touched): SubresourceChange[] {
   const out: SubresourceChange[] = []
-  const there = new Set((host.ephemeralContainers ?? []).map(({ name }: Spec) => name))
-  const more = (desired.ephemeralContainers ?? []).filter(({ name }: Spec) => !there.has(name))
+  const there = new Set((host.ephemeralContainers ?? []).map(({ name }) => name))
+  const more = (desired.ephemeralContainers ?? []).filter(({ name }) => !there.has(name))
   if (more.length > 0) out.push({ name: 'ephemeralcontainers', body: { spec: { ephemeralContainers: more } } })
 
   const spec: Record<string, unknown> = {}
-  const resize = (part: string, wanted: Spec, now: Spec): unknown =>
+  const resize = (part: string, wanted?: ResourceRequirements, now?: ResourceRequirements): unknown =>
     touched(part) === true ? withoutRemovals(mergeDiff(now ?? {}, wanted ?? {})) : undefined
   for (const list of ['containers', 'initContainers'] as const) {
-    const changed: Spec[] = []
+    const changed: { name: string; resources: unknown }[] = []
     for (const { name, resources } of desired[list] ?? []) {
-      const now = (host[list] ?? []).find((one: Spec) => one.name === name)
+      const now = (host[list] ?? []).find((one) => one.name === name)
       const change = now && resize(`resources/${name}`, resources, now.resources)
       if (change !== undefined) changed.push({ name, resources: change })
     }
@@ -154,19 +167,20 @@ function withoutRemovals(patch: unknown): unknown {
   return kept.length === 0 ? undefined : Object.fromEntries(kept)
 }
 
-function containersOf(spec: Spec): Spec[] {
+function containersOf(spec: PodSpec): Container[] {
   return [...(spec.initContainers ?? []), ...(spec.containers ?? [])]
 }
 
 function images(
-  desired: Spec[] | undefined,
-  actual: Spec[] | undefined,
+  desired: Container[] | undefined,
+  actual: Container[] | undefined,
   touched: Touched,
 ): { name: string; image: string }[] {
   const out: { name: string; image: string }[] = []
   for (const { name, image } of desired ?? []) {
     const now = (actual ?? []).find((c) => c.name === name)
-    if (now !== undefined && now.image !== image && touched(`image/${name}`) !== false) out.push({ name, image })
+    if (now !== undefined && now.image !== image && touched(`image/${name}`) !== false)
+      out.push({ name, image: image! })
   }
   return out
 }

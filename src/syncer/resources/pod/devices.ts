@@ -1,5 +1,6 @@
 /** Device claims of pods, and what the host says of them. */
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { Placement } from '../../translate/placement.ts'
 
 interface Claimed {
@@ -8,8 +9,8 @@ interface Claimed {
 }
 
 /** Gives the claims in a spec their names on the host. Answers whether all are there: those of templates are made after the pod. */
-export function claimDevices(spec: KubeObject['spec'], pod: KubeObject, placement: Placement): boolean {
-  const made: readonly Claimed[] = pod['status']?.resourceClaimStatuses ?? []
+export function claimDevices(spec: PodSpec, pod: KubeObject, placement: Placement): boolean {
+  const made = (pod as Partial<Pod>).status?.resourceClaimStatuses ?? []
   for (const one of spec.resourceClaims ?? []) {
     const name = one.resourceClaimName ?? made.find(({ name: of }) => of === one.name)?.resourceClaimName
     if (name === undefined) return false

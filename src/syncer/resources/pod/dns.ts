@@ -1,12 +1,5 @@
 /** DNS: pods that ask the cluster ask their virtual cluster, not the host. */
-import type { KubeObject } from '../../../machinery/object.ts'
-
-type Spec = KubeObject['spec']
-
-interface Option {
-  readonly name?: string
-  readonly value?: string
-}
+import type { PodDNSConfigOption, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 
 /** What Kubernetes takes. */
 const MAX_SERVERS = 3
@@ -23,7 +16,7 @@ const DOMAIN = 'cluster.local'
  * @returns event messages about entries that do not fit
  */
 export function useNames(
-  spec: Spec,
+  spec: PodSpec,
   namespace: string,
   servers: readonly string[],
   nodeSearches: readonly string[] = [],
@@ -32,18 +25,12 @@ export function useNames(
   const asksCluster = policy === 'ClusterFirstWithHostNet' || (policy === 'ClusterFirst' && spec.hostNetwork !== true)
   if (!asksCluster || servers.length === 0) return []
   const own = spec.dnsConfig ?? {}
-  const nameservers = [...new Set([...servers, ...((own.nameservers ?? []) as string[])])]
+  const nameservers = [...new Set([...servers, ...(own.nameservers ?? [])])]
   const searches = [
-    ...new Set([
-      `${namespace}.svc.${DOMAIN}`,
-      `svc.${DOMAIN}`,
-      DOMAIN,
-      ...nodeSearches,
-      ...((own.searches ?? []) as string[]),
-    ]),
+    ...new Set([`${namespace}.svc.${DOMAIN}`, `svc.${DOMAIN}`, DOMAIN, ...nodeSearches, ...(own.searches ?? [])]),
   ]
-  const options = new Map<string, Option>([['ndots', { name: 'ndots', value: '5' }]])
-  for (const option of (own.options ?? []) as Option[]) options.set(option.name ?? '', option)
+  const options = new Map<string, PodDNSConfigOption>([['ndots', { name: 'ndots', value: '5' }]])
+  for (const option of own.options ?? []) options.set(option.name ?? '', option)
   let kept = Math.min(searches.length, MAX_SEARCHES)
   while (searches.slice(0, kept).join(' ').length > MAX_SEARCH_LENGTH) kept--
   spec.dnsPolicy = 'None'

@@ -1,19 +1,18 @@
 /** What a pod reads of itself: names, labels and annotations as the tenant has them. */
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import { goQuote } from '../../../machinery/quote.ts'
+import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { DOMAIN } from '../../identity.ts'
 import { annotationKey, labelKey } from '../../translate/metadata.ts'
 
-type Spec = KubeObject['spec']
-
 /** Changes the paths in a host pod's spec. Answers the annotations that they lead to, for the host pod to have. */
-export function translateDownwardApi(pod: KubeObject, spec: Spec, view: TenantView): StringMap {
+export function translateDownwardApi(pod: KubeObject, spec: PodSpec, view: TenantView): StringMap {
   const own: Record<string, string> = {
     'metadata.name': pod.metadata.name!,
     'metadata.namespace': pod.metadata.namespace!,
     'metadata.uid': pod.metadata.uid!,
-    'spec.serviceAccountName': pod['spec'].serviceAccountName ?? 'default',
+    'spec.serviceAccountName': (pod as Pod).spec.serviceAccountName ?? 'default',
   }
   const needed: StringMap = {}
   for (const list of [spec.initContainers, spec.containers, spec.ephemeralContainers]) {
@@ -24,19 +23,19 @@ export function translateDownwardApi(pod: KubeObject, spec: Spec, view: TenantVi
         if (typeof path !== 'string') continue
         if (Object.hasOwn(own, path)) {
           delete env.valueFrom
-          env.value = own[path]
-        } else field.fieldPath = hostPath(path, pod, view, needed)
+          env.value = own[path]!
+        } else field!.fieldPath = hostPath(path, pod, view, needed)
       }
     }
   }
   for (const volume of spec.volumes ?? []) {
     const items = [
       ...(volume.downwardAPI?.items ?? []),
-      ...(volume.projected?.sources ?? []).flatMap((s: Spec) => s.downwardAPI?.items ?? []),
+      ...(volume.projected?.sources ?? []).flatMap((s) => s.downwardAPI?.items ?? []),
     ]
     for (const { fieldRef } of items) {
       if (fieldRef === undefined) continue
-      const path = fieldRef.fieldPath as string
+      const path = fieldRef.fieldPath
       fieldRef.fieldPath =
         path === 'metadata.name' || path === 'metadata.namespace' || path === 'metadata.uid'
           ? `metadata.annotations['${DOMAIN}/${path.slice('metadata.'.length)}']`

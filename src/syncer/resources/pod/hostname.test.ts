@@ -4,7 +4,7 @@ import { tenantView } from '../../fixture.ts'
 import { nameHost } from './hostname.ts'
 
 function named(spec: Record<string, unknown>, mode: 'namespaces' | 'single' = 'single', name = 'ring-0') {
-  const out = { ...spec } as Parameters<typeof nameHost>[0]
+  const out = { ...spec } as unknown as Parameters<typeof nameHost>[0]
   const told = nameHost(out, { name, namespace: 'shop' }, tenantView({ mode }))
   return { ...out, ...(told.length > 0 && { told }) }
 }

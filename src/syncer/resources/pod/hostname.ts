@@ -1,15 +1,14 @@
 /** How a pod is called: as in the virtual cluster, whatever the host calls its namespace and Services. */
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
-
-type Spec = KubeObject['spec']
 
 const DOMAIN = 'cluster.local'
 /** Characters of a Linux host's name. */
 const MAX = 64
 
 /** @returns sentences for events */
-export function nameHost(spec: Spec, { name, namespace }: KubeObject['metadata'], view: TenantView): string[] {
+export function nameHost(spec: PodSpec, { name, namespace }: KubeObject['metadata'], view: TenantView): string[] {
   const told: string[] = []
   spec.hostname ??= name!.slice(0, 63).replace(/\./g, '-').replace(/-+$/, '')
   const { subdomain } = spec

@@ -2,11 +2,10 @@
 import type { Node } from '../../../controllers/objects.ts'
 import { tolerates } from '../../../controllers/scheduler/node-affinity.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { keptTaints, matches } from '../../policy/host-rules.ts'
 import { isPlacedHere } from './binding.ts'
-
-type Spec = KubeObject['spec']
 
 /** They keep pods that have failed and make others at once: where there is no room, the host would be full of them. */
 const KEEPING = new Set(['ReplicaSet', 'ReplicationController'])
@@ -21,13 +20,13 @@ const KEEPING = new Set(['ReplicaSet', 'ReplicationController'])
  */
 export function isStraight(
   { metadata, spec: own }: KubeObject,
-  spec: Spec,
+  spec: PodSpec,
   node: Node,
   { walls, rules }: Pick<TenantView, 'walls' | 'rules'>,
 ): boolean {
   if (walls.podSecurity !== 'privileged' || isPlacedHere({ metadata, spec: own })) return false
   if (metadata.ownerReferences?.some(({ kind }) => KEEPING.has(kind)) === true) return false
-  const claims = (spec.volumes ?? []).some((volume: Spec) => volume.persistentVolumeClaim !== undefined)
+  const claims = (spec.volumes ?? []).some((volume) => volume.persistentVolumeClaim !== undefined)
   if (claims || (spec.resourceClaims ?? []).length > 0) return false
   const { nodeSelector = {}, tolerations } = walls
   if (Object.entries(nodeSelector).some(([key, value]) => node.metadata.labels?.[key] !== value)) return false

@@ -25,7 +25,7 @@ const seenBy = (walls: Walls): View => new View(walls)
 
 function held(walls: Walls, host?: KubeObject, own: readonly object[] = [{ name: 'first' }]): readonly KubeObject[] {
   const spec = { initContainers: own }
-  holdBack(spec, pod(), seenBy(walls), host)
+  holdBack(spec as never, pod(), seenBy(walls), host)
   return spec.initContainers as readonly KubeObject[]
 }
 
@@ -52,7 +52,7 @@ test('pods in gVisor wait for nothing: the rules of the node lead them', () => {
     ['kata', 1],
   ] as const) {
     const spec: { runtimeClassName: string; initContainers?: readonly object[] } = { runtimeClassName }
-    holdBack(spec, pod(), seenBy(led))
+    holdBack(spec as never, pod(), seenBy(led))
     assert.equal(spec.initContainers?.length ?? 0, count, runtimeClassName)
   }
 })
@@ -60,7 +60,7 @@ test('pods in gVisor wait for nothing: the rules of the node lead them', () => {
 test('the gate changes the class of no pod', () => {
   const resources = (qosClass: string): unknown => {
     const spec: { initContainers?: { resources?: { requests: object; limits: object } }[] } = {}
-    holdBack(spec, pod(qosClass), seenBy(led))
+    holdBack(spec as never, pod(qosClass), seenBy(led))
     return spec.initContainers![0]!.resources
   }
   assert.equal(resources('BestEffort'), undefined)
@@ -80,7 +80,7 @@ test('objects are marked while nodes lead their connections, and unmarked ones a
 test('the init container names a user id only if it would otherwise inherit root from the pod', () => {
   const userOf = (securityContext?: object) => {
     const spec: KubeObject['spec'] = { securityContext }
-    holdBack(spec, pod(), seenBy(led))
+    holdBack(spec as never, pod(), seenBy(led))
     return spec.initContainers[0].securityContext.runAsUser
   }
   assert.deepEqual([userOf(), userOf({ runAsUser: 1000 }), userOf({ runAsUser: 0 })], [undefined, undefined, 65_532])

@@ -3,6 +3,7 @@
  * holds the containers of a pod until they are there.
  */
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
+import type { Container, Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import { DOMAIN } from '../../identity.ts'
 import type { TenantView } from '../../types.ts'
 import type { Walls } from '../../policy/isolation.ts'
@@ -29,36 +30,36 @@ const OUTSIDE = /runsc|gvisor/i
  * @param pod the tenant's
  */
 export function holdBack(
-  spec: KubeObject['spec'],
+  spec: PodSpec,
   pod: KubeObject,
   view: Pick<TenantView, 'walls' | 'runtimes'>,
   host?: KubeObject,
 ): void {
-  const own: readonly KubeObject[] = spec.initContainers ?? []
-  const isGate = (container: KubeObject): boolean => container['name'] === GATE_CONTAINER
+  const own = spec.initContainers ?? []
+  const isGate = (container: Container): boolean => container.name === GATE_CONTAINER
   if (own.some(isGate)) return
-  const container = host === undefined ? newGate(spec, pod, view) : host['spec'].initContainers?.find(isGate)
+  const container = host === undefined ? newGate(spec, pod, view) : (host as Pod).spec.initContainers?.find(isGate)
   // In front of all others, which may need Services themselves.
   if (container !== undefined) spec.initContainers = [container, ...own]
 }
 
 function newGate(
-  { runtimeClassName = '', securityContext }: KubeObject['spec'],
+  { runtimeClassName = '', securityContext }: PodSpec,
   pod: KubeObject,
   view: Pick<TenantView, 'walls' | 'runtimes'>,
-): object | undefined {
+): Container | undefined {
   const { services, gate } = view.walls
   if (services !== NODE || gate === undefined) return undefined
   const handler = view.runtimes().find(({ name }) => name === runtimeClassName)?.handler
   return OUTSIDE.test(`${runtimeClassName} ${handler}`)
     ? undefined
-    : gateOf(gate, pod['status']?.qosClass, securityContext?.runAsUser === 0)
+    : gateOf(gate, (pod as Partial<Pod>).status?.qosClass, securityContext?.runAsUser === 0)
 }
 
 /** What keeps a pod in the class that its own containers give it. */
 const GUARANTEED = { cpu: '250m', memory: '128Mi' }
 
-function gateOf(image: string, qosClass: unknown, podRunsAsRoot: boolean): object {
+function gateOf(image: string, qosClass: unknown, podRunsAsRoot: boolean): Container {
   return {
     name: GATE_CONTAINER,
     image,
@@ -73,5 +74,5 @@ function gateOf(image: string, qosClass: unknown, podRunsAsRoot: boolean): objec
       capabilities: { drop: ['ALL'] },
       seccompProfile: { type: 'RuntimeDefault' },
     },
-  }
+  } satisfies Partial<Container> as Container
 }

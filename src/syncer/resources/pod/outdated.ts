@@ -1,6 +1,7 @@
 /** Pods that were let onto the host and could not come there today: what the operator tightens ends no pod. */
 import { claimProblems, podProblems } from '../../../apiserver/admission/limit-ranger.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import { refusal, undriven, unoffered } from './validation.ts'
 import { matches, type HostRules } from '../../policy/host-rules.ts'
 import type { Walls } from '../../policy/isolation.ts'
@@ -15,7 +16,7 @@ export class OutdatedPods {
   /** Answers what has to be said about a pod that was not among them. `host`: its twin. */
   look(pod: KubeObject, host: KubeObject, walls: Walls, rules: HostRules): string | undefined {
     const key = keyOf(pod)
-    const why = outdated(pod, host, walls, rules)
+    const why = outdated(pod as Pod, host as Pod, walls, rules)
     if (why === undefined) this.#keys.delete(key)
     if (why === undefined || this.#keys.has(key)) return undefined
     this.#keys.add(key)
@@ -36,15 +37,15 @@ export function checkClaimLimits(claim: KubeObject, { limits }: Walls): string |
 
 const keyOf = ({ metadata }: KubeObject): string => `${metadata.namespace!}/${metadata.name!}`
 
-function outdated(pod: KubeObject, host: KubeObject, walls: Walls, rules: HostRules): string | undefined {
-  if (host['status']?.phase === 'Succeeded' || host['status']?.phase === 'Failed') return undefined
+function outdated(pod: Pod, host: Pod, walls: Walls, rules: HostRules): string | undefined {
+  if (host.status?.phase === 'Succeeded' || host.status?.phase === 'Failed') return undefined
   const why = refusal(pod, walls.podSecurity) ?? unoffered(pod, rules) ?? undriven(pod, rules)
   if (why !== undefined) return why
   const exceeded = walls.limits === undefined ? [] : podProblems(pod, walls.limits)
   if (exceeded.length > 0) return `spec.isolation.limits: ${exceeded.join('; ')}`
-  const { runtimeClassName, nodeSelector = {} } = host['spec']
-  const asked = pod['spec'].runtimeClassName !== undefined && runtimeClassName !== undefined
-  if (asked && !matches(rules.runtimeClasses, runtimeClassName as string))
+  const { runtimeClassName, nodeSelector = {} } = host.spec
+  const asked = pod.spec.runtimeClassName !== undefined && runtimeClassName !== undefined
+  if (asked && !matches(rules.runtimeClasses, runtimeClassName))
     return `its runtime class on the host is ${runtimeClassName}, which the host's operator does not offer`
   if (walls.runtimeClass !== undefined && runtimeClassName === undefined)
     return `its containers are not in the runtime class ${walls.runtimeClass}`

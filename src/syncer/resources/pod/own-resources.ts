@@ -2,13 +2,17 @@
 import { ownResourcesOf } from '../../../controllers/scheduler/own-resources.ts'
 import { isExtended } from '../../../machinery/kinds/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { isBoundHere } from './binding.ts'
 
-type Spec = KubeObject['spec']
-
 /** Takes them out of a host pod's spec. What a pod was asked with stays: no server lets it have other ones. */
-export function dropOwnResources(spec: Spec, pod: KubeObject, { ownResources }: TenantView, host?: KubeObject): void {
+export function dropOwnResources(
+  spec: PodSpec,
+  pod: KubeObject,
+  { ownResources }: TenantView,
+  host?: KubeObject,
+): void {
   // Also those that are not declared any more since it was placed.
   const own = new Set([...ownResourcesOf(pod), ...(isBoundHere(pod) ? ownResources : [])])
   for (const list of ['containers', 'initContainers'] as const)
@@ -17,9 +21,10 @@ export function dropOwnResources(spec: Spec, pod: KubeObject, { ownResources }: 
         const amounts = resources?.[field]
         const extended = Object.keys(amounts ?? {}).filter((name) => isExtended(name))
         if (extended.length === 0) continue
-        const there = (host?.['spec'][list] ?? []).find((one: Spec) => one.name === container)
+        const there = ((host as Pod | undefined)?.spec[list] ?? []).find((one) => one.name === container)
         for (const name of extended)
-          if (there === undefined ? own.has(name) : there.resources?.[field]?.[name] === undefined) delete amounts[name]
-        if (Object.keys(amounts).length === 0) delete resources[field]
+          if (there === undefined ? own.has(name) : there.resources?.[field]?.[name] === undefined)
+            delete amounts![name]
+        if (Object.keys(amounts!).length === 0) delete resources[field]
       }
 }

@@ -1,8 +1,8 @@
 /** Pods: spec down, binding and status up. */
 import { copyJson } from '../../../apiserver/registry/json.ts'
 import { resources } from '../../../client/resources.ts'
-import type { KubeObject } from '../../../machinery/object.ts'
 import { equalJson } from '../../../machinery/equality.ts'
+import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { Descriptor, TenantView, Translation, Upward } from '../../types.ts'
 import { hostTolerations } from './tolerations.ts'
 import { avoidClosedNodes, pinTo, restrictAffinity } from './affinity.ts'
@@ -34,8 +34,6 @@ import { findSelectorConflict, wallIn } from '../../policy/isolation.ts'
 import { useOwnVolumes } from '../storage/own-volumes.ts'
 import { findAwaitedClaim, resolveHostName } from '../storage/references.ts'
 
-type Spec = KubeObject['spec']
-
 export const pods: Descriptor = {
   kind: 'Pod',
   resource: resources.pods,
@@ -43,33 +41,35 @@ export const pods: Descriptor = {
 
   toHost(pod, view, host): Translation {
     const { placement } = view.tenant
+    const tenantSpec = (pod as Pod).spec
+    const hostSpec = (host as Pod | undefined)?.spec
     const refused = host === undefined ? withheld(pod, view) : undefined
     if (refused !== undefined) return { refused }
     // A gated pod can gain a selector later, and the isolation settings can change. A pod that has a node keeps it.
-    const conflict = host?.['spec'].nodeName === undefined ? findSelectorConflict(pod, view.walls) : undefined
+    const conflict = hostSpec?.nodeName === undefined ? findSelectorConflict(pod, view.walls) : undefined
     if (conflict !== undefined) return { refused: conflict }
     if (host === undefined && waitsForScheduler(pod, view.rules)) return { absent: undefined }
-    if (host?.['spec'].nodeName === undefined && awaitedResources(pod, view).length > 0) return { absent: undefined }
-    const chosen = isBoundHere(pod) ? (pod['spec'].nodeName as string) : undefined
+    if (hostSpec?.nodeName === undefined && awaitedResources(pod, view).length > 0) return { absent: undefined }
+    const chosen = isBoundHere(pod) ? tenantSpec.nodeName : undefined
     const node = chosen === undefined ? undefined : view.hostNode(chosen)
     if (chosen !== undefined && node === undefined)
       return {
         refused: `spec.nodeName is ${chosen}, which is no node of the host: leave it out, or take one of the host`,
       }
-    const spec = copyJson(pod['spec'] as Spec)
+    const spec = copyJson(tenantSpec)
     // They come when the pod is there.
     const undebugged = host === undefined ? [] : refuseDebuggers(spec, view.walls.podSecurity)
     if (host === undefined) delete spec.ephemeralContainers
     const namespace = pod.metadata.namespace!
     delete spec.nodeName
-    for (const field of DROPPED) delete spec[field]
-    if (!view.rules.schedulers.includes(spec.schedulerName)) delete spec.schedulerName
+    for (const field of DROPPED) delete (spec as PodSpec & { workloadRef?: unknown })[field]
+    if (!view.rules.schedulers.includes(spec.schedulerName!)) delete spec.schedulerName
     spec.serviceAccountName = view.rules.serviceAccount ?? placement.account
     spec.automountServiceAccountToken = false
     const runtime = runtimeOf(pod, view)
     if (runtime !== undefined) spec.runtimeClassName = runtime.name
     dropOwnResources(spec, pod, view, host)
-    const unranked = rank(spec, pod['spec'], view)
+    const unranked = rank(spec, tenantSpec, view)
     const unfit = nameHost(spec, pod.metadata, view)
     // The virtual cluster makes their claims.
     for (const volume of spec.volumes ?? []) {
@@ -99,10 +99,10 @@ export const pods: Descriptor = {
     const unsaid = restrictAffinity(spec, view, pod)
     if (unsaid !== undefined) return { refused: unsaid }
     if (node === undefined) avoidClosedNodes(spec, view.closedNodes(spec.tolerations ?? []), view)
-    else if (isStraight(pod, spec, node, view)) spec.nodeName = node.metadata.name
+    else if (isStraight(pod, spec, node, view)) spec.nodeName = node.metadata.name!
     else pinTo(spec, node.metadata.name!)
     const { tolerations, told } = hostTolerations(spec.tolerations ?? [], keptTaints(view.rules), view.hostTaints())
-    if (spec.tolerations !== undefined) spec.tolerations = tolerations
+    if (spec.tolerations !== undefined) spec.tolerations = tolerations as typeof spec.tolerations
     wallIn(spec, view.walls)
     holdBack(spec, pod, view, host)
     return {
@@ -147,11 +147,11 @@ export const pods: Descriptor = {
   statusChange(pod, host) {
     const gates = gatesOf(pod)
     if (gates.size === 0) return undefined
-    const there: readonly KubeObject[] = host['status']?.conditions ?? []
-    const conditions = ((pod['status']?.conditions ?? []) as KubeObject[])
-      .filter((c) => gates.has(c['type']))
+    const there = (host as Partial<Pod>).status?.conditions ?? []
+    const conditions = ((pod as Partial<Pod>).status?.conditions ?? [])
+      .filter((c) => gates.has(c.type))
       .filter((c) => {
-        const now = there.find((h) => h['type'] === c['type'])
+        const now = there.find((h) => h.type === c.type)
         return now === undefined || DECIDED.some((field) => (now[field] ?? '') !== (c[field] ?? ''))
       })
     if (conditions.length === 0) return undefined
@@ -161,7 +161,8 @@ export const pods: Descriptor = {
 
   toTenant(pod, host, view): Upward {
     const out: { bind?: string; status?: object; statusPatch?: object } = {}
-    if (host['spec'].nodeName !== undefined && pod['spec'].nodeName === undefined) out.bind = host['spec'].nodeName
+    const { nodeName } = (host as Pod).spec
+    if (nodeName !== undefined && (pod as Pod).spec.nodeName === undefined) out.bind = nodeName
     // The binding says it too; what a kubelet says comes soon, and goes up at once.
     if (out.bind !== undefined && isOnlyScheduled(host)) return out
     const status = tenantStatus(pod, host)
@@ -176,7 +177,7 @@ export const pods: Descriptor = {
 }
 
 /** Gives a pod for the host its priority. Answers what the tenant has to know. */
-function rank(spec: Spec, { priorityClassName, priority = 0, ...own }: Spec, view: TenantView): string[] {
+function rank(spec: PodSpec, { priorityClassName, priority = 0, ...own }: PodSpec, view: TenantView): string[] {
   const found = hostPriority({ ...own, priority, priorityClassName }, view.priorities())
   if (found !== undefined) spec.priorityClassName = found.name
   if (found !== undefined || priority <= 0) return []

@@ -1,5 +1,6 @@
 /** What a pod refers to by name. Of ConfigMaps and Secrets only those go to the host that a pod needs. */
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
 
 export interface References {
   readonly configMaps: ReadonlySet<string>
@@ -9,7 +10,7 @@ export interface References {
 export type ReferredKind = 'ConfigMap' | 'Secret' | 'PersistentVolumeClaim'
 
 /** Calls `visit` for every place in a pod spec that names an object of its namespace; the result replaces the name. */
-export function renameReferences(spec: KubeObject['spec'], visit: (kind: ReferredKind, name: string) => string): void {
+export function renameReferences(spec: PodSpec, visit: (kind: ReferredKind, name: string) => string): void {
   for (const list of [spec.initContainers, spec.containers, spec.ephemeralContainers]) {
     for (const container of list ?? []) {
       for (const from of container.envFrom ?? []) {
@@ -39,16 +40,16 @@ export function renameReferences(spec: KubeObject['spec'], visit: (kind: Referre
 
 const SECRET_PLUGINS = ['rbd', 'cephfs', 'iscsi', 'flexVolume', 'cinder', 'scaleIO', 'storageos'] as const
 
-function rename(
-  holder: Record<string, unknown> | undefined,
-  field: string,
+function rename<Holder extends object>(
+  holder: Holder | undefined,
+  field: keyof Holder,
   kind: ReferredKind,
   visit: (kind: ReferredKind, name: string) => string,
 ): void {
   const name = holder?.[field]
   if (typeof name !== 'string' || name === '') return
   const renamed = visit(kind, name)
-  if (renamed !== name) holder![field] = renamed
+  if (renamed !== name) holder![field] = renamed as Holder[keyof Holder]
 }
 
 /** The references of a pod. Does not change it. */

@@ -1,5 +1,6 @@
 /** Which of the host's runtime classes a pod gets that names one. */
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 
 /** A runtime class of the host that its operator offers. */
@@ -14,8 +15,8 @@ type Seen = Pick<TenantView, 'runtimes' | 'class'>
  * The offered one of this name. A class of the tenant's own means the offered one that has its handler: what it says itself
  * never reaches the host.
  */
-export function runtimeOf({ spec }: KubeObject, view: Seen): Runtime | undefined {
-  const name = spec.runtimeClassName as string | undefined
+export function runtimeOf(pod: KubeObject, view: Seen): Runtime | undefined {
+  const name = (pod as Pod).spec.runtimeClassName
   if (name === undefined) return undefined
   const offered = view.runtimes()
   const named = offered.find((one) => one.name === name)
@@ -26,7 +27,7 @@ export function runtimeOf({ spec }: KubeObject, view: Seen): Runtime | undefined
 
 /** Why a pod waits for its runtime class. */
 export function runtimeRefusal(pod: KubeObject, view: Seen): string | undefined {
-  const name = pod['spec'].runtimeClassName as string | undefined
+  const name = (pod as Pod).spec.runtimeClassName
   if (name === undefined || runtimeOf(pod, view) !== undefined) return undefined
   const handler = view.class('RuntimeClass', name)?.['handler'] as string | undefined
   const asked = handler === undefined ? '' : ` with the handler ${handler}`

@@ -1,5 +1,6 @@
 /** Who decides what in a pod's status. */
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { Pod, PodCondition } from '../../../machinery/types/generated/kinds.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 
 /** The host's status in the tenant's terms: without what the host has added, with what the tenant decides itself. */
@@ -15,10 +16,10 @@ export function tenantStatus(pod: KubeObject, host: KubeObject): Record<string, 
   if (status['nominatedNodeName'] === '') delete status['nominatedNodeName']
   for (const [field, list] of STATUSES) {
     const states = status[field] as readonly KubeObject[] | undefined
-    const own: readonly KubeObject[] = pod['spec'][list] ?? []
+    const own = (pod as Pod).spec[list] ?? []
     if (states === undefined || states.length <= own.length) continue
     // Sidecars that the host has put in are none of the pod's containers here.
-    status[field] = states.filter((state) => own.some((container) => container['name'] === state['name']))
+    status[field] = states.filter((state) => own.some((container) => container.name === state['name']))
     if (own.length === 0) delete status[field]
   }
   const gates = gatesOf(pod)
@@ -101,7 +102,7 @@ export function statusPatch(from: Record<string, unknown>, to: Record<string, un
   return patch
 }
 
-export function withoutGeneration(condition: KubeObject): Record<string, unknown> {
+export function withoutGeneration(condition: PodCondition): Record<string, unknown> {
   const out: Record<string, unknown> = { ...condition }
   delete out['observedGeneration']
   return out
@@ -111,6 +112,6 @@ export const DECIDED = ['status', 'reason', 'message'] as const
 
 /** The conditions that the tenant decides. */
 export function gatesOf(pod: KubeObject): ReadonlySet<string> {
-  const gates: readonly { conditionType: string }[] = pod['spec'].readinessGates ?? []
+  const gates = (pod as Pod).spec.readinessGates ?? []
   return new Set(gates.map((g) => g.conditionType).filter((type) => !BUILT_IN.has(type) && type !== 'DisruptionTarget'))
 }

@@ -1,12 +1,11 @@
 /** Tokens of the tenant's service accounts in a host pod. */
 import type { KubeObject } from '../../../machinery/object.ts'
+import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { tokenAt, tokenSecretName } from '../projected/token-use.ts'
 
-type Spec = KubeObject['spec']
-
 /** The tenant's projected token volumes become Secrets that the syncer fills with tokens of the tenant's own API. */
-export function projectTokens(pod: KubeObject, spec: Spec, view: TenantView): void {
+export function projectTokens(pod: KubeObject, spec: PodSpec, view: TenantView): void {
   for (const volume of spec.volumes ?? []) {
     for (const source of volume.projected?.sources ?? []) {
       if (source.serviceAccountToken === undefined) continue

@@ -1,6 +1,7 @@
 /** Why a pod may not go to the host. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Level } from '../../../machinery/podsecurity/policy.ts'
+import type { Pod, PodSpec, Volume } from '../../../machinery/types/generated/kinds.ts'
 import { violations } from '../../policy/pod-security.ts'
 import type { HostRules } from '../../policy/host-rules.ts'
 import type { TenantView } from '../../types.ts'
@@ -40,14 +41,14 @@ export function withheld(
 }
 
 /** Kinds of volumes that the host's operator may offer. */
-const OFFERED_VOLUMES = POD_FIELDS['Volume']!.offered!.split(' ').filter((kind) => kind !== 'csi')
+const OFFERED_VOLUMES = POD_FIELDS['Volume']!.offered!.split(' ').filter((kind) => kind !== 'csi') as (keyof Volume)[]
 
 /** Storage outside and devices, which no new pod may name unless the host's operator offers them. */
 export function unoffered(pod: KubeObject, rules: HostRules): string | undefined {
-  const { resourceClaims = [], volumes = [] } = pod['spec']
+  const { resourceClaims = [], volumes = [] } = (pod as Pod).spec
   if (resourceClaims.length > 0 && rules.deviceClasses.length === 0)
     return "spec.resourceClaims would claim devices, of which the host's operator offers none (rule deviceClasses): ask for extended resources"
-  for (const [i, volume] of (volumes as KubeObject[]).entries()) {
+  for (const [i, volume] of volumes.entries()) {
     const kind = OFFERED_VOLUMES.find((one) => volume[one] !== undefined)
     if (kind !== undefined && !rules.volumes.includes(kind))
       return `spec.volumes[${i}].${kind} names storage outside, which the host's operator does not offer (rule volumes): use a claim; ${offered(rules.volumes)}`
@@ -57,10 +58,10 @@ export function unoffered(pod: KubeObject, rules: HostRules): string | undefined
 
 /** The CSI driver of an inline volume that is not offered: as on nodes without this driver, its pod waits. */
 export function undriven(pod: KubeObject, { csiDrivers }: HostRules): string | undefined {
-  const volumes: readonly KubeObject[] = pod['spec'].volumes ?? []
-  const at = volumes.findIndex(({ csi }) => csi !== undefined && !csiDrivers.includes(csi.driver as string))
+  const volumes = (pod as Pod).spec.volumes ?? []
+  const at = volumes.findIndex(({ csi }) => csi !== undefined && !csiDrivers.includes(csi.driver))
   if (at < 0) return undefined
-  return `spec.volumes[${at}] is an inline volume of the CSI driver ${volumes[at]!['csi'].driver}, which the host's operator does not offer (rule csiDrivers); ${offered(csiDrivers)}`
+  return `spec.volumes[${at}] is an inline volume of the CSI driver ${volumes[at]!.csi!.driver}, which the host's operator does not offer (rule csiDrivers); ${offered(csiDrivers)}`
 }
 
 function offered(names: readonly string[]): string {
@@ -68,12 +69,12 @@ function offered(names: readonly string[]): string {
 }
 
 /** Takes debug containers out of a spec that may not be on the host. Answers why. */
-export function refuseDebuggers(spec: KubeObject['spec'], level?: Level): string[] {
+export function refuseDebuggers(spec: PodSpec, level?: Level): string[] {
   const told: string[] = []
-  spec.ephemeralContainers = (spec.ephemeralContainers ?? []).filter((container: KubeObject) => {
+  spec.ephemeralContainers = (spec.ephemeralContainers ?? []).filter((container) => {
     const wrong = violations({ metadata: {}, spec: { containers: [], ephemeralContainers: [container] } }, level)
     if (wrong.length > 0)
-      told.push(`the container ${container['name']} breaks the host's isolation rules: ${wrong.join('; ')}`)
+      told.push(`the container ${container.name} breaks the host's isolation rules: ${wrong.join('; ')}`)
     return wrong.length === 0
   })
   return told

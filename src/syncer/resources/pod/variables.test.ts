@@ -9,7 +9,7 @@ const cache = {
     clusterIP: '10.96.0.7',
     ports: [
       { name: 'client-port', port: 6379 },
-      { port: 53, protocol: 'UDP' },
+      { port: 53, protocol: 'UDP' as const },
     ],
   },
 }
@@ -17,12 +17,12 @@ const cache = {
 function variablesOf(options: ViewOptions, container: object = {}, more: object = {}) {
   const spec = { containers: [{ name: 'c', ...container }], ...more } as Parameters<typeof setVariables>[0]
   const told = setVariables(spec, 'shop', tenantView(options))
-  const env = Object.fromEntries(spec.containers[0].env.map((e: { name: string; value: string }) => [e.name, e.value]))
+  const env = Object.fromEntries(spec.containers[0]!.env!.map((e) => [e.name, e.value]))
   return {
     env,
     told,
     links: spec.enableServiceLinks,
-    names: spec.containers[0].env.map((e: { name: string }) => e.name),
+    names: spec.containers[0]!.env!.map((e) => e.name),
   }
 }
 

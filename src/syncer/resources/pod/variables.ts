@@ -1,8 +1,6 @@
 /** Environment variables that a kubelet gives to containers: addresses of the API server and of Services. */
-import type { KubeObject } from '../../../machinery/object.ts'
+import type { PodSpec, ServicePort, ServiceSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
-
-type Spec = KubeObject['spec']
 
 interface Variable {
   readonly name: string
@@ -12,7 +10,7 @@ interface Variable {
 /** A Service whose variables a kubelet of the host would not give, or give wrongly. */
 export interface LinkedService {
   readonly name: string
-  readonly spec: KubeObject['spec']
+  readonly spec: Omit<ServiceSpec, 'ports'> & { readonly ports?: readonly Omit<ServicePort, 'targetPort'>[] }
 }
 
 /** Characters that variables of Services may take in each container: with more of them the pod gets too large for the host. */
@@ -24,7 +22,7 @@ const MAX_LINKS = 65_536
  *
  * @returns sentences for events
  */
-export function setVariables(spec: Spec, namespace: string, view: TenantView): string[] {
+export function setVariables(spec: PodSpec, namespace: string, view: TenantView): string[] {
   const linked = spec.enableServiceLinks !== false
   spec.enableServiceLinks = linked && view.tenant.placement.mode === 'namespaces'
   const variables = apiVariables(view.tenant.api)
@@ -38,10 +36,10 @@ export function setVariables(spec: Spec, namespace: string, view: TenantView): s
   }
   for (const list of [spec.initContainers, spec.containers, spec.ephemeralContainers]) {
     for (const container of list ?? []) {
-      const own = new Set<string>((container.env ?? []).map(({ name }: Variable) => name))
+      const own = new Set<string>((container.env ?? []).map(({ name }) => name))
       for (const { prefix = '', configMapRef, secretRef } of container.envFrom ?? []) {
         const keys = configMapRef
-          ? view.keysOf('ConfigMap', namespace, configMapRef.name)
+          ? view.keysOf('ConfigMap', namespace, configMapRef.name!)
           : view.keysOf('Secret', namespace, secretRef?.name ?? '')
         for (const key of keys) own.add(`${prefix}${key}`)
       }
@@ -75,7 +73,7 @@ function apiVariables({ host, port }: TenantView['tenant']['api']): Variable[] {
 
 /** https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables */
 function serviceVariables({ name, spec }: LinkedService): Variable[] {
-  const { clusterIP = '', ports = [] } = spec as { clusterIP?: string; ports?: readonly Port[] }
+  const { clusterIP = '', ports = [] } = spec
   // Older hosts take no variable that begins with a digit.
   if (clusterIP === '' || clusterIP === 'None' || ports.length === 0 || /^\d/.test(name)) return []
   const head = upper(name)
@@ -98,12 +96,6 @@ function serviceVariables({ name, spec }: LinkedService): Variable[] {
     )
   }
   return out
-}
-
-interface Port {
-  readonly name?: string
-  readonly port: number
-  readonly protocol?: string
 }
 
 function upper(name: string): string {
