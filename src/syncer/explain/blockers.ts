@@ -1,4 +1,4 @@
-/** What keeps an object from doing on the host what its tenant wants of it: sentences. */
+/** Describes, for `tenantry explain`, what keeps an object from being synced or becoming ready. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { isApplied, touchedSince } from '../translate/last-applied.ts'
 import { BLOCKING_REASONS } from '../engine/warning-events.ts'
@@ -13,7 +13,7 @@ import { renameReferences, type ReferredKind } from '../resources/pod/references
 import type { Known } from './explanation.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
-/** Why objects of a kind may have no place on the host. */
+/** Why an object of each kind may not be synced at all. */
 const UNWANTED: Partial<Readonly<Record<SyncedKind, string>>> = {
   Service: "it is the virtual cluster's own API server, which the manager serves",
   ConfigMap: 'nothing that is on the host needs it: it stays in the virtual cluster',
@@ -64,13 +64,13 @@ function latestBlocker({ events }: Known): string | undefined {
   return `${latest['reason'] === 'SyncError' ? 'the host refuses it: ' : ''}${latest['message']}`
 }
 
-/** Tokens, trust bundles and certificates are no objects of the tenant, so the pod has their events. */
+/** Tokens, trust bundles and certificates are not tenant objects, so their events are recorded on the pod. */
 function blockedVolumes({ events }: Known): string[] {
   const latest = events.tenant.findLast(({ message }) => VOLUME_PROBLEM.test(message as string))
   return latest === undefined ? [] : [latest['message'] as string]
 }
 
-/** What the syncer has still to write. */
+/** Describes the writes that the syncer has not made yet, in either direction. */
 function underWay(known: Known, host: KubeObject): string[] {
   const { kind, descriptor, object, view, translated } = known
   const desired = translated.object
@@ -107,13 +107,16 @@ interface Condition {
 }
 
 interface Said extends Pick<Known, 'kind' | 'object' | 'there'> {
-  /** Of who runs it, the oldest first. */
+  /** Events from the cluster that runs the object, oldest first. */
   readonly events: readonly KubeObject[]
-  /** Who runs it. */
+  /** The cluster that runs the object. */
   readonly who: 'the host' | 'the virtual cluster'
 }
 
-/** What the cluster itself says that runs it. `there` is the object as that cluster has it. */
+/**
+ * Returns the blockers that the running cluster reports in the object's status. `there` is that cluster's copy of the
+ * object.
+ */
 export function saidOf(said: Said, there: KubeObject): string[] {
   const { kind, who, events } = said
   const status = (there['status'] ?? {}) as KubeObject['status']
@@ -157,7 +160,7 @@ function ofPod({ object, there, who }: Said, host: KubeObject, conditions: reado
   return out
 }
 
-/** What a pod refers to and cannot do without, where it is not on the host. */
+/** Describes the required references of a pod that are missing on the host. */
 function lacking({ metadata, spec }: KubeObject, there: Known['there']): string[] {
   const needed = parseJson(
     JSON.stringify(spec, (_, value: { optional?: boolean } | null) => (value?.optional === true ? undefined : value)),
@@ -173,5 +176,5 @@ function lacking({ metadata, spec }: KubeObject, there: Known['there']): string[
   return [...found.values()]
 }
 
-/** Where an object is that a pod refers to. */
+/** Locates an object that a pod refers to. */
 export type There = (kind: ReferredKind, name: string) => 'nowhere' | 'tenant' | 'host'

@@ -1,10 +1,10 @@
-/** Where two objects differ, field by field. */
+/** Computes a field-by-field diff of two objects. */
 import { equalJson } from '../../machinery/equality.ts'
 
 export interface Difference {
-  /** `spec.containers[web].image`: items of lists by their names, where they have some. */
+  /** A path such as `spec.containers[web].image`. List items are identified by name if they have one. */
   readonly path: string
-  /** Absent: it is not there. */
+  /** Omitted if the field is absent. */
   readonly from?: unknown
   readonly to?: unknown
 }
@@ -20,7 +20,7 @@ export function differences(from: unknown, to: unknown, path: string): Differenc
   return [{ path, ...(from !== undefined && { from }), ...(to !== undefined && { to }) }]
 }
 
-/** The path of a field in the object at another path. */
+/** Appends a key to a field path. */
 export function inner(path: string, key: string): string {
   return /^[A-Za-z_][\w-]*$/.test(key) ? `${path}.${key}` : `${path}['${key}']`
 }
@@ -44,14 +44,14 @@ function ofLists(from: readonly unknown[], to: readonly unknown[], path: string)
   ]
 }
 
-/** Items that have another name, by the old one: where as many are gone as are new. */
+/** Maps old item names to new ones. Items count as renamed only if as many were removed as added. */
 function renames(before: ReadonlyMap<string, unknown>, after: ReadonlyMap<string, unknown>): Map<string, string> {
   const gone = [...before.keys()].filter((name) => !after.has(name))
   const come = [...after.keys()].filter((name) => !before.has(name))
   return new Map(gone.length === come.length ? gone.map((name, i) => [name, come[i]!]) : [])
 }
 
-/** The items by name; undefined when names do not tell them apart. */
+/** Indexes items by name. Returns undefined unless every item has a unique name. */
 function namesOf(list: readonly unknown[]): Map<string, unknown> | undefined {
   const out = new Map<string, unknown>()
   for (const item of list) {
@@ -68,7 +68,7 @@ function isMap(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** An empty list or map says as much as none. */
+/** An empty list or map is equivalent to an absent one. */
 function isEmpty(value: unknown): boolean {
   return value === undefined || value === null || (typeof value === 'object' && Object.keys(value).length === 0)
 }

@@ -1,6 +1,6 @@
 /**
- * The way of one object from its virtual cluster to the host and back. Made of what the syncer itself would write now, so that it
- * says nothing else than what is done.
+ * Builds the result of `tenantry explain`: how one object is synced to the host and back. It uses the syncer's own
+ * translation, so it cannot disagree with what the syncer does.
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Descriptor, TenantView } from '../types.ts'
@@ -15,26 +15,26 @@ import { differences, inner, type Difference } from './differences.ts'
 import { holdsOf, type There } from './blockers.ts'
 import { givenFields, reasonOf } from './reasons.ts'
 
-/** What both clusters have of it. */
+/** The state of one object in both clusters. */
 export interface Known {
   readonly kind: SyncedKind
   readonly descriptor: Descriptor
   readonly view: TenantView
-  /** The tenant's. */
+  /** The tenant object. */
   readonly object: KubeObject
-  /** Whether it has a place on the host at all. */
+  /** Whether the object should be synced to the host at all. */
   readonly wanted: boolean
   readonly translated: Translated
-  /** Where the host has it, or would. */
+  /** The namespace and name that the host object has, or would have. */
   readonly place: { readonly namespace: string; readonly name: string }
   readonly host: KubeObject | undefined
-  /** Why the host takes no object of the kind. */
+  /** Why the host does not serve this kind, if it does not. */
   readonly missing: string | undefined
-  /** For what a pod refers to. */
+  /** Locates the objects that a pod refers to. */
   readonly there: There
-  /** Whether the virtual cluster has a Service. @default it has */
+  /** Whether a Service exists in the virtual cluster. @default always true */
   readonly hasService?: (namespace: string, name: string) => boolean
-  /** About it on both sides, the oldest first. */
+  /** The object's events in each cluster, oldest first. */
   readonly events: { readonly tenant: readonly KubeObject[]; readonly host: readonly KubeObject[] }
 }
 
@@ -53,22 +53,24 @@ export interface ToldEvent {
 
 export interface Explanation {
   readonly kind: string
-  /** Empty: the kind has none. */
+  /** Empty for a cluster-scoped kind. */
   readonly namespace: string
   readonly name: string
-  /** Of the VirtualCluster: `namespace/name`. */
+  /** The VirtualCluster, as `namespace/name`. */
   readonly cluster: string
-  /** `there`: whether the host has it. Absent: the virtual cluster has nodes of its own, and the host no part in it. */
+  /**
+   * The host object; `there` is whether it exists. Omitted if the object runs on the virtual cluster's private nodes.
+   */
   readonly host?: { readonly namespace: string; readonly name: string; readonly there: boolean }
-  /** What the host gets otherwise than the tenant wrote it. */
+  /** Changes that the syncer makes to the tenant object. */
   readonly changed: readonly Change[]
-  /** What the host has otherwise than it got it. */
+  /** Changes that the host made to the object that the syncer wrote. */
   readonly otherwise: readonly Difference[]
-  /** What the host has decided, as it stands in the virtual cluster. */
+  /** Fields that the host assigned, with their values in the virtual cluster. */
   readonly given: Readonly<Record<string, unknown>>
-  /** What the tenant is told of the way. */
+  /** Warnings from the translation. */
   readonly told: readonly string[]
-  /** What it waits for; empty: nothing. */
+  /** What the object is waiting for; empty if nothing blocks it. */
   readonly holds: readonly string[]
   readonly events: readonly ToldEvent[]
 }
@@ -80,7 +82,7 @@ export function explanationOf(known: Known): Explanation {
   const isGiven = ({ path }: Difference): boolean => given.includes(path.replace(/^spec\./, ''))
   const changed = desired === undefined ? [] : differences(bodyOf(object), bodyOf(desired), '')
   const own = host !== undefined && identityOf(host)?.uid === object.metadata.uid
-  // What is left to the host and comes out the same is no change.
+  // A field that the syncer omits and the host defaults to the same value is not a change.
   const differing = own ? new Set(differences(bodyOf(object), bodyOf(host), '').map(({ path }) => path)) : undefined
   return {
     kind: known.descriptor.kind,
@@ -92,7 +94,7 @@ export function explanationOf(known: Known): Explanation {
       ...changed
         .filter(({ path, to }) => to !== undefined || differing?.has(path) !== false)
         .map(rooted)
-        // What the host has given is its answer, and not asked of it.
+        // Host-assigned fields are never sent, so their absence is not a change.
         .filter((one) => !(isGiven(one) && one.to === undefined))
         .map((one) => ({ ...one, why: reasonOf(kind, one.path) })),
       ...(desired === undefined ? [] : metadataChanges(kind, view, object, desired)),
@@ -113,19 +115,19 @@ export function explanationOf(known: Known): Explanation {
   }
 }
 
-/** What is worth a word when the host adds it. */
+/** The additions by the host that are worth reporting. */
 const ADDED = /^spec\.(containers|initContainers|volumes)\[[^\]]*\]$/
 
 const rooted = <T extends Difference>(one: T): T => ({ ...one, path: one.path.replace(/^\./, '') })
 
-/** All that is neither metadata nor status. */
+/** Returns an object without its type, metadata and status. */
 function bodyOf(object: KubeObject): Record<string, unknown> {
   return Object.fromEntries(Object.entries(object).filter(([part]) => !NO_BODY.has(part)))
 }
 
 const NO_BODY: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata', 'status'])
 
-/** Of Secrets only names are shown. */
+/** Redacts the values of a Secret's data. Only the keys are shown. */
 function veiled<T extends Difference>(kind: SyncedKind, one: T): T {
   if (kind !== 'Secret' || !one.path.startsWith('data')) return one
   const { from: _, to: __, ...rest } = one
@@ -139,7 +141,7 @@ const READ = 'programs of the host read such objects by their labels'
 const GROUPS = 'tools of the host group objects by it'
 const UNSAID = "the host's operator does not let tenants say it there (rule annotations)"
 
-/** Labels and annotations, but for the syncer's own. */
+/** Returns the changes to labels and annotations, except for those that the syncer adds for itself. */
 function metadataChanges(kind: SyncedKind, view: TenantView, object: KubeObject, desired: KubeObject): Change[] {
   const out: Change[] = []
   const labels = desired.metadata.labels ?? {}
@@ -161,7 +163,7 @@ function metadataChanges(kind: SyncedKind, view: TenantView, object: KubeObject,
   return out
 }
 
-/** kubectl's note to itself. */
+/** Only kubectl reads this annotation, so dropping it is not reported. */
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
 const isMark = (key: string): boolean => key.startsWith(`${DOMAIN}/`) || key.startsWith('vcluster.loft.sh/')
@@ -189,7 +191,7 @@ export function told(event: KubeObject, where: ToldEvent['where']): ToldEvent {
   }
 }
 
-/** When an event was seen last. */
+/** Returns when an event was last observed. */
 export function timeOf(event: KubeObject): string {
   const times = [event['series']?.lastObservedTime, event['lastTimestamp'], event['eventTime'], event['firstTimestamp']]
   return (times.find(Boolean) as string | undefined) ?? event.metadata.creationTimestamp ?? ''

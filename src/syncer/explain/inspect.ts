@@ -1,4 +1,4 @@
-/** Looks at an object on both sides as the syncer does, with the same parts, and writes nothing. */
+/** Reads an object from both clusters with the syncer's own components, without writing anything. */
 import { systemClock } from '../../client/clock.ts'
 import type { Client, Resource } from '../../client/contract.ts'
 import { createFairQueue } from '../../client/fair-queue.ts'
@@ -21,7 +21,7 @@ import { explanationOf, timeOf, type Explanation } from './explanation.ts'
 export interface LookOptions {
   readonly host: Client
   readonly tenant: Omit<Tenant, 'names'>
-  /** Those of its manager. */
+  /** The host rules of the manager that serves the virtual cluster. */
   readonly rules: Partial<HostRules>
 }
 
@@ -31,7 +31,7 @@ export interface Named {
   readonly name: string
 }
 
-/** Undefined: the virtual cluster has no such object. */
+/** Returns undefined if the virtual cluster has no such object. */
 export async function explainObject(options: LookOptions, named: Named): Promise<Explanation | undefined> {
   const { steady } = systemClock
   const client = still(options.host)
@@ -79,7 +79,7 @@ export async function explainObject(options: LookOptions, named: Named): Promise
     await session.nameIt()
     const object = session.get(kind, namespace, name)
     if (object === undefined) return undefined
-    const twin = host.find(kind, tenant, namespace, name)
+    const hostObject = host.find(kind, tenant, namespace, name)
     await network.find(tenant, session.kinds.of(kind).addresses?.(object) ?? [])
     const wanted = session.wanted(kind, object)
     return explanationOf({
@@ -88,12 +88,12 @@ export async function explainObject(options: LookOptions, named: Named): Promise
       view: session,
       object,
       wanted,
-      translated: wanted ? translated(session, kind, object, twin) : { object: undefined, told: [] },
+      translated: wanted ? translated(session, kind, object, hostObject) : { object: undefined, told: [] },
       place: {
         namespace: tenant.placement.namespace(namespace),
-        name: twin?.metadata.name ?? hostName(kind, tenant, namespace, name, 0),
+        name: hostObject?.metadata.name ?? hostName(kind, tenant, namespace, name, 0),
       },
-      host: twin,
+      host: hostObject,
       missing: host.missing(kind),
       there: (one, of) => {
         if (host.find(one, tenant, namespace, of) !== undefined) return 'host'
@@ -102,7 +102,7 @@ export async function explainObject(options: LookOptions, named: Named): Promise
       hasService: (of, service) => session.get('Service', of, service) !== undefined,
       events: {
         tenant: await eventsOf(tenant.client, object),
-        host: twin === undefined ? [] : await eventsOf(client, twin),
+        host: hostObject === undefined ? [] : await eventsOf(client, hostObject),
       },
     })
   } finally {
@@ -111,7 +111,7 @@ export async function explainObject(options: LookOptions, named: Named): Promise
   }
 }
 
-/** Nobody works on what changes meanwhile. */
+/** No-op handlers: changes that occur during the inspection are ignored. */
 const NOBODY = Object.fromEntries(
   ['down', 'up', 'token', 'trust', 'certificate', 'node', 'nodes', 'namespace', 'ownVolume', 'volume', 'classes'].map(
     (event) => [event, () => undefined],

@@ -1,4 +1,7 @@
-/** Objects of a virtual cluster with nodes of its own: nothing of it goes to the host, so it is asked alone. */
+/**
+ * Explains objects of a virtual cluster with private nodes. Nothing is synced to the host, so only the virtual cluster
+ * is queried.
+ */
 import type { Client } from '../../client/contract.ts'
 import { ifThere } from '../../client/errors.ts'
 import { isView } from '../../apiserver/home.ts'
@@ -16,7 +19,7 @@ const REFERRED = {
   PersistentVolumeClaim: resources.persistentvolumeclaims,
 }
 
-/** Undefined: it has no such object. `cluster` is `namespace/name` of the VirtualCluster. */
+/** Returns undefined if the object does not exist. `cluster` is the VirtualCluster's `namespace/name`. */
 export async function explainAtHome(
   client: Client,
   cluster: string,
@@ -44,7 +47,7 @@ export async function explainAtHome(
   }
 }
 
-/** A pod's only obstacle at first. */
+/** Reports that no node has joined yet, which is the first thing that blocks a pod in a new cluster. */
 async function withoutNodes(client: Client, kind: SyncedKind, object: KubeObject): Promise<string[]> {
   if (kind !== 'Pod' || object['spec'].nodeName) return []
   const { items } = await client.list(resources.nodes)
@@ -53,7 +56,7 @@ async function withoutNodes(client: Client, kind: SyncedKind, object: KubeObject
     : ['no node has joined the virtual cluster yet: "tenantry node-token" lets one join']
 }
 
-/** What a pod refers to and is not there, as `Kind/name`. */
+/** Returns the objects that a pod refers to and that do not exist, as `Kind/name`. */
 async function missingOf(client: Client, kind: SyncedKind, object: KubeObject): Promise<ReadonlySet<string>> {
   const referred = new Map<string, Promise<KubeObject | undefined>>()
   if (kind === 'Pod')

@@ -1,4 +1,7 @@
-/** Why a field of the host object is not as the tenant wrote it: by the tables of fields, and in more words where these say little. */
+/**
+ * Explains why a field of the host object differs from the tenant's. Specific reasons take precedence over those from
+ * the field tables.
+ */
 import { typeTable } from '../../machinery/types/index.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { CLAIM_FIELDS } from '../resources/storage/claim.ts'
@@ -10,7 +13,7 @@ import { POD_FIELDS } from '../resources/pod/fields.ts'
 import { SERVICE_FIELDS } from '../resources/service/service.ts'
 import { shortName, type Columns, type Fields } from '../policy/fields.ts'
 
-/** The table of a kind, and the type of what stands at `at`. */
+/** A kind's field table, and the type of the value at the path `at`. */
 interface Table {
   readonly fields: Fields
   readonly type: string
@@ -37,7 +40,7 @@ const OWN_PODS = "selectors mean the virtual cluster's own pods, by the labels t
 
 type Reason = readonly [path: RegExp, why: string]
 
-/** The first that fits counts. */
+/** The first matching pattern wins. */
 const REASONS: Partial<Readonly<Record<SyncedKind, readonly Reason[]>>> = {
   Pod: [
     [/^spec\.(serviceAccount|serviceAccountName|automountServiceAccountToken)$/, ACCOUNT],
@@ -77,7 +80,7 @@ const REASONS: Partial<Readonly<Record<SyncedKind, readonly Reason[]>>> = {
   NetworkPolicy: [[/^spec\b/, 'namespaces, pods and servers of the virtual cluster are named as the host has them']],
 } // prettier-ignore
 
-/** By the column of a field. */
+/** Fallback reasons, by the field's column in its table. */
 const COLUMNS: Readonly<Record<Exclude<keyof Columns, 'refused'>, string>> = {
   carried: NAMES,
   given: 'the host decides it',
@@ -85,12 +88,12 @@ const COLUMNS: Readonly<Record<Exclude<keyof Columns, 'refused'>, string>> = {
   offered: "the host's operator decides which there are (docs/reference/host-rules.md)",
 }
 
-/** Why the syncer writes a field otherwise than the tenant. */
+/** Returns why the syncer changes the field at a path. */
 export function reasonOf(kind: SyncedKind, path: string): string {
   return REASONS[kind]?.find(([pattern]) => pattern.test(path))?.[1] ?? ofColumn(kind, path) ?? NAMES
 }
 
-/** Names of the fields that the host decides, of the object or its spec. */
+/** Returns the names of the host-assigned fields of a kind, or of its spec. */
 export function givenFields(kind: SyncedKind): readonly string[] {
   const table = TABLES[kind]
   return table?.fields[shortName(table.type)]?.given?.split(' ') ?? []

@@ -1,25 +1,25 @@
-/** Rules for custom resources of the host that tenants may use. */
+/** The host rule `customResources`: which of the host's custom resources tenants may use. */
 
-/** Where objects of a kind name others: paths such as `spec.secretName`, with what is named there. */
+/** Maps a field path, such as `spec.secretName`, to the kind of object that the field names. */
 type Names = Readonly<Record<string, string>>
 
 export interface CustomRule {
   readonly kind: string
-  /** As in the definition. What has no namespace has a name of its own on the host. @default 'Namespaced' */
+  /** The CRD's scope. A cluster-scoped object gets a tenant-specific name on the host. @default 'Namespaced' */
   readonly scope?: 'Namespaced' | 'Cluster'
-  /** In which the host's programs get them. */
+  /** The API version in which objects are written to the host. */
   readonly version: string
-  /** What has to be there for them: `Secret`, `ConfigMap`, `Service`, or another definition of the rule. */
+  /** Objects that are synced along with the resource: `Secret`, `ConfigMap`, `Service`, or another CRD in this rule. */
   readonly reads?: Names
-  /** Secrets that the host's program makes for them; the tenant gets copies. */
+  /** Secrets that the host's controller generates for the resource. They are copied to the tenant. */
   readonly makes?: Names
-  /** Names that mean an object of the host itself, such as an issuer for all. `*` stands for any text. */
+  /** Names that refer to an object of the host itself, such as a shared issuer. `*` matches any string. */
   readonly shared?: readonly string[]
-  /** Virtual clusters that may use them, as `namespace/name`, with `*` as above. @default all */
+  /** Virtual clusters that may use the resource, as `namespace/name`. `*` matches any string. @default all */
   readonly virtualClusters?: readonly string[]
 }
 
-/** By name of the definition: `certificates.cert-manager.io`. */
+/** Rules by CRD name, such as `certificates.cert-manager.io`. */
 export type CustomRules = Readonly<Record<string, CustomRule>>
 
 const DEFINITION = /^[a-z][a-z0-9-]*(\.[a-z0-9-]+)+$/
@@ -34,7 +34,7 @@ const areClusters = (value: unknown): boolean =>
 const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** @throws TypeError that says what is wrong */
+/** @throws TypeError that names the invalid field */
 export function checkCustomRules(rules: unknown): void {
   if (!isObject(rules))
     throw new TypeError(
@@ -50,7 +50,7 @@ export function checkCustomRules(rules: unknown): void {
     if (other !== undefined) throw new TypeError(`${at} has no ${other}; there are ${[...FIELDS].join(', ')}`)
     const { scope = 'Namespaced', reads = {}, makes = {}, shared = [], virtualClusters = [] } = rule
     if (scope !== 'Namespaced' && scope !== 'Cluster') throw new TypeError(`${at}: scope is Namespaced or Cluster`)
-    // The host's program would put it where it has its own.
+    // The host's controller would write the Secret to its own namespace.
     if (scope === 'Cluster' && isObject(makes) && Object.keys(makes).length > 0)
       throw new TypeError(`${at}: makes is for kinds with namespaces only`)
     if (!Array.isArray(shared) || shared.some((one) => typeof one !== 'string'))

@@ -66,17 +66,17 @@ suite('addresses of endpoints', () => {
     return addresses.refusal('me', address)
   }
 
-  test('own pods and what is outside', async () => {
+  test("allows the tenant's own pods and external addresses", async () => {
     for (const address of ['10.244.1.7', 'fd01::7', 'fd01:0:0::7', '192.0.2.10', '2001:db8::1', '10.50.0.10'])
       assert.equal(await refusal(address), undefined, address)
   })
 
-  test('not the host, its Services, and pods of others', async () => {
+  test("rejects the host's nodes and Services, and other tenants' pods", async () => {
     const refused: Record<string, RegExp> = {
-      // A multicast address of examples.
+      // A multicast address from the documentation range.
       '233.252.0.1': /multicast/,
       '198.51.100.5': /machine of the host/,
-      // Gateways make the IPv4 address of it.
+      // Gateways translate this to the embedded IPv4 address.
       '64:ff9b::198.51.100.5': /machine of the host/,
       '10.244.1.8': /pod network/,
       'fd01::8': /pod network/,
@@ -85,7 +85,7 @@ suite('addresses of endpoints', () => {
       '64:ff9b::10.96.0.1': /range of Services/,
       '10.50.0.8': /pod of somebody else/,
       '10.50.0.9': /pod of somebody else/,
-      // The host finds pods by their first address only.
+      // The field selector matches only a pod's primary address.
       'fd02::9': /pod of somebody else/,
       '203.0.113.1': /operator allows pods of yours, and addresses in 192\.0\.2\.0\/24, /,
       'db.example': /no IP address/,
@@ -93,7 +93,7 @@ suite('addresses of endpoints', () => {
     for (const [address, why] of Object.entries(refused)) assert.match((await refusal(address)) ?? 'none', why, address)
   })
 
-  test('the host is asked once for an address, and again after a while', async () => {
+  test('caches the lookup of an address until it expires', async () => {
     await refusal('192.0.2.77')
     const before = asked
     await refusal('192.0.2.77')
@@ -103,7 +103,7 @@ suite('addresses of endpoints', () => {
     assert.ok(asked > before)
   })
 
-  test('a tenant may have many addresses outside, not any number', async () => {
+  test('limits the number of external addresses per tenant', async () => {
     addresses.forget('me')
     const many = Array.from({ length: MOST_OUTSIDE + 1 }, (_, i) => `198.51.${101 + (i >> 8)}.${i & 255}`)
     await addresses.look('me', many)

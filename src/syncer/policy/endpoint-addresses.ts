@@ -1,10 +1,11 @@
 /**
- * Where endpoints that tenants write themselves may be: at their own pods, and outside the cluster where the operator lets them.
- * Never at the host's machines, its Services, or pods of others. What comes in by a node port or load balancer reaches an
- * endpoint from a node, and nodes are let in by network policies.
+ * Validates the addresses of endpoints that tenants write themselves. Allowed are the tenant's own pods, and external
+ * addresses that the rule `endpoints` permits. The host's nodes, its Services and other tenants' pods are never
+ * allowed: traffic through a node port or load balancer reaches an endpoint from a node, and network policies admit
+ * nodes.
  *
- * Each address is looked up on the host before it is carried, again when a pod gets or gives it back, and every ten
- * minutes. The others stay behind, with an event.
+ * Each address is checked on the host before it is synced, again when a pod acquires or releases it, and every ten
+ * minutes. A rejected address is not synced and causes an event.
  */
 import { embedded, reach } from '../../apiserver/dial/reach.ts'
 import type { Client, Informer } from '../../client/contract.ts'
@@ -17,44 +18,44 @@ import { identityOf } from '../identity.ts'
 
 export interface AddressesOptions {
   readonly client: Pick<Client, 'list'>
-  /** The host's. */
+  /** The host's nodes. */
   readonly nodes: Informer
   /** Pods of all tenants on the host. */
   readonly pods: Informer
-  /** Ranges of the host's Services. */
+  /** The host's Service CIDRs. */
   ranges(): readonly string[]
-  /** See HostRules. */
+  /** The rule `endpoints`. */
   readonly outside: readonly string[]
-  /** Milliseconds since some moment. */
+  /** Monotonic time in milliseconds. */
   steady(): number
 }
 
-/** Index of pods by their addresses. */
+/** Name of the index of pods by IP address. */
 const BY_ADDRESS = 'address'
-/** Addresses outside that one tenant may have: the host is asked about each. */
+/** Maximum number of external addresses per tenant. Each costs a request to the host. */
 export const MOST_OUTSIDE = 256
-/** Milliseconds after which the host is asked again. */
+/** How long the result of a lookup is cached. */
 const FRESH = 10 * 60_000
-/** Pods that the host is asked for at a time. */
+/** Page size for listing the host's pods. */
 const PAGE = 500
 
 interface Looked {
-  /** Whose it is, as a reason against it; '' is nobody's. */
+  /** Why the address is rejected; empty if nothing on the host uses it. */
   readonly by: string
   readonly at: number
 }
 
-/** What addresses no endpoint may have anywhere: this machine itself, its link, metadata services, many at once. */
+/** The default egress policy, which denies loopback, link-local, metadata and multicast addresses. */
 const plain = reach({})
 
 export class Addresses {
   readonly #options: AddressesOptions
   readonly #outside: Prefixes
-  /** By tenant and address. */
+  /** Lookup results by tenant and address. */
   readonly #looked = new Map<string, Map<string, Looked>>()
-  /** Until a node changes. */
+  /** Cached until a node changes. */
   #machines: Machines | undefined
-  /** Addresses that pods of the host have beside their first one. */
+  /** The secondary addresses of the host's pods. */
   #others: { readonly at: number; readonly addresses: Promise<ReadonlySet<string>> } | undefined
 
   constructor(options: AddressesOptions) {
@@ -64,7 +65,7 @@ export class Addresses {
     options.nodes.onEvent(() => (this.#machines = undefined))
   }
 
-  /** Asks the host about addresses of which caches say nothing. To be called before `refusal`. */
+  /** Queries the host for the addresses that the caches cannot classify. Call this before `validate`. */
   async look(tenant: string, addresses: readonly string[]): Promise<void> {
     let known = this.#looked.get(tenant)
     const { steady } = this.#options
@@ -78,37 +79,39 @@ export class Addresses {
     }
   }
 
-  /** Whether the host has to be asked about one of these, for the first time or again. */
+  /** Whether any of the addresses has no lookup result, or an expired one. */
   isDue(tenant: string, addresses: readonly string[]): boolean {
     return addresses.some((address) => this.#isOld(tenant, address))
   }
 
-  /** Why no endpoint of a tenant may be at an address; undefined: it may. */
+  /** Returns why the tenant may not use the address as an endpoint, or undefined if it may. */
   refusal(tenant: string, address: string): string | undefined {
     const evident = this.#evident(tenant, address)
     if (evident !== undefined) return evident === '' ? undefined : evident
-    const looked = this.#looked.get(tenant)?.get(address)
-    if (looked === undefined) return `there are more than ${MOST_OUTSIDE} addresses outside the cluster`
-    return looked.by === '' ? undefined : looked.by
+    const lookup = this.#looked.get(tenant)?.get(address)
+    if (lookup === undefined) return `there are more than ${MOST_OUTSIDE} addresses outside the cluster`
+    return lookup.by === '' ? undefined : lookup.by
   }
 
-  /** A tenant is gone. */
+  /** Drops the lookup results of a removed tenant. */
   forget(tenant: string): void {
     this.#looked.delete(tenant)
   }
 
   #isOld(tenant: string, address: string): boolean {
     if (this.#evident(tenant, address) !== undefined) return false
-    const looked = this.#looked.get(tenant)?.get(address)
-    return looked === undefined || this.#options.steady() - looked.at >= FRESH
+    const lookup = this.#looked.get(tenant)?.get(address)
+    return lookup === undefined || this.#options.steady() - lookup.at >= FRESH
   }
 
-  /** What the caches know: '' for a pod of the tenant, a reason against the address, or nothing. */
+  /**
+   * Classifies an address from the caches: '' for the tenant's own pod, a reason to reject it, or undefined if unknown.
+   */
   #evident(tenant: string, text: string): string | undefined {
     const { pods, ranges, outside } = this.#options
     const parsed = parseAddress(text)
     if (parsed === undefined) return 'it is no IP address'
-    // A gateway makes an IPv4 address of some IPv6 ones.
+    // A gateway such as NAT64 translates some IPv6 addresses to the IPv4 address that they embed.
     const bytes = embedded(parsed.bytes)
     const address = formatAddress(bytes)
     if (plain.way(address) === 'no') return 'it is a loopback, link-local, multicast or metadata address'
@@ -124,7 +127,10 @@ export class Addresses {
       : `the host's operator allows pods of yours, and addresses in ${outside.join(', ')}`
   }
 
-  /** Where the pod network is no range of the nodes, only the host knows whether one of its own pods has an address. */
+  /**
+   * Asks the host whether one of its pods or API servers has the address. The nodes' pod CIDRs do not cover the pod
+   * network on every host.
+   */
   async #owner(text: string): Promise<string> {
     const { client, ranges } = this.#options
     const address = formatAddress(embedded(parseAddress(text)!.bytes))
@@ -137,7 +143,8 @@ export class Addresses {
     const servers = await client
       .list(resources.endpointslices, { namespace: 'default', labelSelector })
       .catch((error: unknown) => {
-        // With rights in some namespaces only: the operator has named the ranges himself.
+        // With namespaced RBAC permissions this list is forbidden, and the host administrator configures the ranges
+        // instead.
         if (isReason(error, 'Forbidden')) return { items: [] }
         throw error
       })
@@ -145,7 +152,10 @@ export class Addresses {
     return own.some((endpoint) => endpoint.addresses.includes(address)) ? MACHINE : ''
   }
 
-  /** The host finds pods by their first address only; with two families all have to be looked through, once for all tenants. */
+  /**
+   * The field selector matches only a pod's primary address. On a dual-stack host all pods are listed, once for all
+   * tenants.
+   */
   #otherAddresses(): Promise<ReadonlySet<string>> {
     const { steady } = this.#options
     if (this.#others === undefined || steady() - this.#others.at >= FRESH) {
@@ -179,16 +189,16 @@ export class Addresses {
 const POD = 'it is a pod of somebody else'
 const MACHINE = 'it is a machine of the host cluster'
 
-/** The addresses of a pod that are not its node's. */
+/** Returns a pod's IP addresses. A pod on the host network has none of its own. */
 export function podAddresses(pod: KubeObject): readonly string[] {
   const { spec, status } = pod as Partial<Pod>
   if (spec?.hostNetwork === true) return []
-  // What has ended has given its address back.
+  // A terminated pod has released its addresses.
   if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return []
   return status?.podIPs?.map(({ ip }) => ip) ?? (status?.podIP === undefined ? [] : [status.podIP])
 }
 
-/** Addresses of nodes, and ranges that they give to pods. */
+/** The addresses and pod CIDRs of the host's nodes. */
 class Machines {
   readonly #addresses = new Set<string>()
   readonly podNetwork: Prefixes
@@ -209,9 +219,9 @@ class Machines {
   }
 }
 
-/** A set of ranges, asked in the time of its different lengths. */
+/** A set of CIDRs. The cost of a lookup grows with the number of distinct prefix lengths, not of CIDRs. */
 class Prefixes {
-  /** Networks by length in bits and family. */
+  /** Network addresses of both families, by prefix length. */
   readonly #networks = new Map<number, Set<string>>()
 
   constructor(ranges: readonly (string | undefined)[]) {

@@ -1,4 +1,4 @@
-/** For tests of a kind's table of fields: it is complete, and what is carried arrives. */
+/** Shared tests for a kind's field table: the table is complete, and `carried` fields reach the host. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { FieldInfo } from '../../machinery/types/table.ts'
@@ -7,25 +7,25 @@ import { shortName, type Columns, type Fields } from './fields.ts'
 
 export interface FieldsSuite {
   readonly fields: Fields
-  /** Of the type table: `io.k8s.api.core.v1.PodSpec`. */
+  /** A name in the type table, such as `io.k8s.api.core.v1.PodSpec`. */
   readonly type: string
   /**
-   * What the host gets for a value of that type that has one field alone, with what the field needs around it. Its answer is
-   * compared with that for the same value without the field.
+   * Translates a value of that type that has a single field set, plus whatever that field requires. The result is
+   * compared with the translation of the same value without the field.
    */
   carry?(value: Record<string, unknown>): unknown
   readonly samples?: Samples
 }
 
 /**
- * Two values of a field (`SeccompProfile.type`) for which any text, number or map would not do, and what a type (`EnvVar+`) has
- * beside each of its fields.
+ * Two sample values for a field (`SeccompProfile.type`) that does not accept arbitrary ones, and the required sibling
+ * fields of a type (`EnvVar+`).
  */
 type Samples = Readonly<Record<string, readonly [unknown, unknown] | Readonly<Record<string, unknown>>>>
 
-/** Every field in one column; with `carry`, every carried field makes a difference on the host. */
+/** Tests that every field is in one column and, with `carry`, that every `carried` field changes the host object. */
 export function fieldsSuite({ fields, type, carry, samples = {} }: FieldsSuite): void {
-  test(`each field of ${shortName(type)} is in one column, and none but these`, () => {
+  test(`each field of ${shortName(type)} is in exactly one column of the field table`, () => {
     const seen = new Set<string>()
     const problems = [...problemsOf(fields, type, seen)]
     for (const name of Object.keys(fields)) if (!seen.has(name)) problems.push(`${name}: nothing carried leads there`)
@@ -63,7 +63,7 @@ function* problemsOf(fields: Fields, type: string, seen: Set<string>): Generator
   for (const field of known) if (leads(columns, field)) yield* problemsOf(fields, field.type!, seen)
 }
 
-/** Whether a field's own type has to be in the table, too. */
+/** Whether the field's own type must be in the table as well. */
 function leads({ carried = '' }: Columns, { name, kind, type }: FieldInfo): boolean {
   const known = kind === 'object' && typeTable.type(type!).special === undefined && shortName(type!) !== 'ObjectMeta'
   return known && carried.split(' ').includes(name)
@@ -71,7 +71,7 @@ function leads({ carried = '' }: Columns, { name, kind, type }: FieldInfo): bool
 
 interface Leaf {
   readonly path: string
-  /** A value of the root's type that leads to the leaf, with it or without. */
+  /** Builds a value of the root type that contains the path to the leaf, with or without the leaf. */
   make(whole: boolean): Record<string, unknown>
 }
 
@@ -84,7 +84,7 @@ function* leaves(fields: Fields, type: string, samples: Samples, above: readonly
     if (!carried.split(' ').includes(field.name)) continue
     const { [field.name]: needed, ...beside } = least(type, samples)
     if (leads(columns, field)) {
-      // Conditions of conditions: a type inside itself has nothing new.
+      // A recursive type adds no new fields.
       if (above.includes(field.type!)) continue
       for (const { path, make } of leaves(fields, field.type!, samples, [...above, type]))
         yield {
@@ -96,14 +96,14 @@ function* leaves(fields: Fields, type: string, samples: Samples, above: readonly
         path: field.name,
         make: (whole) => ({
           ...beside,
-          // What has to be there is another one instead.
+          // A required field cannot be omitted, so it gets a different value instead.
           ...((whole || needed !== undefined) && { [field.name]: valueOf(name, field, samples, whole ? 0 : 1) }),
         }),
       }
   }
 }
 
-/** A value with what it must have. */
+/** Adds the required fields to a value. */
 function least(type: string, samples: Samples): Record<string, unknown> {
   const name = shortName(type)
   const out: Record<string, unknown> = {}

@@ -1,29 +1,30 @@
 /**
- * What becomes of each field that a tenant writes. Every field of every type that an object of a kind can hold stands in one
- * column of the kind's table; `fields.suite.ts` fails for one that does not, so that no release of Kubernetes brings fields
- * which are lost in silence.
- *
- * Tests also hold that what is carried arrives.
+ * Field tables declare how each field that a tenant writes is synced. Every field of every type that a kind can contain
+ * appears in exactly one column of the kind's table. `fields.suite.ts` fails for a missing field, so a new Kubernetes
+ * release cannot add fields that are silently dropped. It also checks that every `carried` field reaches the host.
  */
 import { typeTable } from '../../machinery/types/index.ts'
 
-/** The fields of one type: names with spaces between them. */
+/** The fields of one type, as space-separated names. */
 export interface Columns {
-  /** The host has it as the tenant wrote it, names translated. */
+  /** Copied to the host, with names translated. */
   readonly carried?: string
-  /** The host decides it, and its answer stands in the tenant. */
+  /** Assigned by the host and copied back to the tenant. */
   readonly given?: string
-  /** The virtual cluster does itself what it says; the host gets what that takes, or nothing. */
+  /** Implemented by the virtual cluster. The host receives a translated form, or nothing. */
   readonly served?: string
-  /** Carried where the host's operator offers what it names (host-rules.ts); refused elsewhere. */
+  /** Copied if the host rules (host-rules.ts) allow the value, and rejected otherwise. */
   readonly offered?: string
-  /** Not possible on the host, by field: what it would do there, and what to do instead. The tenant is told. */
+  /**
+   * Rejected fields, each with the message for the tenant: what the field would do on the host, and what to use
+   * instead.
+   */
   readonly refused?: Readonly<Record<string, string>>
 }
 
 /**
- * By type, without its group: `PodSpec`. Types that only fields of other columns lead to are not there; what becomes of metadata
- * is the same for all kinds (translate/metadata.ts).
+ * Columns by type name without its group, such as `PodSpec`. Only types that `carried` fields lead to are listed.
+ * Metadata is handled alike for all kinds (translate/metadata.ts).
  */
 export type Fields = Readonly<Record<string, Columns>>
 
@@ -33,17 +34,17 @@ interface Step {
   readonly plan: Plan
 }
 
-/** Where refused fields of a type are. */
+/** The rejected fields of a type, and the nested fields that can contain more. */
 interface Plan {
   readonly refused: readonly (readonly [field: string, why: string])[]
   readonly inner: Step[]
 }
 
 /**
- * Finds refused fields. The answer is a function that is as fast as the table allows: it looks only where some can be.
+ * Returns a function that finds rejected fields. It visits only the paths on which the table has such a field.
  *
- * @param type of the type table: `io.k8s.api.core.v1.PodSpec`
- * @returns `spec.hostNetwork would …`, for each that asks for something
+ * @param type a name in the type table, such as `io.k8s.api.core.v1.PodSpec`
+ * @returns a function that returns a message, such as `spec.hostNetwork would …`, for each rejected field that is set
  */
 export function refusedIn(fields: Fields, type: string): (value: object, path: string) => string[] {
   let plan: Plan | undefined
@@ -90,7 +91,7 @@ function look(plan: Plan, value: Record<string, unknown>, path: (string | number
   }
 }
 
-/** A field that is off or empty asks for nothing. */
+/** A false, zero or empty value counts as unset. */
 function asks(value: unknown): boolean {
   return Array.isArray(value) ? value.length > 0 : Boolean(value)
 }

@@ -1,19 +1,19 @@
-/** Rules for objects of the host that virtual clusters show. */
+/** The host rule `fromHost`: which host objects are mirrored into virtual clusters. */
 import { parseLabelSelector } from '../../machinery/selector/labels.ts'
 
 export interface ShownRule {
-  /** `configmaps`, `secrets`, or the name of a definition: `clusterissuers.cert-manager.io`. */
+  /** `configmaps`, `secrets`, or a CRD name such as `clusterissuers.cert-manager.io`. */
   readonly resource: string
-  /** Of a definition: its kind, and the version in which its objects are shown. */
+  /** For a CRD: its kind, and the API version in which its objects are mirrored. */
   readonly kind?: string
   readonly version?: string
-  /** Where they are on the host. @default nowhere: the kind has no namespaces */
+  /** The host namespace to read from. Omit it for a cluster-scoped kind. */
   readonly namespace?: string
-  /** Labels that they have. @default all are shown */
+  /** A label selector. @default all objects */
   readonly selector?: string
-  /** The namespace in virtual clusters. @default the same as on the host */
+  /** The target namespace in virtual clusters. @default the host namespace */
   readonly to?: string
-  /** The one that shows them, as `namespace/name`; `*` stands for any text. @default all */
+  /** The virtual clusters that receive the objects, as `namespace/name`. `*` matches any string. @default all */
   readonly virtualCluster?: string
 }
 
@@ -28,7 +28,7 @@ const FIELDS: ReadonlySet<string> = new Set([
   'virtualCluster',
 ])
 
-/** @throws TypeError that says what is wrong */
+/** @throws TypeError that names the invalid field */
 export function checkShownRules(rules: unknown): void {
   if (!Array.isArray(rules))
     throw new TypeError('fromHost is a list, such as [{"resource": "configmaps", "namespace": "platform"}]')

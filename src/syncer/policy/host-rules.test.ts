@@ -21,9 +21,10 @@ const cases: readonly [string, string, boolean][] = [
   ['aa*aa', 'aaa', false],
 ]
 for (const [pattern, key, expected] of cases)
-  test(`${pattern} ${expected ? 'is' : 'is not'} ${key}`, () => assert.equal(matches([pattern], key), expected))
+  test(`${pattern} ${expected ? 'matches' : 'does not match'} ${key}`, () =>
+    assert.equal(matches([pattern], key), expected))
 
-test('the defaults let nothing through that steers networks, meshes, autoscalers or replicators', () => {
+test('the default rules allow no annotation that controls networks, meshes, autoscalers or replicators', () => {
   for (const key of [
     'k8s.v1.cni.cncf.io/networks',
     'sidecar.istio.io/inject',
@@ -37,7 +38,7 @@ test('the defaults let nothing through that steers networks, meshes, autoscalers
     assert.equal(matches(defaultRules.annotations, key), false, key)
 })
 
-test('rules that somebody wrote are checked', () => {
+test('checkRules rejects invalid rules', () => {
   const rules = { ingressClasses: ['public'], exclusiveHosts: true, endpoints: ['10.0.0.0/8'], serviceAccount: 'pods' }
   assert.equal(checkRules(rules), rules)
   assert.equal(checkRules(defaultRules), defaultRules)
@@ -52,7 +53,7 @@ test('rules that somebody wrote are checked', () => {
     assert.throws(() => checkRules(wrong), why)
 })
 
-test('the manual has every rule, and no other', () => {
+test('the manual documents exactly the existing rules', () => {
   const manual = readFileSync(join(import.meta.dirname, '../../../docs/reference/host-rules.md'), 'utf8')
   const listed = [...manual.matchAll(/^\| `(\w+)` \|/gm)].map(([, name]) => name!)
   assert.deepEqual(listed.toSorted(), [...Object.keys(defaultRules), 'serviceAccount'].toSorted())

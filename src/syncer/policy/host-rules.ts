@@ -1,10 +1,10 @@
 /**
- * What the operator of the host lets tenants' objects say to it.
+ * Host rules: the host administrator's policy for what tenants' objects may use on the host.
  *
- * Annotations go by an allow list, tolerations except those of nodes that the operator keeps, runtime classes and CSI
- * drivers where they are offered. Labels to which programs of the host listen go there under another name; in placement
- * `single` all do, with selectors translated alike, so that no selector of others catches a tenant's pod. What a pod
- * reads of its own metadata is as the tenant wrote it.
+ * Annotations, runtime classes and CSI drivers need to be allowed. Tolerations are synced unless their taint is
+ * reserved. Labels that host controllers act on are renamed. In placement `single` all labels are renamed, and
+ * selectors with them, so that no foreign selector matches a tenant's pod. Through the downward API a pod still reads
+ * its metadata as the tenant wrote it.
  */
 import { checkCustomRules, type CustomRules } from './custom-resource-rules.ts'
 import { checkShownRules, type ShownRule } from './from-host-rules.ts'
@@ -13,60 +13,78 @@ import { parsePrefix } from '../../machinery/ip.ts'
 
 export interface HostRules {
   /**
-   * Annotations that are synced to the host. `*` stands for any text without a slash. A pattern of wildcards alone matches
-   * neither the keys of container runtimes (dots and no slash) nor those by which GitOps tools track objects.
+   * Annotations that are synced to the host. `*` matches any string without a slash. A pattern of wildcards alone
+   * matches neither the keys of container runtimes (dots and no slash) nor those by which GitOps tools track objects.
    */
   readonly annotations: readonly string[]
-  /** Labels by which programs of the host choose pods in any namespace: they are carried under another name. */
+  /** Labels by which host controllers select pods in any namespace. They are renamed on the host. */
   readonly reservedLabels: readonly string[]
-  /** Keys of taints that no toleration of a tenant overcomes. */
+  /** Keys of taints that tenants cannot tolerate. */
   readonly reservedTaints: readonly string[]
-  /** Runtime classes of the host that pods may ask for. */
+  /** Host runtime classes that pods may use. */
   readonly runtimeClasses: readonly string[]
-  /** Labels of the host's nodes that tenants see. */
+  /** Labels of the host's nodes that are visible to tenants. */
   readonly nodeLabels: readonly string[]
-  /** Schedulers of the host that pods may name. A pod with another one waits until somebody in the virtual cluster binds it. */
+  /**
+   * Host schedulers that pods may name. A pod that names another scheduler waits until it is bound in the virtual
+   * cluster.
+   */
   readonly schedulers: readonly string[]
-  /** CSI drivers whose volumes pods may have inline: what these name is an object of the host's namespace. */
+  /**
+   * CSI drivers that pods may use for inline volumes. Names in such a volume refer to objects in the host namespace.
+   */
   readonly csiDrivers: readonly string[]
   /**
-   * Kinds of volumes (`nfs`, `iscsi` …) that pods may have inline: each names storage outside, where the host's nodes may see
-   * what is others'.
+   * Inline volume types that pods may use, such as `nfs` or `iscsi`. They mount external storage with the access of the
+   * host's nodes, which may include other tenants' data.
    */
   readonly volumes: readonly string[]
-  /** Ranges outside the host cluster in which endpoints may be that tenants write themselves. Pods of theirs always may. */
+  /** External CIDRs that tenant-written endpoints may point to. The tenant's own pods are always allowed. */
   readonly endpoints: readonly string[]
   /** Ranges from which tenants may request fixed addresses, in `spec.addresses` of a Gateway or `spec.loadBalancerIP`. */
   readonly addresses: readonly string[]
   /** DNS domain of the host's Services. A manager that runs in a pod detects it. */
   readonly clusterDomain: string
-  /** Ingress classes of the host that tenants may use: `*` stands for any text. They appear in virtual clusters. */
+  /**
+   * Host ingress classes that tenants may use. `*` matches any string. The classes are mirrored into virtual clusters.
+   */
   readonly ingressClasses: readonly string[]
-  /** Gateway classes of the host that tenants may use, likewise. */
+  /** Patterns of the host gateway classes that tenants may use. */
   readonly gatewayClasses: readonly string[]
-  /** Gateways of the host to which routes of tenants may lead: `namespace/name`, with `*` as above. */
+  /** Host Gateways that tenants' routes may attach to, as `namespace/name`. `*` matches any string. */
   readonly gateways: readonly string[]
-  /** Storage classes of the host that tenants may use, as ingress classes. */
+  /** Patterns of the host storage classes that tenants may use. */
   readonly storageClasses: readonly string[]
-  /** Classes of volume attributes that tenants may use, likewise. */
+  /** Patterns of the host VolumeAttributesClasses that tenants may use. */
   readonly volumeAttributesClasses: readonly string[]
-  /** Classes of volume snapshots that tenants may use, likewise. Where the host has some, virtual clusters have snapshots. */
+  /**
+   * Patterns of the host VolumeSnapshotClasses that tenants may use. If the host has any, virtual clusters support
+   * snapshots.
+   */
   readonly volumeSnapshotClasses: readonly string[]
-  /** Classes of devices that pods may claim, likewise. */
+  /** Patterns of the host DeviceClasses that pods may claim. */
   readonly deviceClasses: readonly string[]
-  /** Priority classes of the host that pods may have, likewise. Pods with one of the tenant's own get the nearest one below. */
+  /**
+   * Patterns of the host priority classes that pods may use. A tenant's own class maps to the nearest one at or below
+   * its value.
+   */
   readonly priorityClasses: readonly string[]
-  /** Whether classes are offered, too, whose pods evict others: also those of other tenants and of the host. */
+  /** Whether preempting priority classes are allowed. Their pods can preempt pods of other tenants and of the host. */
   readonly preemption: boolean
   /** Whether pods of DaemonSets run on the host. Each keeps Karpenter from consolidating its node. */
   readonly daemonSets: boolean
-  /** Custom resources of the host that tenants may use: its programs work on them. */
+  /** Custom resources that tenants may use. They are synced to the host, whose controllers reconcile them. */
   readonly customResources: CustomRules
-  /** Objects of the host that virtual clusters show. */
+  /** Host objects that are mirrored into virtual clusters. */
   readonly fromHost: readonly ShownRule[]
-  /** Whether a host name in Ingresses and routes is one tenant's alone: who had it first keeps it, the host's own included. */
+  /**
+   * Whether a host name in Ingresses and routes is exclusive to its first holder, which may be a tenant or the host.
+   */
   readonly exclusiveHosts: boolean
-  /** The host's service account that pods run as, which must be in each host namespace. @default one that the syncer makes */
+  /**
+   * The host ServiceAccount that pods run as. It must exist in each host namespace. @default an account that the syncer
+   * creates
+   */
   readonly serviceAccount?: string
 }
 
@@ -79,7 +97,7 @@ export const defaultRules: HostRules = {
     'container.apparmor.security.beta.kubernetes.io/*',
     'prometheus.io/*',
     'service.kubernetes.io/topology-mode',
-    // Of which kind a load balancer is, never whose addresses, names or groups it takes.
+    // These choose the type of a load balancer. Annotations that claim addresses, names or groups are not allowed.
     'service.beta.kubernetes.io/aws-load-balancer-type',
     'service.beta.kubernetes.io/aws-load-balancer-internal',
     'service.beta.kubernetes.io/aws-load-balancer-scheme',
@@ -128,22 +146,22 @@ export const defaultRules: HostRules = {
   exclusiveHosts: false,
 }
 
-/** Rules that are not as they are by default. */
+/** Returns the rules that differ from the defaults. */
 export function chosenRules(rules: HostRules): Partial<HostRules> {
   return Object.fromEntries(
     Object.entries(rules).filter(([name, rule]) => !equalJson(rule, defaultRules[name as keyof HostRules])),
   )
 }
 
-/** Whether virtual clusters get definitions of the host. */
+/** Whether any host CRDs are copied to virtual clusters. */
 export const givesDefinitions = (rules: HostRules): boolean =>
   offersGateways(rules) || Object.keys(rules.customResources).length + rules.fromHost.length > 0
 
-/** Whether anything of the Gateway API is offered. */
+/** Whether the rules allow any gateway class or Gateway. */
 export const offersGateways = ({ gatewayClasses, gateways }: HostRules): boolean =>
   gatewayClasses.length + gateways.length > 0
 
-/** What each rule is. */
+/** The value type of each rule. */
 const TYPES: Readonly<Record<keyof HostRules, 'texts' | 'ranges' | 'switch' | 'text' | 'custom' | 'shown'>> = {
   annotations: 'texts',
   reservedLabels: 'texts',
@@ -172,7 +190,7 @@ const TYPES: Readonly<Record<keyof HostRules, 'texts' | 'ranges' | 'switch' | 't
   serviceAccount: 'text',
 }
 
-/** Rules that somebody wrote. @throws TypeError that says what is wrong, and what could stand there */
+/** Validates user-supplied rules. @throws TypeError that names the invalid rule and the expected value */
 export function checkRules(value: unknown): Partial<HostRules> {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw new TypeError('rules are an object, such as {"ingressClasses": ["public"]}')
@@ -195,7 +213,7 @@ export function checkRules(value: unknown): Partial<HostRules> {
   return value
 }
 
-/** Whether one of the patterns is the key. A domain and a name are compared each by itself. */
+/** Whether a key matches one of the patterns. The parts before and after the slash are matched separately. */
 export function matches(patterns: readonly string[], key: string): boolean {
   const slash = key.indexOf('/')
   return patterns.some((pattern) => {
@@ -205,7 +223,7 @@ export function matches(patterns: readonly string[], key: string): boolean {
   })
 }
 
-/** `*` is any text, also none. Goes through the text once for each piece: no pattern takes long. */
+/** `*` matches any string, including the empty one. There is no backtracking, so no pattern can be slow. */
 function glob(pattern: string, text: string): boolean {
   if (!pattern.includes('*')) return pattern === text
   const pieces = pattern.split('*')
@@ -221,7 +239,10 @@ function glob(pattern: string, text: string): boolean {
   return text.length - at >= last.length && text.endsWith(last)
 }
 
-/** Keys of taints that no toleration of a tenant overcomes. Nodes that are one virtual cluster's alone have one of ours. */
+/**
+ * Returns the patterns of taints that tenants cannot tolerate. A `tenantry.dev/` taint dedicates a node to one virtual
+ * cluster.
+ */
 export function keptTaints({ reservedTaints }: HostRules): readonly string[] {
   return [...reservedTaints, 'tenantry.dev/*']
 }

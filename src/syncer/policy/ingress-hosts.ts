@@ -66,9 +66,9 @@ interface Reservation {
 
 export interface HostnamesOptions {
   readonly host: Client
-  /** Whether routes have host names, too. */
+  /** Whether Gateway API routes are checked as well as Ingresses. */
   readonly routes: boolean
-  /** Whether a host object is an Ingress, or a route at one of the operator's Gateways. */
+  /** Whether a host object is an Ingress, or a route attached to one of the host's shared Gateways. */
   isShared(host: KubeObject): boolean
   /** The current version of a tenant's object, if the tenant still has one of that kind and name. */
   current(tenant: string, object: KubeObject): KubeObject | undefined
@@ -106,19 +106,19 @@ export class Hostnames {
   /**
    * Grants a tenant's Ingress or route its host names, or returns the reason why not.
    *
-   * @param twin its host object, if it has one
+   * @param hostObject its host object, if it has one
    */
-  refusal(tenant: string, object: KubeObject, twin: KubeObject | undefined): string | undefined {
+  refusal(tenant: string, object: KubeObject, hostObject: KubeObject | undefined): string | undefined {
     for (const name of hostsOf(object)) {
       if (name === ANY_HOST) return describeCatchAll(object)
-      if (!this.#isAvailable(tenant, patternOf(object, name), twin))
+      if (!this.#isAvailable(tenant, patternOf(object, name), hostObject))
         return `the host name ${name} is somebody else's on the host cluster: choose another name, or wait until its holder releases it`
     }
     this.#reserve(tenant, object)
     return undefined
   }
 
-  #isAvailable(tenant: string, wanted: HostPattern, twin: KubeObject | undefined): boolean {
+  #isAvailable(tenant: string, wanted: HostPattern, hostObject: KubeObject | undefined): boolean {
     const isRival = (other: KubeObject, name: string): boolean => overlaps(wanted, patternOf(other, name))
     const rivals: KubeObject[] = []
     let isReservedByRival = false
@@ -147,8 +147,8 @@ export class Hostnames {
     if (reserved.some((own) => own.tenant === tenant && entitles(own.object) && this.#isReserved(own, wanted.name)))
       return true
     // Objects from before the rule was switched on have no record, so their age decides, once.
-    const isPublished = twin !== undefined && entitles(twin) && this.#options.isShared(twin)
-    return isPublished && rivals.every((rival) => isOlder(twin, rival))
+    const isPublished = hostObject !== undefined && entitles(hostObject) && this.#options.isShared(hostObject)
+    return isPublished && rivals.every((rival) => isOlder(hostObject, rival))
   }
 
   #hostObjectsAt(key: string): KubeObject[] {

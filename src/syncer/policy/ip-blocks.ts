@@ -1,4 +1,4 @@
-/** Blocks of addresses as NetworkPolicies have them: a range without some ranges in it. Ranges lie in each other or apart. */
+/** Set operations on NetworkPolicy IP blocks: a CIDR minus exceptions. Any two CIDRs are either nested or disjoint. */
 import { contains } from '../../machinery/ip.ts'
 
 export interface Block {
@@ -6,13 +6,13 @@ export interface Block {
   readonly except?: readonly string[]
 }
 
-/** What is in both. `undefined`: nothing. */
+/** Returns the intersection of two blocks, or undefined if it is empty. */
 export function common(a: Block, b: Block): Block | undefined {
   const cidr = contains(a.cidr, b.cidr) ? b.cidr : contains(b.cidr, a.cidr) ? a.cidr : undefined
   return cidr === undefined ? undefined : without(cidr, [...(a.except ?? []), ...(b.except ?? [])])
 }
 
-/** A range without others, of which none lies in another one. `undefined`: nothing is left. */
+/** Returns a CIDR minus the given ranges, with no exception nested in another. Returns undefined if nothing is left. */
 export function without(cidr: string, ranges: readonly string[]): Block | undefined {
   if (ranges.some((range) => contains(range, cidr))) return undefined
   const inside = [...new Set(ranges)].filter((range) => contains(cidr, range))
@@ -20,7 +20,7 @@ export function without(cidr: string, ranges: readonly string[]): Block | undefi
   return except.length === 0 ? { cidr } : { cidr, except }
 }
 
-/** Whether a block has all of these ranges, and there are some. */
+/** Whether a block contains all the ranges of its IP family. False if there is no such range. */
 export function covers({ cidr, except = [] }: Block, ranges: readonly string[]): boolean {
   const family = ranges.filter((range) => range.includes(':') === cidr.includes(':'))
   const whole = (range: string): boolean =>

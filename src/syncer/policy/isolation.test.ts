@@ -5,7 +5,7 @@ import { call, pod, refusalOf, testCluster } from '../../apiserver/registry/fixt
 import { defaultRules } from './host-rules.ts'
 import { guardOf } from './isolation.ts'
 
-test('what breaks the walls is refused; what is not offered waits, and who makes it is warned', async () => {
+test('the pod guard rejects isolation violations and warns about a CSI driver that is not allowed', async () => {
   const guard = guardOf({ walls: { podSecurity: 'baseline' }, rules: defaultRules })
   const cluster = await testCluster({ plugins: defaultPlugins({ podGuard: () => guard }) })
   assert.match(await refusalOf(cluster.create('v1/pods', pod('agent', 'default', { hostPID: true }))), /PodSecurity/)
@@ -17,7 +17,7 @@ test('what breaks the walls is refused; what is not offered waits, and who makes
   ])
 })
 
-test('a pod counts with what the classes take that are offered', () => {
+test('the pod guard counts the overhead of allowed runtime classes', () => {
   const rules = { ...defaultRules, runtimeClasses: ['kata-*'] }
   const overheads = { gvisor: {}, 'kata-fc': { cpu: '250m' }, runc: { cpu: '1' } }
   const { allowance } = guardOf({ walls: { podSecurity: 'baseline', runtimeClass: 'gvisor' }, rules, overheads })

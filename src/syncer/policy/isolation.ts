@@ -1,4 +1,7 @@
-/** What the pods of one virtual cluster are kept behind, as its operator chose. Tenants may choose stronger, never weaker. */
+/**
+ * The isolation policy that the host administrator sets for one virtual cluster's pods. A tenant can tighten it but not
+ * relax it.
+ */
 import type { PodGuard } from '../../apiserver/admission/pod-guard.ts'
 import type { Allowance } from '../../apiserver/allowance/contract.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
@@ -12,33 +15,33 @@ import type { NetworkWall } from './network-isolation.ts'
 import { matches, type HostRules } from './host-rules.ts'
 
 export interface Walls extends Pick<Allowance, 'quota' | 'limits'> {
-  /** The Pod Security Standard that every pod keeps to. `privileged`: pods may have what is the node's. */
+  /** The Pod Security Standard that every pod must meet. `privileged` gives pods access to the node. */
   readonly podSecurity: Level
-  /** The host's runtime class of pods that name none. @default the host's own default */
+  /** The host runtime class for pods that name none. @default the host's default runtime */
   readonly runtimeClass?: string
-  /** Runtime classes of the host that pods may name. @default those of the host's rules */
+  /** Host runtime classes that pods may name. @default the host rule `runtimeClasses` */
   readonly runtimeClasses?: readonly string[]
-  /** Nodes of the host on which pods run. */
+  /** Selects the host nodes on which the pods run. */
   readonly nodeSelector?: StringMap
-  /** Taints of the host that keep others away from these nodes. */
+  /** Tolerations for the taints that keep other workloads off those nodes. */
   readonly tolerations?: readonly Toleration[]
-  /** What is around the network of its pods. @default nothing */
+  /** Network isolation for the pods. @default none */
   readonly networkPolicy?: NetworkWall
-  /** Who leads connections of its pods to Services: rules of the host, or a program on each node. @default 'host' */
+  /** What routes the pods' Service traffic: the host's kube-proxy, or the node agent. @default 'host' */
   readonly services?: 'host' | 'node'
-  /** Image whose program holds pods until `node` has led them. */
+  /** Image of the init container that delays a pod until the node agent has installed its routes. */
   readonly gate?: string
 }
 
 export const defaultWalls: Walls = { podSecurity: 'baseline' }
 
-/** The same rules with what is this virtual cluster's alone. */
+/** Returns the host rules with the runtime classes of one virtual cluster's isolation policy applied. */
 export function rulesWithin(rules: HostRules, { runtimeClass, runtimeClasses }: Walls): HostRules {
   const classes = [...(runtimeClasses ?? rules.runtimeClasses), ...(runtimeClass === undefined ? [] : [runtimeClass])]
   return { ...rules, runtimeClasses: classes }
 }
 
-/** Puts a pod for the host behind the walls; what it asked for itself stays where it is no weaker. */
+/** Applies the isolation policy to a host pod's spec. The pod keeps its own settings where they are no weaker. */
 export function wallIn(spec: PodSpec, { runtimeClass, nodeSelector, tolerations = [] }: Walls): void {
   if (runtimeClass !== undefined) spec.runtimeClassName ??= runtimeClass
   if (nodeSelector !== undefined) spec.nodeSelector = { ...spec.nodeSelector, ...nodeSelector }
@@ -63,13 +66,18 @@ function debugHint({ spec }: Pod, violations: string, level: Level): string {
   return isDebugging ? `; with kubectl debug, add --profile=${level}` : ''
 }
 
-/** All that decides whether a pod may be on the host. Plain data. */
+/**
+ * Everything that decides whether a pod may run on the host. It is plain data, so it can be sent to another process.
+ */
 export interface PodRules extends Pick<Allowance, 'overheads'> {
   readonly walls: Walls
   readonly rules: HostRules
 }
 
-/** Has a virtual cluster's API server refuse at once what may never be, and warn of what keeps a pod waiting. */
+/**
+ * Creates the admission check for a virtual cluster's API server. It rejects pods that can never run, and warns about
+ * pods that will stay Pending.
+ */
 export function guardOf({ walls, rules, overheads }: PodRules): PodGuard {
   const standard: Standard = { level: walls.podSecurity, minor: Infinity }
   const within = rulesWithin(rules, walls)
@@ -84,7 +92,7 @@ export function guardOf({ walls, rules, overheads }: PodRules): PodGuard {
     },
     refusal(pod) {
       const violations = evaluate(standard, pod)
-      // In the words that people and programs know.
+      // Use the wording of upstream Pod Security admission, which users and tools recognise.
       if (violations.length > 0) {
         const text = violationText(violations)
         return `violates PodSecurity ${JSON.stringify(standardText(standard))}: ${text}${debugHint(pod as Pod, text, standard.level)}`

@@ -23,39 +23,39 @@ const nodes = [
 const found = { nodes, services: ['10.96.0.0/12'], servers: ['203.0.113.9'], pods: ['10.244.7.5'] }
 
 suite('where the host is', () => {
-  test('pods are in one network, as wide as is usual', () => {
+  test('infers one pod network of the usual size', () => {
     const { pods, nodes: gates, own } = hostAddresses(found)
     assert.deepEqual(pods, ['10.244.0.0/16'])
     assert.deepEqual(gates, ['10.244.0.0/31', '10.244.7.0/31'])
     assert.deepEqual(own, ['10.96.0.0/12', '192.0.2.10/32', '192.0.2.11/32', '203.0.113.9/32'])
   })
 
-  test('pods elsewhere than nodes say can be in every private network', () => {
+  test("assumes all private ranges when pods are outside the nodes' CIDRs", () => {
     const { pods } = hostAddresses({ ...found, pods: ['10.0.3.4'] })
     assert.ok(pods.includes('10.0.0.0/8') && pods.includes('fc00::/7'))
     assert.ok(hostAddresses({ ...found, nodes: [] }).pods.includes('192.168.0.0/16'))
   })
 
-  test('both families have a network', () => {
+  test('infers a pod network for each IP family', () => {
     const both = [{ metadata: {}, spec: { podCIDRs: ['10.244.0.0/24', 'fd00:10:244::/64'] } }]
     assert.deepEqual(hostAddresses({ ...found, nodes: both }).pods, ['10.244.0.0/16', 'fd00:10:244::/56'])
   })
 })
 
-suite('a wall around the network', () => {
+suite('network isolation', () => {
   const ports = [{ name: 'web', protocol: 'TCP', port: 8080 }]
   const pod = (labels: Record<string, string>): ModelPod => ({ namespace: 'shop', labels, ip: '10.244.0.9', ports })
 
   interface Story {
     readonly way?: 'to' | 'from'
     readonly port?: number
-    /** Policies of the tenant. */
+    /** The tenant's NetworkPolicies. */
     readonly own?: readonly PolicySpec[]
-    /** Whether there is one that the host has not. */
+    /** Whether a tenant policy is missing on the host. */
     readonly lost?: boolean
   }
 
-  /** Whether a pod of the tenant reaches an address, or is reached from there, with policies of its own. */
+  /** Whether traffic between a tenant pod and an address is allowed, given the tenant's policies. */
   const passes = (
     wall: NetworkWall,
     address: string,
@@ -87,7 +87,7 @@ suite('a wall around the network', () => {
     port: 40_002,
   } as const
 
-  test('the world is open, the host and its neighbourhood are closed', () => {
+  test('allows public egress and blocks the host and private networks', () => {
     for (const address of ['198.51.100.7', '8.8.8.8', '2001:db8::7']) assert.equal(passes({}, address), true, address)
     for (const address of [
       '10.244.0.20', // a pod
@@ -105,13 +105,13 @@ suite('a wall around the network', () => {
       assert.equal(passes({}, address), false, address)
   })
 
-  test('who is outside gets in, also by way of a node; pods of others do not', () => {
+  test('allows ingress from outside and from nodes, but not from other tenants', () => {
     for (const address of ['198.51.100.7', '192.168.1.1', '192.0.2.11', '10.244.7.1', '10.244.7.0'])
       assert.equal(passes({}, address, { way: 'from' }), true, address)
     assert.equal(passes({}, '10.244.7.2', { way: 'from' }), false)
   })
 
-  test('the operator closes the world, or opens a part of what is closed', () => {
+  test('lets the host administrator disable public egress or allow a private range', () => {
     assert.equal(passes({ publicEgress: { enabled: false } }, '198.51.100.7'), false)
     const some = { publicEgress: { cidr: '198.51.100.0/24', except: ['198.51.100.128/25'] } }
     assert.deepEqual(
@@ -125,7 +125,7 @@ suite('a wall around the network', () => {
     assert.equal(passes(monitor, '10.244.9.9', { way: 'from' }), true)
   })
 
-  test('no policy of the tenant opens more', () => {
+  test('lets no tenant policy widen the allowed traffic', () => {
     const own = (egress: PolicySpec['egress']): PolicySpec[] => [
       { podSelector: {}, policyTypes: ['Egress'], egress: egress! },
     ]
@@ -141,12 +141,12 @@ suite('a wall around the network', () => {
         assert.equal(passes({}, address, { own: policies }), false, `${address} ${JSON.stringify(policies)}`)
   })
 
-  test('a policy that does not get to the host opens nothing', () => {
+  test('allows nothing for a policy that is not synced', () => {
     assert.equal(passes({}, '198.51.100.7', { lost: true }), false)
     assert.equal(passes({}, '10.244.7.2', { way: 'from', lost: true }), false)
   })
 
-  test('what a tenant lets through is what both let through', () => {
+  test('intersects a tenant policy with the isolation rules', () => {
     const wall = { egress: [{ to: [{ ipBlock: { cidr: '10.20.0.0/16' } }], ports: [{ port: 5000, endPort: 6000 }] }] }
     const egress = [{ to: [{ ipBlock: { cidr: '10.20.1.0/24' } }], ports: [{ port: 5400, endPort: 7000 }] }]
     const own: PolicySpec[] = [{ podSelector: {}, policyTypes: ['Egress'], egress }]

@@ -1,6 +1,6 @@
 /**
- * What the wall around a tenant's network lets through beside its own pods: `spec.isolation.networkPolicy`. All that its own
- * policies let through lies within.
+ * Computes the traffic that network isolation (`spec.isolation.networkPolicy`) allows besides that between a tenant's
+ * own pods. The tenant's NetworkPolicies can only narrow it.
  */
 import type { Peer, PolicySpec, Port } from '../resources/network-policy.ts'
 import { DOMAIN, labels } from '../identity.ts'
@@ -10,20 +10,23 @@ import { PRIVATE, type HostAddresses } from '../host/addresses.ts'
 type Rules<Side extends 'ingress' | 'egress'> = NonNullable<PolicySpec[Side]>
 
 export interface NetworkWall {
-  /** @default true, where anything is said */
+  /** @default true, if `networkPolicy` is set */
   readonly enabled?: boolean
-  /** Where pods may go outside of the host cluster. */
+  /** Egress to addresses outside the host cluster. */
   readonly publicEgress?: {
     /** @default true */
     readonly enabled?: boolean
     /** @default all addresses */
     readonly cidr?: string
-    /** Beside the host's own addresses. @default private ones, and those of a link, as of metadata services */
+    /**
+     * CIDRs to block in addition to the host's own addresses. @default private and link-local ranges, which include
+     * metadata services
+     */
     readonly except?: readonly string[]
   }
-  /** Who may reach its pods besides, as in a NetworkPolicy of the host. */
+  /** Additional ingress rules, written as in a NetworkPolicy on the host. */
   readonly ingress?: Rules<'ingress'>
-  /** What its pods may reach besides. */
+  /** Additional egress rules. */
   readonly egress?: Rules<'egress'>
 }
 
@@ -34,10 +37,10 @@ export interface Opening {
 }
 
 const EVERYTHING = ['0.0.0.0/0', '::/0'] as const
-/** Private networks, this machine itself, and its link with the metadata service of clouds. */
+/** Private, loopback and link-local ranges. The last includes cloud metadata services. */
 const CLOSED = [...PRIVATE, '127.0.0.0/8', '169.254.0.0/16', '::1/128', 'fe80::/10']
 const ANYBODY: readonly Peer[] = [{ namespaceSelector: {} }, ...EVERYTHING.map((cidr) => ({ ipBlock: { cidr } }))]
-/** The host's own: ingress controllers, monitoring, whoever calls webhooks. */
+/** Pods that belong to no tenant, such as ingress controllers, monitoring and callers of webhooks. */
 const HOST_PODS: Peer = {
   namespaceSelector: {},
   podSelector: { matchExpressions: [{ key: labels.cluster, operator: 'DoesNotExist' }] },
@@ -52,7 +55,7 @@ const HOST_NAMES: Opening = {
   ports: (['UDP', 'TCP'] as const).map((protocol) => ({ protocol, port: 53 })),
 }
 
-/** Who gets in: all but other tenants' pods. */
+/** Returns the allowed ingress: everything except other tenants' pods. */
 export function ingressOpenings({ ingress = [] }: NetworkWall, host: HostAddresses): readonly Opening[] {
   const outside = EVERYTHING.map((cidr) => without(cidr, host.pods)).filter((block) => block !== undefined)
   const machines = host.nodes.map((cidr) => ({ ipBlock: { cidr } }))
@@ -61,14 +64,14 @@ export function ingressOpenings({ ingress = [] }: NetworkWall, host: HostAddress
 }
 
 /**
- * Where pods get to: out of the host's networks.
+ * Returns the allowed egress: addresses outside the host's networks, and the configured rules.
  *
- * @param named whether the virtual cluster has a name server of its own
+ * @param hasDnsServer whether the virtual cluster has its own DNS server
  */
 export function egressOpenings(
   { publicEgress = {}, egress = [] }: NetworkWall,
   host: HostAddresses,
-  named: boolean,
+  hasDnsServer: boolean,
 ): readonly Opening[] {
   const { enabled = true, cidr, except = CLOSED } = publicEgress
   const blocks = enabled
@@ -77,7 +80,7 @@ export function egressOpenings(
   const peers = blocks.filter((block) => block !== undefined).map((ipBlock) => ({ ipBlock }))
   return [
     ...(peers.length > 0 ? [{ peers }] : []),
-    ...(named ? [] : [HOST_NAMES]),
+    ...(hasDnsServer ? [] : [HOST_NAMES]),
     ...egress.map(({ to, ports }) => opening(to, ports)),
   ]
 }
@@ -88,9 +91,9 @@ const opening = (peers: readonly Peer[] = [], ports: readonly Port[] = []): Open
 })
 
 /**
- * The part of an opening that a tenant's rule lets through, too. `undefined`: nothing.
+ * Intersects allowed traffic with a tenant's NetworkPolicy rule. Returns undefined if the intersection is empty.
  *
- * @param blocks those of the rule; `undefined`: it is for everybody
+ * @param blocks the rule's IP blocks, or undefined if the rule matches every peer
  */
 export function narrowed(
   { peers, ports: open }: Opening,
@@ -111,7 +114,7 @@ export function narrowed(
   return left.length === 0 ? undefined : { peers: left, ...(both !== undefined && { ports: both }) }
 }
 
-/** `undefined`: all of them; an empty list: none. */
+/** Returns undefined for all ports, and an empty list for none. */
 function commonPorts(a: readonly Port[] = [], b: readonly Port[] = []): readonly Port[] | undefined {
   if (a.length + b.length === 0) return undefined
   if (a.length === 0) return b
@@ -124,12 +127,15 @@ function commonPort(a: Port, b: Port): Port | undefined {
   if (protocol !== (b.protocol ?? 'TCP')) return undefined
   if (a.port === undefined) return b
   if (b.port === undefined) return a
-  // What a name means is each pod's own matter.
+  // Each pod resolves a named port differently, so only equal names intersect.
   if (typeof a.port !== 'number' || typeof b.port !== 'number') return a.port === b.port ? a : undefined
   const port = Math.max(a.port, b.port)
   const endPort = Math.min(a.endPort ?? a.port, b.endPort ?? b.port)
   return endPort < port ? undefined : { protocol, port, ...(endPort > port && { endPort }) }
 }
 
-/** On pods of a tenant with such a wall: for which directions its own policies select them. */
+/**
+ * Label on the pods of a network-isolated tenant. It lists the directions for which the tenant's own policies select
+ * the pod.
+ */
 export const POLICED = `${DOMAIN}/policies`

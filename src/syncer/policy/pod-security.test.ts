@@ -30,20 +30,20 @@ const refused: readonly [string, object, RegExp][] = [
 ] // prettier-ignore
 
 for (const [name, spec, reason] of refused) {
-  test(`refused: ${name}`, () => {
+  test(`findViolations rejects ${name}`, () => {
     const found = violations(tenantPod(spec as Record<string, unknown>))
     assert.equal(found.length, 1, found.join('; '))
     assert.match(found[0]!, reason)
   })
 }
 
-test('refused: in init and ephemeral containers as well', () => {
+test('findViolations checks init and ephemeral containers', () => {
   const bad = { name: 'i', image: 'busybox', securityContext: { privileged: true } }
   assert.match(violations(tenantPod({ initContainers: [bad] }))[0]!, /spec\.initContainers\[0\]/)
   assert.match(violations(tenantPod({ ephemeralContainers: [bad] }))[0]!, /spec\.ephemeralContainers\[0\]/)
 })
 
-test('refused: AppArmor taken off by annotation', () => {
+test('findViolations rejects an annotation that disables AppArmor', () => {
   const annotations = { 'container.apparmor.security.beta.kubernetes.io/c': 'unconfined' }
   const pod = tenantPod()
   pod.metadata.annotations = annotations
@@ -64,5 +64,6 @@ const allowed: readonly [string, object][] = [
 ] // prettier-ignore
 
 for (const [name, spec] of allowed) {
-  test(`allowed: ${name}`, () => assert.deepEqual(violations(tenantPod(spec as Record<string, unknown>)), []))
+  test(`findViolations allows ${name}`, () =>
+    assert.deepEqual(violations(tenantPod(spec as Record<string, unknown>)), []))
 }

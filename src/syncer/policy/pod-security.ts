@@ -1,6 +1,6 @@
 /**
- * What a tenant's pod may not ask of the host: what breaks its Pod Security Standard, and what is of the host's objects.
- * Always enforced here, because tenants do not trust each other and the host's own admission may be off.
+ * Checks a tenant's pod against its Pod Security Standard, and for references to the host's own objects. The syncer
+ * always enforces this, because tenants do not trust each other and the host's admission may be disabled.
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import { evaluate } from '../../machinery/podsecurity/evaluate.ts'
@@ -20,7 +20,7 @@ const SYSCTLS = new Set([
   'net.ipv4.tcp_slow_start_after_idle', 'net.ipv4.tcp_notsent_lowat',
 ]) // prettier-ignore
 const SELINUX_TYPES = new Set(['', 'container_t', 'container_init_t', 'container_kvm_t', 'container_engine_t'])
-/** Fields that open the node itself: pods of those who are trusted with nodes may have them. */
+/** Fields that give access to the node. Only the `privileged` level allows them. */
 const OF_THE_NODE = new Set([
   'hostNetwork', 'hostPID', 'hostIPC', 'hostPath', 'hostPort', 'host', 'privileged', 'hostProcess', 'user', 'role',
 ]) // prettier-ignore
@@ -29,9 +29,9 @@ const refused = refusedIn(POD_FIELDS, POD_SPEC)
 const refusedToTrusted = refusedIn(without(POD_FIELDS, OF_THE_NODE), POD_SPEC)
 
 /**
- * Why a pod may not run on the host; empty when it may. Each reason names the field.
+ * Returns the reasons why a pod may not run on the host, or an empty list. Each reason names the field.
  *
- * @param level the standard that it has to keep to
+ * @param level the Pod Security Standard that the pod must meet
  */
 export function violations(pod: KubeObject, level: Level = 'baseline'): string[] {
   const { spec } = pod as Pod
@@ -49,13 +49,13 @@ export function violations(pod: KubeObject, level: Level = 'baseline'): string[]
       out.push(`annotation ${key} is unconfined`)
     }
   }
-  // The standard has the last word: what it forbids is refused also where nothing above names the field.
+  // The upstream checks have the final say: they also reject violations that the checks above do not cover.
   if (out.length === 0)
     for (const { reason, detail } of evaluate({ level, minor: Infinity }, pod)) out.push(`${reason} (${detail})`)
   return out
 }
 
-/** The same fields, with these refused no more. */
+/** Returns a copy of the field table in which the named fields are allowed. */
 function without(fields: Fields, names: ReadonlySet<string>): Fields {
   const entries = Object.entries(fields).map(([type, columns]) => {
     const left = Object.entries(columns.refused ?? {}).filter(([name]) => !names.has(name))

@@ -1,6 +1,6 @@
 /**
- * Cases in testdata/*.txt: what the tenant has, and what the host gets for it. TENANTRY_UPDATE=1 writes the answers
- * anew.
+ * Golden cases in testdata/*.txt: a tenant object and its host translation. TENANTRY_UPDATE=1 rewrites the expected
+ * output.
  */
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -16,7 +16,7 @@ import { descriptors, type SyncedKind } from './registry.ts'
 const folder = join(import.meta.dirname, 'testdata')
 const update = process.env['TENANTRY_UPDATE'] === '1'
 
-/** `# title`, an optional line of options, the tenant's object, the host's. */
+/** `# title`, an optional line of options, the tenant object, and the host object. */
 const CASE = /^(# .*\n(?:options: .*\n)?)-- tenant --\n([\s\S]*?)-- host --\n([\s\S]*)$/
 
 for (const file of readdirSync(folder)) {

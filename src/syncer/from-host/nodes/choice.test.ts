@@ -15,7 +15,7 @@ function translated(spec: object) {
   return { out, told }
 }
 
-test('a selector of the tenant’s own labels names the nodes; the host’s stay', () => {
+test('a node selector on tenant labels becomes node affinity, and host labels stay', () => {
   assert.deepEqual(translated({ nodeSelector: { disk: 'ssd', pool: 'a' } }).out, {
     nodeSelector: { pool: 'a' },
     ...required({ matchExpressions: [hostname('In', 'node-1')] }),
@@ -26,7 +26,7 @@ test('a selector of the tenant’s own labels names the nodes; the host’s stay
   })
 })
 
-test('so do terms; an empty one goes on matching no node', () => {
+test('affinity terms on tenant labels select nodes by hostname, and an empty term stays empty', () => {
   const expression = (key: string, operator: string, ...values: string[]) => ({ key, operator, values })
   const expressions = [
     [expression('disk', 'In', 'ssd'), hostname('In', 'node-1')],
@@ -45,7 +45,7 @@ test('so do terms; an empty one goes on matching no node', () => {
   })
 })
 
-test('a topology of the tenant’s own is told', () => {
+test('a topology key that is a tenant label causes a warning', () => {
   const { told } = translated({ topologySpreadConstraints: [{ topologyKey: 'disk' }, { topologyKey: 'zone' }] })
   assert.match(told.join(), /^the topology disk is a label of yours/)
 })

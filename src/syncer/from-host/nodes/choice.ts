@@ -1,27 +1,27 @@
 /**
- * Pods that choose nodes by labels which the tenant itself has put on its views. The host knows no such labels: there the
- * nodes are named.
+ * Translates scheduling constraints on labels that the tenant added to mirrored nodes. The host's nodes do not have
+ * these labels, so the host pod selects the matching nodes by hostname.
  */
 import type { Node } from '../../../controllers/objects.ts'
 import { matchesTerm } from '../../../controllers/scheduler/node-affinity.ts'
 import type { NodeSelectorRequirement, NodeSelectorTerm, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 
 const HOSTNAME = 'kubernetes.io/hostname'
-/** No node has such a name. */
+/** Not a valid node name, so it matches no node. */
 const NONE = 'NONE'
 const POSITIVE = new Set(['In', 'Exists', 'Gt', 'Lt'])
 
 export interface LabelledNodes {
-  /** Keys of labels that the tenant has put on nodes. */
+  /** Keys of the labels that the tenant added to nodes. */
   readonly keys: ReadonlySet<string>
-  /** The host's nodes, with what the tenant has put on them. */
+  /** The host's nodes, with the tenant's labels merged in. */
   nodes(): readonly Node[]
 }
 
 /**
- * Changes a host pod's spec.
+ * Rewrites the node selector and node affinity of a host pod's spec in place.
  *
- * @returns sentences for events
+ * @returns messages for Warning events
  */
 export function chooseByOwnLabels(spec: PodSpec, labelled: LabelledNodes): string[] {
   const { keys } = labelled
@@ -47,7 +47,7 @@ export function chooseByOwnLabels(spec: PodSpec, labelled: LabelledNodes): strin
       nodeSelectorTerms: [every],
     })
     for (const one of all.nodeSelectorTerms)
-      // An empty term matches no node, and must go on doing so.
+      // An empty term matches no node. Adding a requirement would change that.
       if (one === every || (one.matchExpressions ?? []).length + (one.matchFields ?? []).length > 0)
         one.matchExpressions = [...(one.matchExpressions ?? []), ...more]
   }
@@ -58,7 +58,7 @@ export function chooseByOwnLabels(spec: PodSpec, labelled: LabelledNodes): strin
     )
 }
 
-/** The same nodes by their names. */
+/** Returns a requirement that selects the same nodes by hostname. */
 function byName(requirement: NodeSelectorRequirement, nodes: readonly Node[]): NodeSelectorRequirement {
   const positive = POSITIVE.has(requirement.operator)
   const values = nodes

@@ -31,7 +31,7 @@ const host = (status: object = {}, spec: object = {}, labels: object = {}): Kube
   },
 })
 
-test('a view has what a tenant may know', () => {
+test('a mirrored node has only the fields that a tenant may see', () => {
   assert.deepEqual(nodeView(host({}, { taints: [taint('gpu'), taint('spot', 'NoExecute')] }), view), {
     apiVersion: 'v1',
     kind: 'Node',
@@ -57,7 +57,7 @@ test('a view has what a tenant may know', () => {
   assert.deepEqual(nodeView(host(), few).metadata.labels, { 'kubernetes.io/hostname': 'node-1' })
 })
 
-test('a cordon of the host is one that no DaemonSet overcomes; taints of the tenant’s own nodes are none', () => {
+test('a host cordon becomes a taint that DaemonSets do not tolerate, and isolation taints are hidden', () => {
   const { spec } = nodeView(host({}, { unschedulable: true }), view)
   assert.deepEqual(spec, { taints: [taint('host.tenantry.dev/unschedulable')] })
   const ours = {
@@ -67,7 +67,7 @@ test('a cordon of the host is one that no DaemonSet overcomes; taints of the ten
   assert.deepEqual(nodeView(host({}, { taints: [taint('tenantry.dev/virtual-cluster')] }), ours)['spec'], {})
 })
 
-test('nodes that are open to a tenant', () => {
+test('isOpenToTenant excludes reserved nodes and those outside the node selector', () => {
   assert.equal(isOpen(host(), view), true)
   assert.equal(isOpen(host({}, { taints: [taint('gpu')] }), view), true, 'its pods may tolerate that')
   assert.equal(isOpen(host({}, { unschedulable: true }), view), true, 'it will be again')
@@ -77,12 +77,12 @@ test('nodes that are open to a tenant', () => {
   assert.equal(isOpen(host({}, {}, { pool: 'cpu' }), { ...view, walls }), false)
 })
 
-/** What a tenant has after a patch of ours. */
+/** Returns a mirrored node after the syncer's patch. */
 function shown(desired: KubeObject, labels: object = {}, spec: object = {}): KubeObject {
   return { ...desired, metadata: { ...desired.metadata, labels: { ...desired.metadata.labels, ...labels } }, spec }
 }
 
-test('what the tenant has put on a node stays, and is known as its own', () => {
+test("tenant labels and taints survive a sync and are recognised as the tenant's", () => {
   const first = nodeView(host({}, { taints: [taint('gpu')] }), view)
   const now = shown(
     first,
@@ -114,13 +114,13 @@ test('what the tenant has put on a node stays, and is known as its own', () => {
   assert.equal(viewChange(first, shown(first, {}, first['spec'] as object)), undefined)
 })
 
-test('what release 0.1.0 showed is not the tenant’s', () => {
+test('labels mirrored by release 0.1.0 do not count as tenant labels', () => {
   const { annotations: _, ...metadata } = nodeView(host(), view).metadata
   const old = { metadata: { ...metadata, annotations: { 'tenantry.dev/view': 'node' } }, spec: {} }
   assert.equal(isMarked(old), false)
 })
 
-test('a heartbeat is no difference, a condition is', () => {
+test('a status patch ignores heartbeats but not conditions', () => {
   const beat = host({ conditions: [{ type: 'Ready', status: 'True', lastHeartbeatTime: '2' }] })
   const down = host({ conditions: [{ type: 'Ready', status: 'False', lastHeartbeatTime: '2' }] })
   const before = nodeView(host(), view)
@@ -135,7 +135,7 @@ test('a heartbeat is no difference, a condition is', () => {
   )
 })
 
-test('only views are views', () => {
+test('only mirrored nodes are recognised as mirrored', () => {
   assert.equal(isView(nodeView(host(), view)), true)
   assert.equal(isView({ metadata: { name: 'mine' } }), false)
 })

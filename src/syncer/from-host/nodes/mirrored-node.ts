@@ -1,10 +1,10 @@
 /**
- * Node views: the host's nodes as a tenant sees them. A view says which labels and taints the host has given it, so that
- * those that the tenant puts there itself are known: they stay, and act.
+ * Mirrored nodes are the host's nodes as a tenant sees them. Annotations record which labels and taints came from the
+ * host, so that those added by the tenant can be told apart, preserved and enforced.
  *
- * They become node affinity by name on the host pod. A pod that waits for the host's scheduler is made anew there when
- * they change. `NoExecute` taints drive pods away in the virtual cluster; the host's are the host's matter. With a
- * DaemonSet a tenant sees every node that takes its pods.
+ * The tenant's labels and taints become node affinity on host pods, and an unscheduled host pod is recreated when they
+ * change. The virtual cluster evicts pods for the tenant's `NoExecute` taints, and the host for its own. A tenant that
+ * has a DaemonSet sees every node that accepts its pods.
  */
 import { givenTaints, HOST_TAINTS, isGiven } from '../../../controllers/eviction/given.ts'
 import type { Node, Taint } from '../../../controllers/objects.ts'
@@ -18,18 +18,18 @@ import { OWN_RESOURCES } from '../../../controllers/scheduler/own-resources.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 import { declaredOn, extendedOf, HOST_RESOURCES } from './resources.ts'
 
-/** Keys of the labels that a view has of the host, with commas between them. */
+/** Comma-separated keys of the labels that came from the host. */
 const HOST_LABELS = `${DOMAIN}/host-labels`
 const CORDON = 'node.kubernetes.io/unschedulable'
 /**
- * A cordon of the host. Pods of DaemonSets tolerate the usual taint; a tenant's would come back to a node that the operator
- * is emptying.
+ * Marks a node that is cordoned on the host. DaemonSet pods tolerate the standard taint, so with it they would return
+ * to a node that the host administrator is draining.
  */
 const CLOSED = `host.${DOMAIN}/unschedulable`
-/** Admission gives it to each new Node, until a kubelet says otherwise. */
+/** Admission adds this taint to every new Node, and it stays until a kubelet reports ready. */
 const NEW = 'node.kubernetes.io/not-ready'
 
-/** What decides about nodes. */
+/** The settings that determine which nodes a tenant sees, and how. */
 export interface NodeRules {
   readonly rules: HostRules
   readonly walls: Walls
@@ -61,45 +61,47 @@ export function nodeView(host: KubeObject, { rules, walls }: NodeRules): KubeObj
   }
 }
 
-/** The host's taints, a cordon included, whether or not a controller has made one of it. */
+/** Returns a host node's taints. A cordon is included even if no controller has added its taint yet. */
 function taintsOf(host: KubeObject): Taint[] {
   const { taints = [], unschedulable } = (host['spec'] ?? {}) as { taints?: Taint[]; unschedulable?: boolean }
   const cordoned = unschedulable === true && !taints.some(({ key }) => key === CORDON)
   return cordoned ? [...taints, { key: CORDON, effect: 'NoSchedule' }] : taints
 }
 
-/** Whether new pods of the tenant can get to a node at all: its operator keeps it for nobody else. */
+/**
+ * Whether the tenant's new pods can ever be scheduled to a node: it matches the isolation settings and is not reserved.
+ */
 export function isOpen(host: KubeObject, { rules, walls }: NodeRules): boolean {
   const labels = host.metadata.labels ?? {}
   for (const [key, value] of Object.entries(walls.nodeSelector ?? {})) if (labels[key] !== value) return false
   return taintsOf(host).every(
     (taint) =>
       taint.effect === 'PreferNoSchedule' ||
-      // How a node is now says nothing of what it is for.
+      // These taints describe a node's current condition, not its purpose.
       taint.key.startsWith('node.kubernetes.io/') ||
       !matches(keptTaints(rules), taint.key) ||
       tolerates(walls.tolerations as never, taint),
   )
 }
 
-/** The labels that a tenant has put on a view. */
+/** Returns the labels that the tenant added to a mirrored node. */
 export function ownLabels({ metadata }: KubeObject): StringMap {
   const out: StringMap = {}
   const listed = metadata.annotations?.[HOST_LABELS]
-  // Release 0.1.0 did not say which are the host's; the next look does.
+  // Release 0.1.0 did not record the host's labels. The next sync adds the annotation.
   if (listed === undefined) return out
   const given = new Set(listed.split(','))
   for (const [key, value] of Object.entries(metadata.labels ?? {})) if (!given.has(key)) out[key] = value
   return out
 }
 
-/** The taints that a tenant has put on a view. */
+/** Returns the taints that the tenant added to a mirrored node. */
 export function ownTaints(view: KubeObject): readonly Taint[] {
   const taints: readonly Taint[] = view['spec']?.taints ?? []
   return taints.filter((taint) => taint.key !== NEW && !isGiven(view as Node, taint))
 }
 
-/** Whether a tenant has made a view something of its own: then it is kept as long as the host has the node. */
+/** Whether the tenant has customised a mirrored node. Such a node is kept for as long as the host node exists. */
 export function isMarked(view: KubeObject): boolean {
   return (
     view['spec']?.unschedulable === true ||
@@ -109,7 +111,7 @@ export function isMarked(view: KubeObject): boolean {
   )
 }
 
-/** What makes a view what it should be beside its status, as a merge patch; `undefined`: nothing. */
+/** Returns the merge patch for a mirrored node's metadata and spec, or undefined if they are up to date. */
 export function viewChange(desired: KubeObject, view: KubeObject): Record<string, unknown> | undefined {
   const labels: Record<string, string | null> = {}
   for (const [key, value] of Object.entries(desired.metadata.labels ?? {}))
@@ -135,7 +137,7 @@ export function viewChange(desired: KubeObject, view: KubeObject): Record<string
 
 const isSame = (a: Taint, b: Taint): boolean => a.key === b.key && a.effect === b.effect
 
-/** The status that a tenant sees: without image lists, volumes and the kubelet's address. Heartbeat times do not count as changes. */
+/** Returns the status that a tenant sees. It omits images, volumes and the kubelet's endpoint. */
 function nodeStatus(host: KubeObject): Record<string, unknown> {
   const { capacity, allocatable, conditions, addresses, nodeInfo } = host['status'] ?? {}
   const out: Record<string, unknown> = {}
@@ -147,13 +149,13 @@ function nodeStatus(host: KubeObject): Record<string, unknown> {
   return out
 }
 
-/** What makes the status of a tenant's Node what it should be, as a merge patch; `undefined`: nothing. */
+/** Returns the merge patch for a mirrored node's status, or undefined if only heartbeat times differ. */
 export function statusChange(desired: KubeObject, view: KubeObject): unknown {
   const [wanted, now] = [desired['status'], pick(desired['status'], view['status'])]
   return equalJson(withoutHeartbeats(wanted), withoutHeartbeats(now)) ? undefined : mergeDiff(now, wanted)
 }
 
-/** Whether a change of a host's node is one for tenants. */
+/** Whether an update to a host node is visible to tenants. */
 export function isNews(old: KubeObject, now: KubeObject): boolean {
   return (
     !equalJson(old.metadata.labels, now.metadata.labels) ||

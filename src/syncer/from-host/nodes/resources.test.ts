@@ -12,14 +12,14 @@ const host = (more: StringMap = {}): KubeObject => ({
   status: { capacity: { cpu: '4', ...more }, allocatable: { cpu: '3', ...more } },
 })
 const seen = (more: StringMap = {}): KubeObject => nodeView(host(more), rules)
-/** What the tenant makes of a view. */
+/** Applies a tenant's edit to a mirrored node. */
 const declared = (view: KubeObject, capacity: StringMap, annotations: StringMap = {}): KubeObject => ({
   ...view,
   metadata: { ...view.metadata, annotations: { ...view.metadata.annotations, ...annotations } },
   status: { ...view['status'], capacity: { ...view['status'].capacity, ...capacity } },
 })
 
-test('what a tenant declares lasts and can be given to pods; of the host’s it changes nothing', () => {
+test('declared resources persist and are allocatable, and host resources are unchanged', () => {
   const view = declared(seen(), { 'example.com/seat': '5', cpu: '1000' })
   assert.deepEqual(declaredOn(view), ['example.com/seat'])
   assert.equal(isMarked(view), true)
@@ -32,7 +32,7 @@ test('what a tenant declares lasts and can be given to pods; of the host’s it 
   assert.deepEqual(viewChange(desired, view), noted)
 })
 
-test('what is taken away is forgotten', () => {
+test('a resource that the tenant removes is no longer declared', () => {
   const noted = { 'tenantry.dev/own-resources': 'example.com/seat' }
   const before = withDeclared(seen(), declared(seen(), { 'example.com/seat': '5' }), NONE)
   const { 'example.com/seat': _, ...capacity } = before['status'].capacity
@@ -42,7 +42,7 @@ test('what is taken away is forgotten', () => {
   assert.deepEqual(viewChange(desired, view), { metadata: { annotations: { 'tenantry.dev/own-resources': null } } })
 })
 
-test('what the host has, or had, is not the tenant’s', () => {
+test('current and former host resources never count as tenant-declared', () => {
   const gpu = { 'example.com/gpu': '2' }
   assert.deepEqual(extendedOf(host(gpu)), ['example.com/gpu'])
   assert.deepEqual(declaredOn(declared(seen(gpu), { 'example.com/gpu': '9' })), [])

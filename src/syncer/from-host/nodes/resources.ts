@@ -1,20 +1,21 @@
 /**
- * Extended resources that a tenant has declared on its views of nodes. As a kubelet has it, what stands in the capacity counts. They
- * last, and pods that ask for them are placed in the virtual cluster. A name that any node of the host has is the host's on all.
+ * Extended resources that a tenant declares in the capacity of mirrored nodes. As with a kubelet, the capacity is
+ * authoritative. The declarations survive syncs, and the virtual cluster schedules the pods that request them. A
+ * resource name that any host node has belongs to the host on all nodes.
  */
 import { OWN_RESOURCES } from '../../../controllers/scheduler/own-resources.ts'
 import { isExtended } from '../../../machinery/kinds/resources.ts'
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import { DOMAIN } from '../../identity.ts'
 
-/** Names of the extended resources that a view has of the host, with commas between them. */
+/** Comma-separated names of the extended resources that came from the host. */
 export const HOST_RESOURCES = `${DOMAIN}/host-resources`
 
 export function extendedOf({ status }: KubeObject): string[] {
   return Object.keys(status?.capacity ?? {}).filter((name) => isExtended(name))
 }
 
-/** Names of what the tenant has declared on a view. */
+/** Returns the names of the resources that the tenant declared on a mirrored node. */
 export function declaredOn(view: KubeObject): string[] {
   const names = extendedOf(view)
   if (names.length === 0) return names
@@ -22,7 +23,7 @@ export function declaredOn(view: KubeObject): string[] {
   return names.filter((name) => !given.has(name))
 }
 
-/** What a view is to be, with what the tenant has declared there. */
+/** Merges the tenant's declared resources into the desired state of a mirrored node. */
 export function withDeclared(desired: KubeObject, view: KubeObject, hosts: ReadonlySet<string>): KubeObject {
   const names = declaredOn(view).filter((name) => !hosts.has(name))
   if (names.length === 0) return desired

@@ -1,4 +1,4 @@
-/** What a tenant has made of the nodes that it sees: cordons, taints, labels and resources of its own. */
+/** Tracks a tenant's changes to its mirrored nodes: cordons, taints, labels and extended resources. */
 import { isView, staysHome } from '../../../apiserver/home.ts'
 import type { Client, Informer } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
@@ -15,31 +15,31 @@ const CLOSING = 'closing'
 const NONE: ReadonlySet<string> = new Set()
 const CORDON: Taint = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }
 
-/** A view that nobody needs any more is kept for so long (milliseconds). */
+/** How long an unused mirrored node is kept. */
 export const NODE_LINGER = 30_000
 
 export interface NodeEvents {
-  /** A view has to be looked at, after so many milliseconds. */
+  /** Requests a sync of one mirrored node after `delay` milliseconds. */
   node(name: string, delay: number): void
-  /** Those of all nodes of the host. */
+  /** Requests a sync of all host nodes after `delay` milliseconds. */
   all(delay: number): void
-  /** Pods may go to other nodes now. */
+  /** Reports that the set of nodes that pods may use has changed. */
   choice(): void
 }
 
 export class TenantNodes implements LabelledNodes {
-  /** Their pods have a place on every node: with one of them the tenant sees all. */
+  /** A DaemonSet runs a pod on every node, so a tenant that has one sees all nodes. */
   readonly daemonSets: Informer
   readonly #informer: Informer
   readonly #host: Informer
-  /** Until a view changes. */
+  /** Cached until a mirrored node changes. */
   #keys: ReadonlySet<string> | undefined
   #declared: readonly KubeObject[] | undefined
   readonly #hosts: () => ReadonlySet<string>
 
   /**
    * @param host the host's nodes
-   * @param hosts names of the extended resources that these have
+   * @param hosts returns the names of the extended resources on the host's nodes
    */
   constructor(client: Client, host: Informer, hosts: () => ReadonlySet<string>) {
     this.#host = host
@@ -49,11 +49,11 @@ export class TenantNodes implements LabelledNodes {
     this.#informer.addIndex(CLOSING, (node) => (closingTaints(node).length > 0 ? ['yes'] : []))
   }
 
-  /** Names of nodes of the host that take no new pods with these tolerations. */
+  /** Returns the names of the host nodes that the tenant has closed to new pods with these tolerations. */
   closed(tolerations: readonly Toleration[]): string[] {
     const out: string[] = []
     for (const node of this.#informer.byIndex(CLOSING, 'yes'))
-      // A pod there would be taken for one of the node that has joined the virtual cluster under the same name.
+      // A host node is also closed if a private node has the same name, because their pods could not be told apart.
       if (this.#isHosts(node) && (!isView(node) || closingTaints(node).some((taint) => !tolerates(tolerations, taint))))
         out.push(node.metadata.name!)
     return out
@@ -64,13 +64,13 @@ export class TenantNodes implements LabelledNodes {
     return this.#keys
   }
 
-  /** Names of the resources that the tenant has declared, and the host does not have. */
+  /** Names of the tenant-declared resources that no host node has. */
   get ownResources(): ReadonlySet<string> {
     const { declaring } = this
     return declaring.length === 0 ? NONE : new Set(declaring.flatMap(declaredOn)).difference(this.#hosts())
   }
 
-  /** Views on which the tenant has declared resources. */
+  /** The mirrored nodes on which the tenant has declared resources. */
   get declaring(): readonly KubeObject[] {
     return (this.#declared ??= this.#informer.list().filter((node) => isView(node) && declaredOn(node).length > 0))
   }
@@ -83,7 +83,7 @@ export class TenantNodes implements LabelledNodes {
     })
   }
 
-  /** Whether a DaemonSet has pods on all nodes of the host that take them. */
+  /** Whether any DaemonSet targets the host's nodes. */
   get isEverywhere(): boolean {
     return this.daemonSets.list().some((set) => !isAtHome(set))
   }
@@ -96,7 +96,7 @@ export class TenantNodes implements LabelledNodes {
     return this.#informer.get('', name)
   }
 
-  /** Tells what changes. Answers how to stop. */
+  /** Reports changes to `events`. Returns a function that stops the watch. */
   watch(events: NodeEvents): () => void {
     const stops = [
       this.#informer.onEvent((event) => {
@@ -105,7 +105,8 @@ export class TenantNodes implements LabelledNodes {
         this.#keys = undefined
         this.#declared = undefined
         if (type === 'update' && isSame(event.old, object)) return
-        // Nobody may need a new one: its pods went while nobody watched, or the binding that it was made for failed.
+        // A new node may be unused: its pods were deleted while the syncer was stopped, or the binding that needed it
+        // failed.
         events.node(name, type === 'add' ? NODE_LINGER : 0)
         if (!equalJson(type === 'update' ? marksOf(event.old) : [], type === 'delete' ? [] : marksOf(object)))
           events.choice()
@@ -122,16 +123,16 @@ export class TenantNodes implements LabelledNodes {
     }
   }
 
-  /** Nodes that only the tenant has are no choice of the host's scheduler. */
+  /** Whether the host has a node of this name. The host scheduler cannot choose any other node. */
   #isHosts({ metadata }: KubeObject): boolean {
     return this.#host.get('', metadata.name!) !== undefined
   }
 }
 
-/** Whether a DaemonSet is for nodes of the virtual cluster's own alone. */
+/** Whether a DaemonSet targets only the virtual cluster's private nodes. */
 const isAtHome = (set: KubeObject): boolean => staysHome((set['spec']?.template ?? {}) as KubeObject)
 
-/** What pods are placed by. */
+/** Returns the tenant's changes to a node that affect scheduling. */
 function marksOf(node: KubeObject): unknown[] {
   const [labels, declared] = [ownLabels(node), declaredOn(node)]
   return [

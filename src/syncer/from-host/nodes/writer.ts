@@ -1,4 +1,4 @@
-/** Shows tenants the host's nodes. */
+/** Mirrors the host's nodes into virtual clusters. */
 import { isView } from '../../../apiserver/home.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -15,12 +15,12 @@ export class NodeWriter {
     this.#host = host
   }
 
-  /** Makes a tenant's Node what the host's node is, or takes it away when the tenant has nothing to do with it. */
+  /** Creates or updates a mirrored node, or deletes it when the tenant no longer uses it. */
   async sync(session: Session, name: string, needed = this.#needs(session, name)): Promise<void> {
     const { client } = session.tenant
     const host = this.#host.nodes.get('', name)
     const view = session.nodes.get(name)
-    // A Node of the tenant's own making, also one that has a host node's name.
+    // Leave a Node that the tenant created alone, even if it has a host node's name.
     if (view !== undefined && !isView(view)) return
     const shown =
       host !== undefined &&
@@ -41,7 +41,7 @@ export class NodeWriter {
       await this.#update(session, desired, there)
     } catch (error) {
       if (!isReason(error, 'Conflict')) throw error
-      // The cache was behind: once more from the newest state.
+      // The cache was stale. Retry once with the latest version.
       await this.#update(session, desired, await client.get(resources.nodes, name))
     }
   }
@@ -50,7 +50,7 @@ export class NodeWriter {
     const name = host.metadata.name!
     const desired = withDeclared(host, view, this.#host.resources())
     const status = statusChange(desired, view)
-    // Before the notes of whose what is: what the host does not have any more is not the tenant's.
+    // Write the status before the annotations. Otherwise a resource that the host removed would look tenant-declared.
     const there =
       status === undefined
         ? view
@@ -63,7 +63,7 @@ export class NodeWriter {
     const change = viewChange(desired, there)
     if (change !== undefined) {
       const { uid, resourceVersion } = there.metadata
-      // Taints are one list, with the tenant's own in it: not over a newer one.
+      // Taints are an atomic list that includes the tenant's, so the patch must not overwrite a newer version.
       const metadata = {
         ...(change['metadata'] as object),
         uid,
@@ -82,7 +82,7 @@ export class NodeWriter {
     }
   }
 
-  /** Whether a pod of the tenant is on a node, or about to be bound to it. */
+  /** Whether one of the tenant's pods is on the node, or is about to be bound to it. */
   #needs({ informers, tenant }: Session, node: string): boolean {
     return (
       informers.Pod.byIndex('node', node).length > 0 ||

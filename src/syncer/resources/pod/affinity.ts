@@ -1,4 +1,7 @@
-/** Which nodes a pod wants, and near which pods: of its own tenant alone. */
+/**
+ * Translates node affinity, pod affinity and topology spread constraints. Pod selectors match only the same tenant's
+ * pods.
+ */
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import type {
@@ -15,17 +18,18 @@ import { labels } from '../../identity.ts'
 import { hostSelector } from '../../translate/metadata.ts'
 import { KARPENTER_NODE_LABEL } from './autoscaling.ts'
 
-/** Namespaces that one term of a pod can name: each is a text in the host's pod. */
+/** Maximum number of namespaces in one affinity term. The host pod lists each one by name. */
 const MAX_NAMESPACES = 500
-/** No namespace has such a name. */
+/** Not a valid namespace name, so it matches no namespace. */
 const NOWHERE = 'NONE'
 const NAME = 'metadata.name'
 const HOSTNAME = 'kubernetes.io/hostname'
 
 /**
- * In one shared namespace, (anti-)affinity and spreading count this tenant namespace's pods only.
+ * Restricts pod (anti-)affinity and topology spreading to the tenant namespaces that they refer to, even in a shared
+ * host namespace.
  *
- * @returns why it cannot be said on the host
+ * @returns an error message if a term cannot be expressed on the host
  */
 export function restrictAffinity(spec: PodSpec, view: TenantView, { metadata }: KubeObject): string | undefined {
   const { placement } = view.tenant
@@ -46,7 +50,7 @@ export function restrictAffinity(spec: PodSpec, view: TenantView, { metadata }: 
       else term.namespaceSelector = none
       continue
     }
-    // Without a selector a term matches no pod, and must go on doing so.
+    // A term without a selector matches no pod. Adding a selector would change that.
     if (term.labelSelector === undefined) continue
     const { 'vcluster.loft.sh/namespace': _, ...own } = placement.labels(namespace)
     const here = { key: 'vcluster.loft.sh/namespace', operator: 'In', values: names?.length === 0 ? [NOWHERE] : names! }
@@ -70,7 +74,10 @@ export function restrictAffinity(spec: PodSpec, view: TenantView, { metadata }: 
   return undefined
 }
 
-/** The tenant's namespaces that a term means; `undefined`: all. What a selector selects is looked up when the pod is made. */
+/**
+ * Returns the tenant namespaces that a term covers, or undefined for all. A namespace selector is resolved when the
+ * host pod is created.
+ */
 function namespacesOf(term: PodAffinityTerm, own: string, view: TenantView): string[] | undefined {
   const { namespaces = [], namespaceSelector: selector } = term
   if (selector === undefined) return namespaces.length > 0 ? namespaces : [own]
@@ -80,8 +87,8 @@ function namespacesOf(term: PodAffinityTerm, own: string, view: TenantView): str
 }
 
 /**
- * Keys whose values are this pod's own become requirements. Servers do that when they take a pod, and refuse one that has
- * both; some older ones leave it to the scheduler.
+ * Expands `matchLabelKeys` and `mismatchLabelKeys` into selector requirements. API servers do this on admission and
+ * reject a pod that has both forms; some older versions leave it to the scheduler.
  */
 function matchKeys(
   term: Pick<PodAffinityTerm, 'labelSelector' | 'matchLabelKeys' | 'mismatchLabelKeys'>,
@@ -101,7 +108,7 @@ function matchKeys(
   if (added.length > 0) term.labelSelector = { ...term.labelSelector, matchExpressions: [...there, ...added] }
 }
 
-/** The terms of pod affinity and anti-affinity, required and preferred. */
+/** Returns all required and preferred terms of pod affinity and anti-affinity. */
 export function affinityTerms(spec: PodSpec): PodAffinityTerm[] {
   return (['podAffinity', 'podAntiAffinity'] as const).flatMap((kind) => {
     const affinity = spec.affinity?.[kind]
@@ -142,8 +149,8 @@ export function checkScaleUp(
 }
 
 /**
- * Leaves a pod the one node that was chosen for it. The host's scheduler puts it there, so that taints and what is free
- * there go on counting.
+ * Restricts a pod to the node that was chosen in the virtual cluster. The host scheduler still binds the pod, so taints
+ * and free capacity are checked.
  */
 export function pinTo(spec: PodSpec, node: string): void {
   requireOfNode(spec, 'matchFields', { key: NAME, operator: 'In', values: [node] })
@@ -161,7 +168,7 @@ function requireOfNode(
     nodeSelectorTerms: [every],
   })
   for (const term of required.nodeSelectorTerms) {
-    // A tenant's empty term matches no node, and must go on doing so.
+    // An empty term from the tenant matches no node. Adding a requirement would change that.
     if (term !== every && (term.matchExpressions ?? []).length + (term.matchFields ?? []).length === 0) continue
     term[list] ??= []
     term[list].push(requirement)

@@ -1,4 +1,4 @@
-/** Who chooses the node of a pod: the host's scheduler, unless somebody in the virtual cluster does. */
+/** Determines which scheduler places a pod: the host's, unless the pod is bound in the virtual cluster. */
 import { askedOf, OWN_RESOURCES } from '../../../controllers/scheduler/own-resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
@@ -13,23 +13,26 @@ export function waitsForScheduler(pod: KubeObject, rules: HostRules): boolean {
   return spec.nodeName === undefined && isOwnScheduler(spec) && !rules.schedulers.includes(spec.schedulerName!)
 }
 
-/** For which resources of the tenant's own a pod asks, so that it waits for the virtual cluster to place it. */
+/**
+ * Returns the tenant-declared extended resources that an unbound pod requests. The virtual cluster's scheduler must
+ * place such a pod.
+ */
 export function awaitedResources({ metadata, spec }: KubeObject, { ownResources }: TenantView): readonly string[] {
   if (ownResources.size === 0 || spec.nodeName !== undefined || isOwnScheduler(spec)) return []
   return askedOf({ metadata, spec }, ownResources)
 }
 
-/** Whether only somebody in the virtual cluster can bind a pod: the syncer binds those that the host has scheduled. */
+/** Whether a pod names a custom scheduler. The syncer itself binds the tenant pods that the host has scheduled. */
 export function isOwnScheduler({ schedulerName = DEFAULT }: PodSpec): boolean {
   return schedulerName !== DEFAULT
 }
 
-/** Whether a scheduler in the virtual cluster places a pod, or has done so. */
+/** Whether a scheduler in the virtual cluster is responsible for placing the pod. */
 export function isPlacedHere({ metadata, spec }: KubeObject): boolean {
   return isOwnScheduler(spec) || metadata.annotations?.[OWN_RESOURCES] !== undefined
 }
 
-/** Whether a pod has a node that somebody in the virtual cluster chose, and has not been there yet. */
+/** Whether the pod was bound to a node in the virtual cluster and has not reached that node yet. */
 export function isBoundHere(pod: KubeObject): boolean {
   const { metadata, spec, status = {} } = pod as Pod
   if (spec.nodeName === undefined || status.startTime !== undefined || status.hostIP !== undefined) return false
@@ -38,7 +41,10 @@ export function isBoundHere(pod: KubeObject): boolean {
   return !scheduled || isPlacedHere({ metadata, spec })
 }
 
-/** Whether a pod was given to a node of the host: without a twin there it is over. */
+/**
+ * Whether the pod has been assigned to a host node. If its host pod is gone, such a pod is finished and is not
+ * recreated.
+ */
 export function wasOnHost(pod: KubeObject): boolean {
   return (pod as Pod).spec.nodeName !== undefined && !isBoundHere(pod)
 }

@@ -1,10 +1,10 @@
-/** Certificates in a host pod. */
+/** Translates the `podCertificate` sources of projected volumes. */
 import { certificateSecretName, certificateUses, PARTS } from '../projected/certificate-use.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 
-/** They become Secrets that the syncer fills: signers of the host know nothing of the pod. */
+/** Replaces each source with a Secret that the syncer fills, because the host's signers do not know the tenant pod. */
 export function projectCertificates(pod: KubeObject, spec: PodSpec, view: TenantView): void {
   for (const use of certificateUses(pod)) {
     const volume = spec.volumes!.find(({ name }) => name === use.volume)!

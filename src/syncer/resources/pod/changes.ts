@@ -1,4 +1,6 @@
-/** What of a pod can change once it is on the host, and who decides it. */
+/**
+ * Computes updates to an existing host pod: which fields are mutable, and whether the tenant or the host controls them.
+ */
 import { hash } from 'node:crypto'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -28,8 +30,8 @@ function preferencePart({
 }
 
 /**
- * The parts of a host pod that follow the tenant's. Where the host decides otherwise (images of a mirror, a node selector
- * that it adds), it stays so.
+ * Returns the parts of a host pod that track the tenant pod. While the tenant leaves a part unchanged, the host's
+ * mutations to it (a registry mirror, an added node selector) are preserved.
  */
 export function podParts(desired: KubeObject, pod: KubeObject): Readonly<Record<string, unknown>> {
   const { spec } = desired as Pod
@@ -42,7 +44,7 @@ export function podParts(desired: KubeObject, pod: KubeObject): Readonly<Record<
     if (spec[field] !== undefined) parts[field] = spec[field]
   const debuggers = (pod as Pod).spec.ephemeralContainers ?? []
   if (debuggers.length > 0) parts['ephemeralContainers'] = debuggers.map(({ name }) => name)
-  // As the tenant has them: which nodes it has closed is no change of a pod.
+  // Use the tenant's values, so that cordoning or tainting a node does not count as a change to these fields.
   for (const field of ['nodeSelector', 'affinity'] as const)
     if ((pod as Pod).spec[field] !== undefined) parts[field] = (pod as Pod).spec[field]
   const choice = choiceOf(spec)
@@ -56,20 +58,22 @@ export function podParts(desired: KubeObject, pod: KubeObject): Readonly<Record<
   return parts
 }
 
-/** On which nodes a host pod may be. */
+/** Returns the node selector and node affinity of a host pod, or undefined if it has neither. */
 function choiceOf({ nodeSelector, affinity }: PodSpec): unknown {
   const choice = [nodeSelector, affinity?.nodeAffinity]
   return choice.some((one) => one !== undefined) ? choice : undefined
 }
 
-/** Whether a host pod waits for nodes that are others now. Who is not on a node yet is made anew without harm. */
+/**
+ * Whether an unscheduled host pod has outdated node constraints. A pod that has no node yet can be recreated safely.
+ */
 export function isElsewhere(desired: PodSpec, host: KubeObject, touched: Touched): boolean {
   const { nodeName, schedulingGates = [] } = (host as Pod).spec
   if (nodeName !== undefined || schedulingGates.length > 0 || isFormer(host)) return false
   return touched('nodes') ?? choiceOf(desired) !== undefined
 }
 
-/** The changed fields of a host pod's spec. */
+/** Returns the fields to patch in a host pod's spec. */
 export function podChange(desired: PodSpec, host: PodSpec, touched: Touched): Record<string, unknown> {
   const spec: Record<string, unknown> = {}
   for (const list of ['containers', 'initContainers'] as const) {
@@ -87,7 +91,10 @@ export function podChange(desired: PodSpec, host: PodSpec, touched: Touched): Re
   return (host.schedulingGates ?? []).length === 0 ? spec : { ...spec, ...gatedChange(desired, host, touched) }
 }
 
-/** Removes the gates that the tenant removed. A queue that does so also chooses nodes, in the same request or before. */
+/**
+ * Removes the scheduling gates that the tenant removed. A queue controller that ungates a pod may also narrow its
+ * nodes, in the same request or earlier.
+ */
 function gatedChange(desired: PodSpec, host: PodSpec, touched: Touched): Record<string, unknown> {
   const spec: Record<string, unknown> = {}
   const kept = new Set((desired.schedulingGates ?? []).map(({ name }) => name))
@@ -132,8 +139,8 @@ function appendMissing<T>(list: readonly T[], more: readonly T[] = []): T[] {
 }
 
 /**
- * Debug containers and resources. Only what the tenant has changed: the host may have had reasons for other resources, and
- * changing them can restart a container.
+ * Returns updates to the `ephemeralcontainers` and `resize` subresources. Only resources that the tenant changed are
+ * sent: the host may have set other values on purpose, and a resize can restart a container.
  */
 export function podSubresources(desired: PodSpec, host: PodSpec, touched: Touched): SubresourceChange[] {
   const out: SubresourceChange[] = []

@@ -1,4 +1,4 @@
-/** Device claims of pods, and what the host says of them. */
+/** Translates a pod's ResourceClaim references and their status. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { Placement } from '../../translate/placement.ts'
@@ -8,7 +8,10 @@ interface Claimed {
   readonly resourceClaimName?: string
 }
 
-/** Gives the claims in a spec their names on the host. Answers whether all are there: those of templates are made after the pod. */
+/**
+ * Rewrites claim names to host names. Returns false while a claim is missing: claims from templates are created after
+ * the pod.
+ */
 export function claimDevices(spec: PodSpec, pod: KubeObject, placement: Placement): boolean {
   const made = (pod as Partial<Pod>).status?.resourceClaimStatuses ?? []
   for (const one of spec.resourceClaims ?? []) {
@@ -20,12 +23,12 @@ export function claimDevices(spec: PodSpec, pod: KubeObject, placement: Placemen
   return true
 }
 
-/** Puts the names of claims into a status that comes from the host. */
+/** Replaces the claim names in a host pod's status with the tenant's names. */
 export function tellClaims(status: Record<string, unknown>, pod: KubeObject, placement: Placement): void {
   const own = pod['status']?.resourceClaimStatuses as unknown
   if (own === undefined) delete status['resourceClaimStatuses']
   else status['resourceClaimStatuses'] = own
-  // The host has made that claim, and nobody else has it.
+  // The host created this claim, and it does not exist in the virtual cluster.
   delete status['extendedResourceClaimStatus']
   const amounts = status['nodeAllocatableResourceClaimStatuses'] as readonly Claimed[] | undefined
   if (amounts === undefined) return

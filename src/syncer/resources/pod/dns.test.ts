@@ -13,7 +13,7 @@ function used(
   return { spec, told }
 }
 
-test('pods that ask the cluster ask their own', () => {
+test('applyDnsConfig points cluster-first pods at the virtual cluster', () => {
   const wanted = { dnsPolicy: 'None', dnsConfig: { nameservers: ['10.96.0.7'], searches: SEARCHES, options: [{ name: 'ndots', value: '5' }] } } // prettier-ignore
   assert.deepEqual(used({}).spec, wanted)
   assert.deepEqual(used({ dnsPolicy: 'ClusterFirst' }).spec, wanted)
@@ -23,7 +23,7 @@ test('pods that ask the cluster ask their own', () => {
   })
 })
 
-test('pods that ask somebody else stay as they are', () => {
+test('applyDnsConfig leaves other DNS policies unchanged', () => {
   const others = [
     { dnsPolicy: 'Default' },
     { dnsPolicy: 'ClusterFirst', hostNetwork: true },
@@ -33,7 +33,7 @@ test('pods that ask somebody else stay as they are', () => {
   assert.deepEqual(used({}, []).spec, {})
 })
 
-test('what a pod adds comes after, and its options win', () => {
+test("applyDnsConfig appends the pod's entries and prefers its options", () => {
   const dnsConfig = {
     nameservers: ['192.0.2.1', '10.96.0.7', '192.0.2.2', '192.0.2.3'],
     searches: ['corp.example', 'svc.cluster.local'],
@@ -49,7 +49,7 @@ test('what a pod adds comes after, and its options win', () => {
   assert.match(told[0]!, /left out: 192\.0\.2\.3$/)
 })
 
-test('search lists stay within what Kubernetes takes', () => {
+test('applyDnsConfig truncates search lists to the Kubernetes limits', () => {
   const searches = Array.from({ length: 32 }, (_, i) => `${'x'.repeat(60)}.${'y'.repeat(30)}.${i}.example`)
   const { spec } = used({ dnsConfig: { searches } })
   assert.ok(spec.dnsConfig.searches.join(' ').length <= 2048)
@@ -57,7 +57,7 @@ test('search lists stay within what Kubernetes takes', () => {
   assert.deepEqual(spec.dnsConfig.searches.slice(0, 3), SEARCHES)
 })
 
-test("useNames puts the node's search domains between the cluster's and the pod's", () => {
+test("applyDnsConfig puts the node's search domains between the cluster's and the pod's", () => {
   const spec: KubeObject['spec'] = { dnsConfig: { searches: ['own.example', 'corp.example'] } }
   useNames(spec, 'shop', ['10.96.0.7'], ['corp.example', 'lab.example'])
   assert.deepEqual(spec.dnsConfig.searches, [...SEARCHES, 'corp.example', 'lab.example', 'own.example'])

@@ -1,7 +1,7 @@
-/** DNS: pods that ask the cluster ask their virtual cluster, not the host. */
+/** Points pods that use cluster DNS at the virtual cluster's DNS server instead of the host's. */
 import type { PodDNSConfigOption, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 
-/** What Kubernetes takes. */
+/** Limits that Kubernetes enforces on `spec.dnsConfig`. */
 const MAX_SERVERS = 3
 const MAX_SEARCHES = 32
 const MAX_SEARCH_LENGTH = 2048

@@ -1,4 +1,6 @@
-/** What a pod reads of itself: names, labels and annotations as the tenant has them. */
+/**
+ * Translates the downward API, so that a pod reads its name, labels and annotations as they are in the virtual cluster.
+ */
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import { goQuote } from '../../../machinery/quote.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
@@ -6,7 +8,9 @@ import type { TenantView } from '../../types.ts'
 import { DOMAIN } from '../../identity.ts'
 import { annotationKey, labelKey } from '../../translate/metadata.ts'
 
-/** Changes the paths in a host pod's spec. Answers the annotations that they lead to, for the host pod to have. */
+/**
+ * Rewrites field references in a host pod's spec. Returns the annotations that the host pod needs for them to resolve.
+ */
 export function translateDownwardApi(pod: KubeObject, spec: PodSpec, view: TenantView): StringMap {
   const own: Record<string, string> = {
     'metadata.name': pod.metadata.name!,
@@ -62,7 +66,7 @@ function hostPath(path: string, pod: KubeObject, view: TenantView, needed: Strin
   return `metadata.annotations['${hostKey}']`
 }
 
-/** As the kubelet writes a map. */
+/** Formats a map as the kubelet writes it to a downward API file. */
 function asFile(map: StringMap | undefined): string {
   return Object.keys(map ?? {})
     .sort()

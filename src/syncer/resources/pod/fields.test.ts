@@ -8,7 +8,7 @@ const view = tenantView({ namespaces: { one: { key: 'sample' }, two: { sample: '
 fieldsSuite({
   fields: POD_FIELDS,
   type: 'io.k8s.api.core.v1.PodSpec',
-  // Debug containers go to pods that are there.
+  // Ephemeral containers are only added to an existing host pod.
   carry(spec) {
     const pod = tenantPod(spec)
     pod.metadata.labels = { sample: 'sample' }

@@ -1,13 +1,13 @@
-/** What becomes of each field of a pod's spec. */
+/** The field table for pods: how each field of a PodSpec is synced. */
 import type { Fields } from '../../policy/fields.ts'
 
 const CONTAINER =
   'name image command args workingDir ports envFrom env resources resizePolicy restartPolicy restartPolicyRules volumeMounts ' +
   'volumeDevices livenessProbe readinessProbe startupProbe lifecycle terminationMessagePath terminationMessagePolicy ' +
   'imagePullPolicy securityContext stdin stdinOnce tty'
-/** Required and preferred, for nodes and for pods. */
+/** Shared by node affinity and pod (anti-)affinity. */
 const TERMS = 'requiredDuringSchedulingIgnoredDuringExecution preferredDuringSchedulingIgnoredDuringExecution'
-/** The kubelet asks from the node: with a host of its own a probe or hook reaches what the pod cannot. */
+/** The kubelet connects from the node, so a probe or hook with a `host` could reach addresses that the pod cannot. */
 const OTHER_HOST = 'is asked from the node, which reaches more than the pod: leave it out, the pod itself is meant then'
 const IDENTITY = 'is of the host cluster, not of yours: take a Secret or ConfigMap'
 
@@ -30,9 +30,9 @@ export const POD_FIELDS: Fields = {
   },
   Volume: {
     carried: 'name emptyDir secret persistentVolumeClaim downwardAPI configMap projected image',
-    // As claims.
+    // Translated to PersistentVolumeClaims.
     served: 'ephemeral',
-    // Each names storage outside, with the rights that the host's nodes have there.
+    // Each of these mounts external storage with the permissions of the host's nodes.
     offered:
       'csi nfs iscsi fc rbd cephfs glusterfs cinder quobyte flocker portworxVolume scaleIO storageos vsphereVolume ' +
       'photonPersistentDisk awsElasticBlockStore gcePersistentDisk azureDisk azureFile',
@@ -98,7 +98,7 @@ export const POD_FIELDS: Fields = {
   GRPCAction: { carried: 'port service mode' },
   SleepAction: { carried: 'seconds' },
 
-  // Of what is carried here some values are refused: syncer/policy/pod-security.ts.
+  // syncer/policy/pod-security.ts rejects some values of these synced fields.
   PodSecurityContext: {
     carried:
       'seLinuxOptions windowsOptions runAsUser runAsGroup runAsNonRoot supplementalGroups supplementalGroupsPolicy fsGroup ' +

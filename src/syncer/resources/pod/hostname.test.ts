@@ -9,18 +9,18 @@ function named(spec: Record<string, unknown>, mode: 'namespaces' | 'single' = 's
   return { ...out, ...(told.length > 0 && { told }) }
 }
 
-test('a pod has its own name, as far as a hostname can have it', () => {
+test('setHostname derives a valid hostname from the pod name', () => {
   assert.deepEqual(named({}), { hostname: 'ring-0' })
   assert.deepEqual(named({ hostname: 'me' }), { hostname: 'me' })
   assert.equal(named({}, 'single', `a.b-${'x'.repeat(58)}-y`).hostname, `a-b-${'x'.repeat(58)}`)
 })
 
-test('its subdomain is the Service, as the host calls it', () => {
+test('setHostname translates the subdomain to the host Service name', () => {
   assert.deepEqual(named({ subdomain: 'ring' }), { hostname: 'ring-0', subdomain: 'ring-x-shop-x-acme' })
   assert.deepEqual(named({ subdomain: 'ring' }, 'namespaces'), { hostname: 'ring-0', subdomain: 'ring' })
 })
 
-test('a whole name is that of the virtual cluster, if it fits', () => {
+test('setHostname uses the FQDN in the virtual cluster if it fits', () => {
   assert.deepEqual(named({ subdomain: 'ring', setHostnameAsFQDN: true }, 'namespaces'), {
     hostname: 'ring-0',
     subdomain: 'ring',

@@ -1,27 +1,30 @@
-/** How a pod is called: as in the virtual cluster, whatever the host calls its namespace and Services. */
+/**
+ * Keeps a pod's hostname as it is in the virtual cluster, although its name, namespace and Services differ on the host.
+ */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 
 const DOMAIN = 'cluster.local'
-/** Characters of a Linux host's name. */
+/** Maximum length of a Linux hostname. */
 const MAX = 64
 
-/** @returns sentences for events */
+/** @returns messages for Warning events */
 export function nameHost(spec: PodSpec, { name, namespace }: KubeObject['metadata'], view: TenantView): string[] {
-  const told: string[] = []
+  const warnings: string[] = []
   spec.hostname ??= name!.slice(0, 63).replace(/\./g, '-').replace(/-+$/, '')
   const { subdomain } = spec
-  if (subdomain === undefined || subdomain === '') return told
-  // On the node's network the name is the node's.
+  if (subdomain === undefined || subdomain === '') return warnings
+  // A pod on the host network uses the node's hostname.
   if (spec.setHostnameAsFQDN === true && spec.hostNetwork !== true) {
-    // The host would name its own namespace.
+    // The kubelet would build the FQDN from the host namespace.
     delete spec.setHostnameAsFQDN
-    const whole = `${spec.hostname}.${subdomain}.${namespace}.svc.${DOMAIN}`
-    if (whole.length <= MAX) spec.hostnameOverride ??= whole
-    else told.push(`spec.setHostnameAsFQDN: ${whole} has more than ${MAX} characters; the hostname is ${spec.hostname}`)
+    const fqdn = `${spec.hostname}.${subdomain}.${namespace}.svc.${DOMAIN}`
+    if (fqdn.length <= MAX) spec.hostnameOverride ??= fqdn
+    else
+      warnings.push(`spec.setHostnameAsFQDN: ${fqdn} has more than ${MAX} characters; the hostname is ${spec.hostname}`)
   }
-  // Endpoints there have hostnames if the pod's subdomain is their Service.
+  // The host sets an endpoint's hostname only if the pod's subdomain equals the name of the host Service.
   spec.subdomain = view.hostName('Service', namespace!, subdomain) ?? view.tenant.placement.name(namespace!, subdomain)
-  return told
+  return warnings
 }

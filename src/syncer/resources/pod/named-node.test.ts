@@ -8,7 +8,7 @@ import { isStraight } from './named-node.ts'
 const NAMED = { nodeName: 'node-1' }
 const trusted: ViewOptions = { walls: { podSecurity: 'privileged' } }
 
-/** The node that the host's pod names itself; `false`: the host's scheduler puts it there. */
+/** Returns the host pod's `nodeName`, or false if the host scheduler places the pod. */
 function straight(options: ViewOptions, spec: object = {}): unknown {
   const answer = pods.toHost(tenantPod({ ...NAMED, ...spec }), tenantView(options))
   assert.ok('object' in answer, JSON.stringify(answer))
@@ -18,18 +18,18 @@ function straight(options: ViewOptions, spec: object = {}): unknown {
   return nodeName ?? false
 }
 
-test('a pod of somebody who is trusted with nodes goes straight to the one that it names', () => {
+test('toHost keeps nodeName at the privileged level', () => {
   assert.equal(straight(trusted), 'node-1')
   assert.equal(straight({}), false)
 })
 
-test('the scheduler places what it has more to do for, and what another one knows too little about', () => {
+test('toHost uses the host scheduler for pods with claims or a custom scheduler', () => {
   const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }]
   assert.equal(straight(trusted, { volumes }), false)
   assert.equal(straight(trusted, { schedulerName: 'bin-packer' }), false)
 })
 
-test('who keeps failed pods gets none', () => {
+test('toHost uses the host scheduler when the controller keeps failed pods', () => {
   const { walls, rules } = tenantView(trusted)
   const owned = (kind: string) => {
     const pod = tenantPod(NAMED)
@@ -39,13 +39,13 @@ test('who keeps failed pods gets none', () => {
   assert.deepEqual(['ReplicaSet', 'StatefulSet'].map(owned), [false, true])
 })
 
-test('nodes that others are kept away from stay so', () => {
+test('toHost does not let nodeName bypass reserved taints', () => {
   assert.equal(straight({ ...trusted, taints: ['node-role.kubernetes.io/control-plane'] }), false)
   assert.equal(straight({ ...trusted, taints: ['tenantry.dev/virtual-cluster'] }), false)
   assert.equal(straight({ ...trusted, taints: ['gpu'] }), 'node-1')
 })
 
-test('isolation says on which nodes pods are, and which taints of the operator they overcome', () => {
+test('toHost applies the isolation node selector and tolerations to a named node', () => {
   const key = 'tenantry.dev/virtual-cluster'
   const taint = { key, value: 'a.b', effect: 'NoSchedule' } as const
   const node = (value: string): Node => ({

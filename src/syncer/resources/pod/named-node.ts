@@ -1,4 +1,4 @@
-/** Pods that name their node themselves. */
+/** Handles pods that set `spec.nodeName` themselves. */
 import type { Node } from '../../../controllers/objects.ts'
 import { tolerates } from '../../../controllers/scheduler/node-affinity.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -7,16 +7,20 @@ import type { TenantView } from '../../types.ts'
 import { keptTaints, matches } from '../../policy/host-rules.ts'
 import { isPlacedHere } from './binding.ts'
 
-/** They keep pods that have failed and make others at once: where there is no room, the host would be full of them. */
+/**
+ * These controllers keep failed pods and replace them at once. On a full node they would flood the host with failed
+ * pods.
+ */
 const KEEPING = new Set(['ReplicaSet', 'ReplicationController'])
 
 /**
- * Whether a pod goes straight to the kubelet of the node that it names, which fails it where it has no room for it. All others
- * go by the host's scheduler, and wait there: pods of those who are not trusted with nodes; those that a scheduler of the
- * tenant's own has placed, which knows nothing of others' pods; and those whose volumes or devices somebody has to choose. The
- * nodes of its isolation, and taints of the host's operator, hold for everybody.
+ * Whether a pod goes directly to the kubelet of its `nodeName`, which fails the pod if the node is full.
  *
- * @param spec for the host
+ * Other pods go through the host scheduler and wait there: pods below the `privileged` level; pods placed by a tenant's
+ * scheduler, which cannot see other tenants' pods; and pods whose volumes or devices must be allocated. The isolation
+ * node selector and the reserved taints apply to every pod.
+ *
+ * @param spec the host pod's spec
  */
 export function isStraight(
   { metadata, spec: own }: KubeObject,

@@ -9,7 +9,7 @@ const led: Walls = { podSecurity: 'baseline', services: 'node', gate: 'tenantry:
 const unled: Walls = { podSecurity: 'baseline' }
 const pod = (qosClass = 'BestEffort'): KubeObject => ({ metadata: {}, spec: {}, status: { qosClass } })
 
-/** As the syncer's own, it has its methods from its class. */
+/** Like the syncer's real view, this one inherits its methods from a class. */
 class View {
   readonly walls: Walls
 
@@ -29,7 +29,7 @@ function held(walls: Walls, host?: KubeObject, own: readonly object[] = [{ name:
   return spec.initContainers as readonly KubeObject[]
 }
 
-test('the gate is in front of all containers of a new pod', () => {
+test('the node agent init container runs first in a new pod', () => {
   assert.deepEqual(
     held(led).map(({ name }) => name as string),
     [GATE_CONTAINER, 'first'],
@@ -37,7 +37,7 @@ test('the gate is in front of all containers of a new pod', () => {
   assert.deepEqual(held(unled), [{ name: 'first' }])
 })
 
-test('a pod that is there keeps what it was made with', () => {
+test('an existing host pod keeps its init containers', () => {
   const own = { name: GATE_CONTAINER, image: 'tenantry:0' }
   const host = (initContainers: readonly object[]): KubeObject => ({ metadata: {}, spec: { initContainers } })
   assert.deepEqual(held(led, host([own])), [own, { name: 'first' }])
@@ -45,7 +45,7 @@ test('a pod that is there keeps what it was made with', () => {
   assert.deepEqual(held(led, host([])), [{ name: 'first' }])
 })
 
-test('pods in gVisor wait for nothing: the rules of the node lead them', () => {
+test('gVisor pods get no node agent init container', () => {
   for (const [runtimeClassName, count] of [
     ['safe', 0],
     ['gvisor', 0],
@@ -57,7 +57,7 @@ test('pods in gVisor wait for nothing: the rules of the node lead them', () => {
   }
 })
 
-test('the gate changes the class of no pod', () => {
+test('the node agent init container preserves the QoS class', () => {
   const resources = (qosClass: string): unknown => {
     const spec: { initContainers?: { resources?: { requests: object; limits: object } }[] } = {}
     holdBack(spec as never, pod(qosClass), seenBy(led))
@@ -70,7 +70,7 @@ test('the gate changes the class of no pod', () => {
   assert.deepEqual(Object.keys(limits), ['cpu', 'memory'])
 })
 
-test('objects are marked while nodes lead their connections, and unmarked ones are left alone', () => {
+test('the routing label is set while the node agent routes, and unlabelled objects stay unlabelled', () => {
   const marked = { metadata: { labels: servicesLabel(led) } }
   assert.deepEqual(marked.metadata.labels, { 'tenantry.dev/services': 'node' })
   assert.deepEqual(servicesLabel(unled, marked), { 'tenantry.dev/services': 'host' })

@@ -1,6 +1,6 @@
 /**
- * Services that a program on each node brings to pods (dataplane/contract.ts): by what it finds pods and Services, and what
- * holds the containers of a pod until they are there.
+ * Support for the node agent, which routes Service traffic (dataplane/contract.ts): the label by which it finds pods
+ * and Services, and the init container that delays a pod until its routes exist.
  */
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import type { Container, Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
@@ -8,26 +8,32 @@ import { DOMAIN } from '../../identity.ts'
 import type { TenantView } from '../../types.ts'
 import type { Walls } from '../../policy/isolation.ts'
 
-/** On host objects: who leads their connections. Hosts give the EndpointSlices of a Service its labels. */
+/**
+ * Label on host objects that says what routes their Service traffic. Kubernetes copies it from a Service to its
+ * EndpointSlices.
+ */
 export const LED_BY = `${DOMAIN}/services`
 export const NODE = 'node'
 
-/** Of the init container that ends when the rules stand. */
+/** Name of the init container that exits once the node agent has installed the pod's rules. */
 export const GATE_CONTAINER = 'tenantry-services'
 
-/** @param host what the host has, which may be marked otherwise */
+/** @param host the existing host object, whose label may need to be reset */
 export function servicesLabel({ services }: Walls, host?: KubeObject): StringMap {
   if (services === NODE) return { [LED_BY]: NODE }
   return host?.metadata.labels?.[LED_BY] === undefined ? {} : { [LED_BY]: 'host' }
 }
 
-/** Names of gVisor's shim. Its network passes by the rules in the pod's namespace, and through those of the node. */
+/**
+ * Names of gVisor's shim. Its traffic bypasses the rules in the pod's network namespace, and the node's rules route it.
+ */
 const OUTSIDE = /runsc|gvisor/i
 
 /**
- * Holds a pod for the host back. One that is there keeps what it was made with: init containers cannot come later.
+ * Adds the init container that waits for the node agent. An existing host pod keeps its init containers, which are
+ * immutable.
  *
- * @param pod the tenant's
+ * @param pod the tenant pod
  */
 export function holdBack(
   spec: PodSpec,
@@ -39,7 +45,7 @@ export function holdBack(
   const isGate = (container: Container): boolean => container.name === GATE_CONTAINER
   if (own.some(isGate)) return
   const container = host === undefined ? newGate(spec, pod, view) : (host as Pod).spec.initContainers?.find(isGate)
-  // In front of all others, which may need Services themselves.
+  // It runs first, because other init containers may need Services.
   if (container !== undefined) spec.initContainers = [container, ...own]
 }
 
@@ -56,7 +62,7 @@ function newGate(
     : gateOf(gate, (pod as Partial<Pod>).status?.qosClass, securityContext?.runAsUser === 0)
 }
 
-/** What keeps a pod in the class that its own containers give it. */
+/** Equal requests and limits keep a pod in the Guaranteed QoS class. */
 const GUARANTEED = { cpu: '250m', memory: '128Mi' }
 
 function gateOf(image: string, qosClass: unknown, podRunsAsRoot: boolean): Container {

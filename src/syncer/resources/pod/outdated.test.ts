@@ -9,7 +9,7 @@ const pod = (spec: object) => ({
   spec: { containers: [{ name: 'c' }], ...spec },
 })
 
-test('pods that could not come today are told once, and counted while they run', () => {
+test('OutdatedPods warns once per pod and counts it while it runs', () => {
   const pods = new OutdatedPods()
   const look = (walls: Partial<Walls>, host: object = pod({})) =>
     pods.look(

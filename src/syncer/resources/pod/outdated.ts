@@ -1,4 +1,4 @@
-/** Pods that were let onto the host and could not come there today: what the operator tightens ends no pod. */
+/** Tracks running pods that the current rules would reject. Tightening the rules never stops a pod. */
 import { claimProblems, podProblems } from '../../../apiserver/admission/limit-ranger.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
@@ -13,10 +13,10 @@ export class OutdatedPods {
     return this.#keys.size
   }
 
-  /** Answers what has to be said about a pod that was not among them. `host`: its twin. */
-  look(pod: KubeObject, host: KubeObject, walls: Walls, rules: HostRules): string | undefined {
+  /** Checks a pod and its host pod. Returns a warning only when the pod newly becomes outdated. */
+  look(pod: KubeObject, host: KubeObject, isolation: Walls, rules: HostRules): string | undefined {
     const key = keyOf(pod)
-    const why = outdated(pod as Pod, host as Pod, walls, rules)
+    const why = outdated(pod as Pod, host as Pod, isolation, rules)
     if (why === undefined) this.#keys.delete(key)
     if (why === undefined || this.#keys.has(key)) return undefined
     this.#keys.add(key)
@@ -37,18 +37,18 @@ export function checkClaimLimits(claim: KubeObject, { limits }: Walls): string |
 
 const keyOf = ({ metadata }: KubeObject): string => `${metadata.namespace!}/${metadata.name!}`
 
-function outdated(pod: Pod, host: Pod, walls: Walls, rules: HostRules): string | undefined {
+function outdated(pod: Pod, host: Pod, isolation: Walls, rules: HostRules): string | undefined {
   if (host.status?.phase === 'Succeeded' || host.status?.phase === 'Failed') return undefined
-  const why = refusal(pod, walls.podSecurity) ?? unoffered(pod, rules) ?? undriven(pod, rules)
+  const why = refusal(pod, isolation.podSecurity) ?? unoffered(pod, rules) ?? undriven(pod, rules)
   if (why !== undefined) return why
-  const exceeded = walls.limits === undefined ? [] : podProblems(pod, walls.limits)
+  const exceeded = isolation.limits === undefined ? [] : podProblems(pod, isolation.limits)
   if (exceeded.length > 0) return `spec.isolation.limits: ${exceeded.join('; ')}`
   const { runtimeClassName, nodeSelector = {} } = host.spec
   const asked = pod.spec.runtimeClassName !== undefined && runtimeClassName !== undefined
   if (asked && !matches(rules.runtimeClasses, runtimeClassName))
     return `its runtime class on the host is ${runtimeClassName}, which the host's operator does not offer`
-  if (walls.runtimeClass !== undefined && runtimeClassName === undefined)
-    return `its containers are not in the runtime class ${walls.runtimeClass}`
-  const [missing] = Object.entries(walls.nodeSelector ?? {}).filter(([key, value]) => nodeSelector[key] !== value)
+  if (isolation.runtimeClass !== undefined && runtimeClassName === undefined)
+    return `its containers are not in the runtime class ${isolation.runtimeClass}`
+  const [missing] = Object.entries(isolation.nodeSelector ?? {}).filter(([key, value]) => nodeSelector[key] !== value)
   return missing && `it was not sent to nodes with the label ${missing.join('=')}`
 }

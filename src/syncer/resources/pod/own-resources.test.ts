@@ -10,7 +10,7 @@ const asked = { cpu: '1', 'example.com/gpu': '1', [SEAT]: '2' }
 const spec = { containers: [{ name: 'c', image: 'i', resources: { requests: asked, limits: { [SEAT]: '2' } } }] }
 const note = { 'tenantry.dev/own-resources': SEAT }
 
-/** A pod as the virtual cluster's scheduler has left it. */
+/** Builds a pod that the virtual cluster's scheduler has bound. */
 const placed = (annotations: object = note): KubeObject => {
   const pod = tenantPod({ ...spec, nodeName: 'node-1' })
   const conditions = [{ type: 'PodScheduled', status: 'True' }]
@@ -19,7 +19,7 @@ const placed = (annotations: object = note): KubeObject => {
 const resourcesOf = (pod: KubeObject, at = view, host?: KubeObject) =>
   (pods.toHost(pod, at, host) as { object: KubeObject }).object['spec'].containers[0].resources
 
-test('a pod that asks for a resource of the tenant’s own waits for a node in the virtual cluster', () => {
+test('toHost waits until a pod with a tenant-declared resource is bound', () => {
   assert.deepEqual(pods.toHost(tenantPod(spec), view), { absent: undefined })
   const host = { metadata: {}, spec: { containers: [] } }
   assert.deepEqual(pods.toHost(tenantPod(spec), view, host), { absent: undefined }, 'the resource came later')
@@ -28,7 +28,7 @@ test('a pod that asks for a resource of the tenant’s own waits for a node in t
   assert.ok('object' in pods.toHost(tenantPod(spec), tenantView()))
 })
 
-test('with a node it goes there, and the host is not asked for what it does not know', () => {
+test('toHost pins a bound pod to its node and drops tenant-declared resources', () => {
   const { object } = pods.toHost(placed(), view) as { object: KubeObject }
   const { matchFields } =
     object['spec'].affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[0]
@@ -39,14 +39,14 @@ test('with a node it goes there, and the host is not asked for what it does not 
   assert.deepEqual(resourcesOf(placed(), tenantView(), object), rest, 'what is on the host stays as it is')
 })
 
-test('the host’s scheduler has its say also where tenants are trusted with nodes', () => {
+test('toHost uses the host scheduler for such a pod even at the privileged level', () => {
   const { object } = pods.toHost(placed(), tenantView({ walls: { podSecurity: 'privileged' } })) as {
     object: KubeObject
   }
   assert.equal(object['spec'].nodeName, undefined)
 })
 
-test('nobody gets around what the host counts', () => {
+test('toHost never drops a resource that the host accounts for', () => {
   const pod = placed({ 'tenantry.dev/own-resources': 'cpu,memory' })
   assert.equal(resourcesOf(pod).requests.cpu, '1')
 })

@@ -1,4 +1,7 @@
-/** Resources that the tenant has declared on its nodes: the host does not know them, and is not asked for them. */
+/**
+ * Handles extended resources that the tenant declared on its nodes. The host does not know them, so host pods do not
+ * request them.
+ */
 import { ownResourcesOf } from '../../../controllers/scheduler/own-resources.ts'
 import { isExtended } from '../../../machinery/kinds/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -6,14 +9,17 @@ import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { isBoundHere } from './binding.ts'
 
-/** Takes them out of a host pod's spec. What a pod was asked with stays: no server lets it have other ones. */
+/**
+ * Removes tenant-declared resources from a host pod's spec. An existing host pod keeps its set of resources, which is
+ * immutable.
+ */
 export function dropOwnResources(
   spec: PodSpec,
   pod: KubeObject,
   { ownResources }: TenantView,
   host?: KubeObject,
 ): void {
-  // Also those that are not declared any more since it was placed.
+  // Includes resources whose declaration was removed after the pod was placed.
   const own = new Set([...ownResourcesOf(pod), ...(isBoundHere(pod) ? ownResources : [])])
   for (const list of ['containers', 'initContainers'] as const)
     for (const { name: container, resources } of spec[list] ?? [])

@@ -7,7 +7,7 @@ import { pods } from './pod.ts'
 const view = tenantView()
 const condition = (type: string, status: string, more: object = {}) => ({ type, status, ...more })
 
-/** A pod of the host with this spec and status. */
+/** Builds a host pod with this spec and status. */
 function hostPod(spec: object = {}, status: object = {}, metadata: object = {}): KubeObject {
   const made = pods.toHost(tenantPod(), view) as { object: KubeObject }
   return {
@@ -25,9 +25,9 @@ function change(tenantSpec: Record<string, unknown>, hostSpec: object) {
 
 const image = (name: string, image_: string) => ({ name, image: image_ })
 
-test('change: nothing', () => assert.equal(change({}, {}), undefined))
+test('change returns no patch for equal pods', () => assert.equal(change({}, {}), undefined))
 
-test('change: images, by the container’s name; containers that the host added stay', () => {
+test('change patches images by container name and keeps injected containers', () => {
   const spec = {
     containers: [image('a', 'one:2'), image('b', 'two')],
     initContainers: [image('i', 'init:2')],
@@ -42,7 +42,7 @@ test('change: images, by the container’s name; containers that the host added 
   })
 })
 
-test('change: a deadline and added tolerations are written, and a gate of unknown origin stays', () => {
+test('change writes a deadline and added tolerations, and keeps a gate of unknown origin', () => {
   const toleration = { key: 'a', operator: 'Exists' }
   const own = { key: 'node.kubernetes.io/not-ready', operator: 'Exists' }
   const body = change(
@@ -57,12 +57,12 @@ test('change: a deadline and added tolerations are written, and a gate of unknow
   })
 })
 
-test('change: what only the host decides is no difference', () => {
+test('change ignores fields that the host controls', () => {
   const host = { nodeName: 'n', priority: 5, serviceAccountName: 'default', affinity: {}, tolerations: [{ key: 'x' }] }
   assert.equal(change({}, host), undefined)
 })
 
-test('up: the node first, then the status', () => {
+test('toTenant returns the binding and the status', () => {
   const host = hostPod({ nodeName: 'node-1' }, { phase: 'Running', podIP: '10.1.1.1' })
   const status = { phase: 'Running', podIP: '10.1.1.1', qosClass: 'Burstable' }
   const pod = tenantPod({}, { status: { phase: 'Pending', qosClass: 'Burstable' } })
@@ -70,7 +70,7 @@ test('up: the node first, then the status', () => {
   assert.deepEqual(pods.toTenant!(tenantPod({ nodeName: 'node-1' }, { status }), host, view), {})
 })
 
-test('up: a binding says that a pod is scheduled, and no status is written for that alone', () => {
+test('toTenant writes no status when the host only scheduled the pod', () => {
   const scheduled = condition('PodScheduled', 'True', { lastTransitionTime: '2030-01-01T00:00:01Z' })
   const pod = tenantPod({}, { status: { phase: 'Pending', qosClass: 'Burstable' } })
   const up = (status: object) => pods.toTenant!(pod, hostPod({ nodeName: 'node-1' }, status), view)
@@ -80,7 +80,7 @@ test('up: a binding says that a pod is scheduled, and no status is written for t
   assert.ok(up({ phase: 'Pending', conditions: [scheduled], startTime: '2030-01-01T00:00:02Z' }).status)
 })
 
-test('up: generations are the tenant’s', () => {
+test('toTenant translates observedGeneration', () => {
   const host = hostPod({}, { observedGeneration: 3, conditions: [condition('Ready', 'True', { observedGeneration: 3 })] }, { generation: 3 }) // prettier-ignore
   const pod = tenantPod({}, { status: { phase: 'Pending', observedGeneration: 1 } })
   pod.metadata.generation = 8
@@ -95,7 +95,7 @@ test('up: generations are the tenant’s', () => {
 
 const gated = { readinessGates: [{ conditionType: 'example.com/a' }, { conditionType: 'Ready' }] }
 
-test('up: conditions of readiness gates and of operators stay the tenant’s', () => {
+test('toTenant keeps conditions of readiness gates and operators', () => {
   const host = hostPod(gated, {
     conditions: [
       condition('Ready', 'False'),
@@ -115,7 +115,7 @@ test('up: conditions of readiness gates and of operators stay the tenant’s', (
   })
 })
 
-test('up: what an eviction in the tenant has noted stays while the pod ends', () => {
+test('toTenant keeps the condition of a tenant eviction while the pod terminates', () => {
   const target = condition('DisruptionTarget', 'True', { reason: 'EvictionByEvictionAPI' })
   const status = { conditions: [condition('Ready', 'True'), target], containerStatuses: [] }
   const host = hostPod({}, { conditions: [condition('Ready', 'False')], containerStatuses: [] })
@@ -124,7 +124,7 @@ test('up: what an eviction in the tenant has noted stays while the pod ends', ()
   })
 })
 
-test('up: containers that the host has added are not the pod’s', () => {
+test('toTenant omits containers that the host injected', () => {
   const state = (name: string) => ({ name, ready: true })
   const host = hostPod(
     {},
@@ -136,7 +136,7 @@ test('up: containers that the host has added are not the pod’s', () => {
   })
 })
 
-test('down: conditions of readiness gates, but none of the kubelet’s', () => {
+test('statusChange syncs readiness gate conditions but no kubelet conditions', () => {
   const pod = tenantPod(gated, {
     status: { conditions: [condition('example.com/a', 'True', { observedGeneration: 4 }), condition('Ready', 'True')] },
   })

@@ -1,4 +1,4 @@
-/** Pods: spec down, binding and status up. */
+/** Syncs pods: the spec goes to the host, and the binding and status come back to the tenant. */
 import { copyJson } from '../../../apiserver/registry/json.ts'
 import { resources } from '../../../client/resources.ts'
 import { equalJson } from '../../../machinery/equality.ts'
@@ -57,8 +57,8 @@ export const pods: Descriptor = {
         refused: `spec.nodeName is ${chosen}, which is no node of the host: leave it out, or take one of the host`,
       }
     const spec = copyJson(tenantSpec)
-    // They come when the pod is there.
-    const undebugged = host === undefined ? [] : refuseDebuggers(spec, view.walls.podSecurity)
+    // Ephemeral containers can only be added to an existing pod.
+    const debugWarnings = host === undefined ? [] : refuseDebuggers(spec, view.walls.podSecurity)
     if (host === undefined) delete spec.ephemeralContainers
     const namespace = pod.metadata.namespace!
     delete spec.nodeName
@@ -69,39 +69,43 @@ export const pods: Descriptor = {
     const runtime = runtimeOf(pod, view)
     if (runtime !== undefined) spec.runtimeClassName = runtime.name
     dropOwnResources(spec, pod, view, host)
-    const unranked = rank(spec, tenantSpec, view)
-    const unfit = nameHost(spec, pod.metadata, view)
-    // The virtual cluster makes their claims.
+    const priorityWarnings = rank(spec, tenantSpec, view)
+    const hostnameWarnings = nameHost(spec, pod.metadata, view)
+    // The virtual cluster creates the claims of generic ephemeral volumes.
     for (const volume of spec.volumes ?? []) {
       if (volume.ephemeral === undefined) continue
       delete volume.ephemeral
       volume.persistentVolumeClaim = { claimName: `${pod.metadata.name!}-${volume.name}` }
     }
     if (!claimDevices(spec, pod, placement) && host === undefined) return { absent: undefined }
-    const unmounted = useOwnVolumes(spec, namespace, view)
-    if (unmounted !== undefined && host === undefined) return unmounted
-    const unclaimed = findAwaitedClaim(spec, namespace, view, host)
-    if (unclaimed !== undefined) return unclaimed
+    const volumeBlocker = useOwnVolumes(spec, namespace, view)
+    if (volumeBlocker !== undefined && host === undefined) return volumeBlocker
+    const claimBlocker = findAwaitedClaim(spec, namespace, view, host)
+    if (claimBlocker !== undefined) return claimBlocker
     renameReferences(
       spec,
       (kind, name) =>
         (kind === 'PersistentVolumeClaim' ? resolveHostName(view, kind, namespace, name) : undefined) ??
         placement.sealed(namespace, name),
     )
-    // After the renaming: token Secrets are host names already.
+    // Runs after the renaming, because token Secrets already have host names.
     projectTokens(pod, spec, view)
     projectTrust(pod, spec, view)
     projectCertificates(pod, spec, view)
-    const unset = setVariables(spec, namespace, view)
-    const unnamed = useNames(spec, namespace, view.nameServers, view.tenant.searchDomains)
+    const variableWarnings = setVariables(spec, namespace, view)
+    const dnsWarnings = useNames(spec, namespace, view.nameServers, view.tenant.searchDomains)
     const annotations = translateDownwardApi(pod, spec, view)
-    const unseen = chooseByOwnLabels(spec, view.labelledNodes)
-    const unsaid = restrictAffinity(spec, view, pod)
-    if (unsaid !== undefined) return { refused: unsaid }
+    const topologyWarnings = chooseByOwnLabels(spec, view.labelledNodes)
+    const affinityError = restrictAffinity(spec, view, pod)
+    if (affinityError !== undefined) return { refused: affinityError }
     if (node === undefined) avoidClosedNodes(spec, view.closedNodes(spec.tolerations ?? []), view)
     else if (isStraight(pod, spec, node, view)) spec.nodeName = node.metadata.name!
     else pinTo(spec, node.metadata.name!)
-    const { tolerations, told } = hostTolerations(spec.tolerations ?? [], keptTaints(view.rules), view.hostTaints())
+    const { tolerations, warnings: tolerationWarnings } = hostTolerations(
+      spec.tolerations ?? [],
+      keptTaints(view.rules),
+      view.hostTaints(),
+    )
     if (spec.tolerations !== undefined) spec.tolerations = tolerations as typeof spec.tolerations
     wallIn(spec, view.walls)
     holdBack(spec, pod, view, host)
@@ -121,13 +125,13 @@ export const pods: Descriptor = {
       },
       annotations: { ...annotations, ...getAutoscalerAnnotations(pod) },
       told: [
-        ...unranked,
-        ...unfit,
-        ...unset,
-        ...unnamed,
-        ...told,
-        ...unseen,
-        ...undebugged,
+        ...priorityWarnings,
+        ...hostnameWarnings,
+        ...variableWarnings,
+        ...dnsWarnings,
+        ...tolerationWarnings,
+        ...topologyWarnings,
+        ...debugWarnings,
         ...warnOfKarpenter(pod, view),
       ],
     }
@@ -155,7 +159,7 @@ export const pods: Descriptor = {
         return now === undefined || DECIDED.some((field) => (now[field] ?? '') !== (c[field] ?? ''))
       })
     if (conditions.length === 0) return undefined
-    // The generation is the tenant object's, which says nothing on the host.
+    // `observedGeneration` refers to the tenant pod and is meaningless on the host.
     return { conditions: conditions.map(withoutGeneration) }
   },
 
@@ -163,7 +167,7 @@ export const pods: Descriptor = {
     const out: { bind?: string; status?: object; statusPatch?: object } = {}
     const { nodeName } = (host as Pod).spec
     if (nodeName !== undefined && (pod as Pod).spec.nodeName === undefined) out.bind = nodeName
-    // The binding says it too; what a kubelet says comes soon, and goes up at once.
+    // The binding already sets PodScheduled. The kubelet's first status follows soon and is synced immediately.
     if (out.bind !== undefined && isOnlyScheduled(host)) return out
     const status = tenantStatus(pod, host)
     tellClaims(status, pod, view.tenant.placement)
@@ -176,7 +180,7 @@ export const pods: Descriptor = {
   },
 }
 
-/** Gives a pod for the host its priority. Answers what the tenant has to know. */
+/** Sets the host pod's priority class. Returns warnings for the tenant. */
 function rank(spec: PodSpec, { priorityClassName, priority = 0, ...own }: PodSpec, view: TenantView): string[] {
   const found = hostPriority({ ...own, priority, priorityClassName }, view.priorities())
   if (found !== undefined) spec.priorityClassName = found.name
@@ -186,8 +190,9 @@ function rank(spec: PodSpec, { priorityClassName, priority = 0, ...own }: PodSpe
 }
 
 /**
- * Fields that stay in the tenant: its service accounts, pod groups and eviction responders mean
- * nothing on the host, and the host's may not be asked for. The overhead is that of the host's runtime class.
+ * Fields that are not copied to the host. The tenant's service accounts, priority classes, pod groups and eviction
+ * responders do not exist there, and a tenant must not refer to the host's. The overhead comes from the host's runtime
+ * class.
  */
 const DROPPED = [
   'serviceAccountName', 'serviceAccount', 'priority', 'priorityClassName', 'preemptionPolicy',

@@ -14,7 +14,7 @@ const offered = [
   calm('also-gold', 5000),
 ]
 
-test('the nearest class that is not above the pod', () => {
+test('hostPriority picks the highest class that is not above the pod', () => {
   const className = (priority: number, priorityClassName = 'own') =>
     hostPriority({ priority, priorityClassName }, offered)?.name
   assert.deepEqual(
@@ -25,26 +25,26 @@ test('the nearest class that is not above the pod', () => {
   assert.equal(className(0, 'night'), 'night')
 })
 
-test('random pods keep their order on the host', () => {
+test('hostPriority preserves the order of random priorities', () => {
   let seed = 5
   const next = (below: number): number => (seed = (seed * 48_271) % 2_147_483_647) % below
   for (let round = 0; round < 2000; round++) {
     const classes = Array.from({ length: next(5) }, (_, i) => calm(`c${i}`, next(40) - 20))
     const [low, high] = [next(50) - 25, next(50) - 25].toSorted((a, b) => a - b)
     const value = (priority: number) => hostPriority({ priority }, classes)?.value ?? 0
-    // Below all classes nothing is said, which is 0.
+    // A pod below all classes gets no class, which means priority 0.
     if (classes.some((one) => one.value <= low!) || low! >= 0)
       assert.ok(value(low!) <= value(high!), `${low} ${high} ${JSON.stringify(classes)}`)
   }
 })
 
-test('who must not evict others gets a class that does not', () => {
+test('hostPriority picks a non-preempting class for preemptionPolicy Never', () => {
   const classes = [{ ...calm('loud', 50), preempts: true }, calm('calm', 10)]
   assert.equal(hostPriority({ priority: 60 }, classes)?.name, 'loud')
   assert.equal(hostPriority({ priority: 60, preemptionPolicy: 'Never' }, classes)?.name, 'calm')
 })
 
-test('a pod gets the class by name, or is told that its own means nothing', () => {
+test('toHost sets the host priority class, or warns that none fits', () => {
   const pod = tenantPod({ priorityClassName: 'urgent', priority: 7000, preemptionPolicy: 'PreemptLowerPriority' })
   const carried = pods.toHost(pod, tenantView({ priorities: offered })) as { object: KubeObject; told: string[] }
   const { priorityClassName, priority, preemptionPolicy } = carried.object['spec']

@@ -1,16 +1,16 @@
 /**
- * Which priority class of the host a pod gets.
+ * Maps a pod's priority to one of the host's priority classes.
  *
- * The offered one that is nearest below the pod's own priority. Classes that evict are left out unless the operator
- * says otherwise: the host's scheduler knows no tenants.
+ * Preempting classes are not offered unless the rule `preemption` is set, because the host scheduler preempts across
+ * tenants.
  */
 import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
 
-/** A priority class of the host that its operator offers. */
+/** A host priority class that the host administrator allows. */
 export interface Priority {
   readonly name: string
   readonly value: number
-  /** Whether its pods evict others of lower priority. */
+  /** Whether its pods preempt pods of lower priority. */
   readonly preempts: boolean
 }
 
@@ -19,8 +19,9 @@ type PriorityFields = {
 }
 
 /**
- * The offered class of the pod's own name, or the nearest one that is not above the pod: so a tenant's pods keep their order.
- * Without a class a pod has the priority 0, which may be the nearest.
+ * Returns the allowed class with the pod's class name and value, or else the highest one that is not above the pod's
+ * priority. This preserves the order of a tenant's pods. Returns undefined when no class (priority 0) is the closest
+ * match.
  */
 export function hostPriority(spec: PriorityFields, offered: readonly Priority[]): Priority | undefined {
   const { priority = 0, priorityClassName, preemptionPolicy } = spec

@@ -5,7 +5,7 @@ import { referencesOf, renameReferences, type ReferredKind } from './references.
 
 const ref = (kind: ReferredKind, name: string) => `${kind}:${name}`
 
-/** Every place in a pod that can name one; the names say what they are. */
+/** A pod with every kind of reference. Each name identifies the field that holds it. */
 const spec = () => ({
   imagePullSecrets: [{ name: 's-pull' }, {}],
   initContainers: [{ name: 'i', image: 'x', envFrom: [{ configMapRef: { name: 'c-init' } }] }],
@@ -30,7 +30,7 @@ const spec = () => ({
   ],
 }) // prettier-ignore
 
-test('every place is found', () => {
+test('getReferences finds every reference', () => {
   const found = referencesOf(tenantPod(spec()))
   assert.deepEqual([...found.configMaps].sort(), ['c-init', 'c-key', 'c-projected', 'c-volume'])
   assert.deepEqual(
@@ -42,14 +42,14 @@ test('every place is found', () => {
   )
 })
 
-test('looking changes nothing', () => {
+test('getReferences does not modify the pod', () => {
   const pod = tenantPod(spec())
   const before = JSON.stringify(pod)
   referencesOf(pod)
   assert.equal(JSON.stringify(pod), before)
 })
 
-test('what is found is what is renamed, each by its kind', () => {
+test('renameReferences renames every reference by its kind', () => {
   const pod = tenantPod(spec())
   renameReferences(pod['spec'], ref)
   const now = referencesOf(pod)

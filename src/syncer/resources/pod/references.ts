@@ -1,4 +1,6 @@
-/** What a pod refers to by name. Of ConfigMaps and Secrets only those go to the host that a pod needs. */
+/**
+ * Finds the objects that a pod refers to by name. Only ConfigMaps and Secrets that a pod needs are synced to the host.
+ */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
 
@@ -52,7 +54,7 @@ function rename<Holder extends object>(
   if (renamed !== name) holder![field] = renamed as Holder[keyof Holder]
 }
 
-/** The references of a pod. Does not change it. */
+/** Returns the ConfigMaps and Secrets that a pod refers to, without modifying the pod. */
 export function referencesOf(pod: KubeObject): References {
   const configMaps = new Set<string>()
   const secrets = new Set<string>()

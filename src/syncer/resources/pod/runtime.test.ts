@@ -12,18 +12,18 @@ const view = tenantView({
 })
 const of = (runtimeClassName?: string) => tenantPod(runtimeClassName === undefined ? {} : { runtimeClassName })
 
-test('a class of the tenant’s own means the offered one with its handler', () => {
+test('resolveRuntimeClass maps a tenant class to the allowed class with its handler', () => {
   assert.equal(runtimeOf(of(), view), undefined)
   assert.equal(runtimeRefusal(of(), view), undefined)
   assert.equal(runtimeOf(of('kata'), view)!.name, 'kata')
   assert.equal(runtimeOf(of('mine'), view)!.name, 'kata')
 })
 
-test('a class of an offered name leads nowhere else, whatever the tenant’s own one of that name says', () => {
+test('resolveRuntimeClass prefers an allowed class to a tenant class of the same name', () => {
   assert.equal(runtimeOf(of('gvisor'), view)!.name, 'gvisor')
 })
 
-test('a handler that is not offered is none, and the reason names it', () => {
+test('checkRuntimeClass names a handler that is not allowed', () => {
   assert.equal(runtimeOf(of('plain'), view), undefined)
   assert.equal(
     runtimeRefusal(of('plain'), view),

@@ -1,9 +1,9 @@
-/** Which of the host's runtime classes a pod gets that names one. */
+/** Maps a pod's `runtimeClassName` to one of the host's runtime classes. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 
-/** A runtime class of the host that its operator offers. */
+/** A host runtime class that the host administrator allows. */
 export interface Runtime {
   readonly name: string
   readonly handler: string
@@ -12,8 +12,8 @@ export interface Runtime {
 type Seen = Pick<TenantView, 'runtimes' | 'class'>
 
 /**
- * The offered one of this name. A class of the tenant's own means the offered one that has its handler: what it says itself
- * never reaches the host.
+ * Returns the allowed class with the pod's class name. A class that the tenant created maps to the allowed class with
+ * the same handler; its other fields never reach the host.
  */
 export function runtimeOf(pod: KubeObject, view: Seen): Runtime | undefined {
   const name = (pod as Pod).spec.runtimeClassName
@@ -25,7 +25,7 @@ export function runtimeOf(pod: KubeObject, view: Seen): Runtime | undefined {
   return offered.find((one) => one.handler === handler)
 }
 
-/** Why a pod waits for its runtime class. */
+/** Returns an error message if the pod's runtime class maps to no allowed class. */
 export function runtimeRefusal(pod: KubeObject, view: Seen): string | undefined {
   const name = (pod as Pod).spec.runtimeClassName
   if (name === undefined || runtimeOf(pod, view) !== undefined) return undefined

@@ -1,9 +1,9 @@
-/** Who decides what in a pod's status. */
+/** Merges the status of a host pod into the tenant pod. Some conditions belong to the host, others to the tenant. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod, PodCondition } from '../../../machinery/types/generated/kinds.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 
-/** The host's status in the tenant's terms: without what the host has added, with what the tenant decides itself. */
+/** Translates a host pod's status: removes what the host injected, and keeps the conditions that the tenant owns. */
 export function tenantStatus(pod: KubeObject, host: KubeObject): Record<string, unknown> {
   const status: Record<string, unknown> = { ...host['status'] }
   status['qosClass'] = pod['status']?.qosClass ?? status['qosClass']
@@ -18,7 +18,7 @@ export function tenantStatus(pod: KubeObject, host: KubeObject): Record<string, 
     const states = status[field] as readonly KubeObject[] | undefined
     const own = (pod as Pod).spec[list] ?? []
     if (states === undefined || states.length <= own.length) continue
-    // Sidecars that the host has put in are none of the pod's containers here.
+    // Sidecars that the host injected are not containers of the tenant pod.
     status[field] = states.filter((state) => own.some((container) => container.name === state['name']))
     if (own.length === 0) delete status[field]
   }
@@ -42,30 +42,36 @@ const STATUSES = [
   ['ephemeralContainerStatuses', 'ephemeralContainers'],
 ] as const
 
-/** Conditions that kubelet and scheduler own: nobody in a virtual cluster may decide them. */
+/** Conditions that the kubelet and the scheduler own. A tenant cannot set them. */
 const BUILT_IN = new Set([
   'PodScheduled', 'Initialized', 'ContainersReady', 'Ready', 'PodReadyToStartContainers', 'PodResizePending',
   'PodResizeInProgress', 'AllContainersRestarting',
 ]) // prettier-ignore
 
-/** Conditions of others on the host have a domain: they speak of what only the host has. */
+/**
+ * Whether a host condition is synced. Conditions with a domain prefix belong to third-party controllers on the host and
+ * are not.
+ */
 function decidesHost(type: string): boolean {
   return !type.includes('/')
 }
 
-/** Whether the host says no more of a pod than that it has a node. */
+/** Whether a host pod's status reports only that the pod is scheduled. */
 export function isOnlyScheduled({ status = {} }: KubeObject): boolean {
   const { phase, startTime, conditions = [] } = status
   if (phase !== 'Pending' || startTime !== undefined) return false
   return (conditions as readonly KubeObject[]).every((c) => c['type'] === 'PodScheduled' && c['status'] === 'True')
 }
 
-/** Whether nobody in the virtual cluster has had anything to say of a pod yet: then its status is written in the cheapest way. */
+/**
+ * Whether the tenant pod has no container statuses and no tenant-owned conditions yet. Its status is then replaced
+ * whole, which is cheaper than a patch.
+ */
 export function isNews(pod: KubeObject, host: KubeObject): boolean {
   return pod['status']?.containerStatuses === undefined && ownConditions(pod, host).length === 0
 }
 
-/** The conditions that somebody in the virtual cluster keeps: operators, and evictions there. */
+/** Returns the conditions that are owned in the virtual cluster, for example by operators or by an eviction. */
 function ownConditions(pod: KubeObject, host: KubeObject): KubeObject[] {
   const conditions: readonly KubeObject[] = pod['status']?.conditions ?? []
   const there: readonly KubeObject[] = host['status']?.conditions ?? []
@@ -76,12 +82,12 @@ function ownConditions(pod: KubeObject, host: KubeObject): KubeObject[] {
   })
 }
 
-/** Lists that a strategic merge patch would put together with what is there. */
+/** Lists that a strategic merge patch merges instead of replacing. */
 const MERGED = ['hostIPs', 'podIPs', 'resourceClaimStatuses', 'nodeAllocatableResourceClaimStatuses']
 
 /**
- * A strategic merge patch that leads from one status to another. Conditions are named one by one: those that somebody writes
- * meanwhile stay.
+ * Returns a strategic merge patch from one status to another. Conditions are patched individually, so concurrent writes
+ * to other conditions survive.
  */
 export function statusPatch(from: Record<string, unknown>, to: Record<string, unknown>): Record<string, unknown> {
   const { conditions: before = [], ...old } = from as { conditions?: readonly KubeObject[]; [field: string]: unknown }
@@ -110,7 +116,7 @@ export function withoutGeneration(condition: PodCondition): Record<string, unkno
 
 export const DECIDED = ['status', 'reason', 'message'] as const
 
-/** The conditions that the tenant decides. */
+/** Returns the condition types of the pod's readiness gates, which the tenant owns. */
 export function gatesOf(pod: KubeObject): ReadonlySet<string> {
   const gates = (pod as Pod).spec.readinessGates ?? []
   return new Set(gates.map((g) => g.conditionType).filter((type) => !BUILT_IN.has(type) && type !== 'DisruptionTarget'))

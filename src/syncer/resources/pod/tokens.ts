@@ -1,10 +1,10 @@
-/** Tokens of the tenant's service accounts in a host pod. */
+/** Translates the `serviceAccountToken` sources of projected volumes. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { tokenAt, tokenSecretName } from '../projected/token-use.ts'
 
-/** The tenant's projected token volumes become Secrets that the syncer fills with tokens of the tenant's own API. */
+/** Replaces each source with a Secret that the syncer fills with tokens from the tenant's API server. */
 export function projectTokens(pod: KubeObject, spec: PodSpec, view: TenantView): void {
   for (const volume of spec.volumes ?? []) {
     for (const source of volume.projected?.sources ?? []) {

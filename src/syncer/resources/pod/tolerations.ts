@@ -1,4 +1,4 @@
-/** Tolerations of tenants on the host: none reaches nodes that its operator keeps. */
+/** Translates tolerations. A tenant cannot tolerate the taints that the host administrator reserves. */
 import { matches } from '../../policy/host-rules.ts'
 
 export interface Toleration {
@@ -9,40 +9,43 @@ export interface Toleration {
   readonly tolerationSeconds?: number
 }
 
-/** Taints that nodes get by themselves; who tolerates all tolerates these before there are any. */
+/** Taints that Kubernetes adds from node conditions. A wildcard toleration covers them even while no node has them. */
 const LIFECYCLE = [
   'not-ready', 'unreachable', 'disk-pressure', 'memory-pressure', 'pid-pressure', 'network-unavailable',
 ].map((name) => `node.kubernetes.io/${name}`) // prettier-ignore
 
-/** Whether a toleration is one of all taints. */
+/** Whether a toleration has no key, and so matches every taint. */
 export function isBlanket({ key = '' }: Toleration): boolean {
   return key === ''
 }
 
 /**
- * @param reserved patterns of taints that the operator keeps
- * @param taints keys of the taints that nodes of the host have
+ * Removes tolerations of reserved taints, and expands a wildcard toleration into one for each unreserved taint.
+ *
+ * @param reserved patterns of the reserved taint keys
+ * @param taints keys of the taints on the host's nodes
  */
 export function hostTolerations(
   own: readonly Toleration[],
   reserved: readonly string[],
   taints: readonly string[],
-): { readonly tolerations: readonly Toleration[]; readonly told: readonly string[] } {
+): { readonly tolerations: readonly Toleration[]; readonly warnings: readonly string[] } {
   const tolerations: Toleration[] = []
-  const told: string[] = []
+  const warnings: string[] = []
   for (const one of own) {
     if (isBlanket(one)) {
       const open = [...new Set([...LIFECYCLE, ...taints])].filter((key) => !matches(reserved, key)).sort()
       const kept = taints.filter((key) => matches(reserved, key) && !automatic(key))
       tolerations.push(...open.map((key) => ({ ...one, key })))
       if (kept.length > 0)
-        told.push(`spec.tolerations do not reach nodes that the host's operator keeps: ${kept.join(', ')}`)
+        warnings.push(`spec.tolerations do not reach nodes that the host's operator keeps: ${kept.join(', ')}`)
     } else if (!matches(reserved, one.key!)) tolerations.push(one)
-    // Every pod of a DaemonSet has those; the host's scheduler says what they would have been good for.
+    // Every DaemonSet pod has the automatic tolerations, so they get no warning. The host scheduler reports the taint
+    // if it matters.
     else if (!automatic(one.key!))
-      told.push(`the toleration of ${one.key} is not carried: the host's operator keeps such nodes`)
+      warnings.push(`the toleration of ${one.key} is not carried: the host's operator keeps such nodes`)
   }
-  return { tolerations, told: told.length > 1 ? [...new Set(told)] : told }
+  return { tolerations, warnings: warnings.length > 1 ? [...new Set(warnings)] : warnings }
 }
 
 function automatic(key: string): boolean {

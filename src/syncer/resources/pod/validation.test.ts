@@ -4,7 +4,7 @@ import { tenantPod } from '../../fixture.ts'
 import { defaultRules } from '../../policy/host-rules.ts'
 import { undriven, unoffered } from './validation.ts'
 
-test('what is not offered is named with the rule that would offer it', () => {
+test('pod validation names the rule that would allow a rejected volume', () => {
   const pod = tenantPod({ volumes: [{ name: 'v', csi: { driver: 'secrets.example' } }] })
   assert.equal(undriven(pod, { ...defaultRules, csiDrivers: ['secrets.example'] }), undefined)
   assert.equal(
@@ -13,7 +13,7 @@ test('what is not offered is named with the rule that would offer it', () => {
   )
 })
 
-test('devices are claimed where classes of them are offered', () => {
+test('pod validation allows resource claims only when device classes are allowed', () => {
   const pod = tenantPod({ resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] })
   assert.equal(unoffered(pod, { ...defaultRules, deviceClasses: ['gpu'] }), undefined)
   assert.match(unoffered(pod, defaultRules)!, /^spec\.resourceClaims would claim devices/)

@@ -1,4 +1,4 @@
-/** Why a pod may not go to the host. */
+/** Checks whether a pod may be created on the host. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Level } from '../../../machinery/podsecurity/policy.ts'
 import type { Pod, PodSpec, Volume } from '../../../machinery/types/generated/kinds.ts'
@@ -9,10 +9,13 @@ import { checkDaemonPod } from './autoscaling.ts'
 import { POD_FIELDS } from './fields.ts'
 import { runtimeRefusal } from './runtime.ts'
 
-/** Why a pod may not go to the host; what it refers to stays in the tenant then, too. */
+/**
+ * Returns an error message if the pod violates the isolation rules. Objects that only such a pod refers to are not
+ * synced either.
+ */
 export function refusal(pod: KubeObject, level?: Level): string | undefined {
-  const wrong = violations(pod, level)
-  if (wrong.length > 0) return `the pod breaks the host's isolation rules: ${wrong.join('; ')}`
+  const problems = violations(pod, level)
+  if (problems.length > 0) return `the pod breaks the host's isolation rules: ${problems.join('; ')}`
   return undefined
 }
 
@@ -22,14 +25,17 @@ interface Known {
 }
 const known = new WeakMap<KubeObject, Known>()
 
-/** The same of a pod as it is stored, which never changes: it is asked about when it comes, and when it goes to the host. */
+/**
+ * Caches `checkPodSecurity` for a stored pod, which is immutable. Each pod is checked on arrival and again when it is
+ * synced.
+ */
 export function storedRefusal(pod: KubeObject, level?: Level): string | undefined {
   let found = known.get(pod)
   if (found === undefined || found.level !== level) known.set(pod, (found = { level, why: refusal(pod, level) }))
   return found.why
 }
 
-/** Why a pod that is not on the host stays in the virtual cluster, and what it refers to with it. */
+/** Returns why a new pod, and the objects that it refers to, cannot be synced to the host. */
 export function withheld(
   pod: KubeObject,
   view: Pick<TenantView, 'walls' | 'rules' | 'runtimes' | 'class'>,
@@ -40,10 +46,12 @@ export function withheld(
   )
 }
 
-/** Kinds of volumes that the host's operator may offer. */
+/** Inline volume types that the rule `volumes` can allow. */
 const OFFERED_VOLUMES = POD_FIELDS['Volume']!.offered!.split(' ').filter((kind) => kind !== 'csi') as (keyof Volume)[]
 
-/** Storage outside and devices, which no new pod may name unless the host's operator offers them. */
+/**
+ * Returns an error message if the pod needs devices, external storage or a DaemonSet that the host rules do not allow.
+ */
 export function unoffered(pod: KubeObject, rules: HostRules): string | undefined {
   const { resourceClaims = [], volumes = [] } = (pod as Pod).spec
   if (resourceClaims.length > 0 && rules.deviceClasses.length === 0)
@@ -56,7 +64,10 @@ export function unoffered(pod: KubeObject, rules: HostRules): string | undefined
   return checkDaemonPod(pod, rules)
 }
 
-/** The CSI driver of an inline volume that is not offered: as on nodes without this driver, its pod waits. */
+/**
+ * Returns a message if an inline CSI volume's driver is not allowed. The pod waits, as it would on a node without that
+ * driver.
+ */
 export function undriven(pod: KubeObject, { csiDrivers }: HostRules): string | undefined {
   const volumes = (pod as Pod).spec.volumes ?? []
   const at = volumes.findIndex(({ csi }) => csi !== undefined && !csiDrivers.includes(csi.driver))
@@ -68,14 +79,14 @@ function offered(names: readonly string[]): string {
   return names.length === 0 ? 'none is' : `offered: ${names.join(', ')}`
 }
 
-/** Takes debug containers out of a spec that may not be on the host. Answers why. */
+/** Removes the ephemeral containers that violate the isolation rules from a spec. Returns a warning for each. */
 export function refuseDebuggers(spec: PodSpec, level?: Level): string[] {
-  const told: string[] = []
+  const warnings: string[] = []
   spec.ephemeralContainers = (spec.ephemeralContainers ?? []).filter((container) => {
-    const wrong = violations({ metadata: {}, spec: { containers: [], ephemeralContainers: [container] } }, level)
-    if (wrong.length > 0)
-      told.push(`the container ${container.name} breaks the host's isolation rules: ${wrong.join('; ')}`)
-    return wrong.length === 0
+    const problems = violations({ metadata: {}, spec: { containers: [], ephemeralContainers: [container] } }, level)
+    if (problems.length > 0)
+      warnings.push(`the container ${container.name} breaks the host's isolation rules: ${problems.join('; ')}`)
+    return problems.length === 0
   })
-  return told
+  return warnings
 }

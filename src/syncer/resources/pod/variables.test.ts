@@ -26,7 +26,7 @@ function variablesOf(options: ViewOptions, container: object = {}, more: object 
   }
 }
 
-test('Services have the variables that a kubelet makes', () => {
+test('setVariables adds the Service variables that a kubelet would', () => {
   const { env, links } = variablesOf({ mode: 'single', linked: [cache] })
   const mine = Object.fromEntries(Object.entries(env).filter(([name]) => name.startsWith('MY_')))
   assert.deepEqual(mine, {
@@ -47,13 +47,13 @@ test('Services have the variables that a kubelet makes', () => {
   assert.equal(variablesOf({}).links, true, 'the kubelet knows those of the namespace')
 })
 
-test('who wants none gets those of the API server alone', () => {
+test('setVariables adds only API server variables without enableServiceLinks', () => {
   const { names, links } = variablesOf({ mode: 'single', linked: [cache] }, {}, { enableServiceLinks: false })
   assert.equal(links, false)
   assert.ok(names.every((name: string) => name.startsWith('KUBERNETES_')))
 })
 
-test('what the tenant has set wins, wherever it comes from, and may be made of ours', () => {
+test('setVariables lets tenant variables override and reference injected ones', () => {
   const container = {
     env: [{ name: 'MY_CACHE_PORT', value: '1' }, { name: 'URL', value: '$(MY_CACHE_SERVICE_HOST)' }],
     envFrom: [{ prefix: 'MY_CACHE_', configMapRef: { name: 'c' } }, { secretRef: { name: 's' } }],
@@ -65,14 +65,14 @@ test('what the tenant has set wins, wherever it comes from, and may be made of o
   assert.deepEqual(names.slice(-2), ['MY_CACHE_PORT', 'URL'])
 })
 
-test('a pod does not get larger than the host takes', () => {
+test('setVariables limits the size of Service variables', () => {
   const linked = Array.from({ length: 1000 }, (_, i) => ({ ...cache, name: `s${i}` }))
   const { names, told } = variablesOf({ mode: 'single', linked })
   assert.ok(names.length > 500 && names.length < 5000)
   assert.match(told.join(), /^there are too many Services for variables of all; without are \d+, such as s\d+/)
 })
 
-test('names without an address, and those that are no names of variables, have none', () => {
+test('setVariables skips Services without a cluster IP or a valid variable name', () => {
   const linked = [
     { name: 'headless', spec: { clusterIP: 'None', ports: [{ port: 1 }] } },
     { name: 'away', spec: { externalName: 'x.example' } },
@@ -81,7 +81,7 @@ test('names without an address, and those that are no names of variables, have n
   assert.deepEqual(variablesOf({ mode: 'single', linked }).names, variablesOf({ mode: 'single' }).names)
 })
 
-test('of the API server only that is said which a kubelet would say otherwise', () => {
+test('setVariables omits API server variables that the kubelet sets correctly', () => {
   const names = (port: number) => variablesOf({ api: { host: '10.0.0.9', port } }).names
   const always = ['SERVICE_HOST', 'SERVICE_PORT', 'PORT', 'PORT_443_TCP', 'PORT_443_TCP_ADDR'].map(
     (name) => `KUBERNETES_${name}`,

@@ -1,4 +1,4 @@
-/** Environment variables that a kubelet gives to containers: addresses of the API server and of Services. */
+/** Sets the environment variables that a kubelet injects: the addresses of the API server and of Services. */
 import type { PodSpec, ServicePort, ServiceSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 
@@ -7,20 +7,21 @@ interface Variable {
   readonly value: string
 }
 
-/** A Service whose variables a kubelet of the host would not give, or give wrongly. */
+/** A Service for which the host's kubelet would inject no variables, or wrong ones. */
 export interface LinkedService {
   readonly name: string
   readonly spec: Omit<ServiceSpec, 'ports'> & { readonly ports?: readonly Omit<ServicePort, 'targetPort'>[] }
 }
 
-/** Characters that variables of Services may take in each container: with more of them the pod gets too large for the host. */
+/** Maximum characters of Service variables per container. More would make the pod too large for the host. */
 const MAX_LINKS = 65_536
 
 /**
- * Containers find the tenant's API server, and its Services by their names there. In namespaces of its own the host's kubelet
- * says where Services are; those that have another name on the host are written into the pod. What the tenant has set wins.
+ * Adds variables for the tenant's API server and Services. In placement `namespaces` the host's kubelet injects the
+ * Service variables, so only Services that have a different host name are added here. Variables that the tenant set
+ * take precedence.
  *
- * @returns sentences for events
+ * @returns messages for Warning events
  */
 export function setVariables(spec: PodSpec, namespace: string, view: TenantView): string[] {
   const linked = spec.enableServiceLinks !== false
@@ -52,9 +53,10 @@ export function setVariables(spec: PodSpec, namespace: string, view: TenantView)
 }
 
 /**
- * What a kubelet sets for the host's, in any pod, and is otherwise here: the host's has port 443, over TCP, on all clusters. Each
- * variable is in the pod for as long as it lives, and once more in its managed fields. Address and port, which programs read, are
- * said together: a Service of the tenant's that is called `kubernetes` has such variables, too.
+ * Returns the API server variables whose values differ from those that the host's kubelet injects (always TCP port
+ * 443). Equal ones are omitted because each variable is stored in the pod and again in its managed fields. Host and
+ * port, which clients read, are always set together, because a tenant Service named `kubernetes` produces the same
+ * variables.
  */
 function apiVariables({ host, port }: TenantView['tenant']['api']): Variable[] {
   const url = `tcp://${authority(host, port)}`
@@ -74,7 +76,7 @@ function apiVariables({ host, port }: TenantView['tenant']['api']): Variable[] {
 /** https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables */
 function serviceVariables({ name, spec }: LinkedService): Variable[] {
   const { clusterIP = '', ports = [] } = spec
-  // Older hosts take no variable that begins with a digit.
+  // Older hosts reject variable names that start with a digit.
   if (clusterIP === '' || clusterIP === 'None' || ports.length === 0 || /^\d/.test(name)) return []
   const head = upper(name)
   const out = [

@@ -1,4 +1,4 @@
-/** The trust bundles of one tenant, followed as long as a pod asks for some. */
+/** Watches one tenant's ClusterTrustBundles for as long as a pod uses any. */
 import type { Client, Informer } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -11,11 +11,11 @@ const LINE = 64
 export class Bundles {
   readonly #client: Client
   readonly #changed: (use: TrustUse) => void
-  /** Keys of what pods ask for. */
+  /** Keys of the uses that pods currently need. */
   readonly #uses = new Set<string>()
   #followed: { readonly informer: Informer; readonly end: () => void } | undefined
 
-  /** @param changed called for each use when bundles are others than before */
+  /** @param changed called for every use when any bundle changes */
   constructor(client: Client, changed: (use: TrustUse) => void) {
     this.#client = client
     this.#changed = changed
@@ -25,19 +25,19 @@ export class Bundles {
     return this.#uses.has(trustKey(use))
   }
 
-  /** Pods began or ceased to ask for it. */
+  /** Records whether any pod needs the use. */
   want(use: TrustUse, wanted: boolean): void {
     if (wanted) this.#uses.add(trustKey(use))
     else this.#uses.delete(trustKey(use))
     if (this.#uses.size === 0) this.stop()
   }
 
-  /** All that pods ask for. */
+  /** Returns the uses that pods currently need. */
   uses(): TrustUse[] {
     return [...this.#uses].map(parseTrustKey)
   }
 
-  /** The certificates that a use means, each of them once; undefined: there is no bundle, and it must not be so. */
+  /** Returns the deduplicated certificates for a use, or undefined if no bundle matches and the use is not optional. */
   async select(use: TrustUse): Promise<string | undefined> {
     const { informer } = (this.#followed ??= this.#follow())
     await informer.ready()
@@ -55,7 +55,7 @@ export class Bundles {
     const end = new AbortController()
     const informer = this.#client.informer(resources.clustertrustbundles, { signal: end.signal })
     const off = informer.onEvent(() => {
-      // Of a cache that fills nothing is news.
+      // Events from the initial list are not changes.
       if (informer.synced) for (const use of this.uses()) this.#changed(use)
     })
     return {
@@ -74,7 +74,7 @@ function chooses({ name, signer, selector }: TrustUse, bundle: KubeObject): bool
   return matchesLabels(labelSelectorOf(selector), bundle.metadata.labels)
 }
 
-/** In an order that does not depend on that of the bundles. */
+/** Concatenates the bundles' certificates, sorted so that the result does not depend on the order of the bundles. */
 export function certificatesOf(bundles: readonly string[]): string {
   const found = new Set<string>()
   for (const bundle of bundles)

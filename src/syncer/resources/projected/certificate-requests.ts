@@ -1,16 +1,19 @@
-/** What one tenant's signers are asked for, followed as long as a pod asks for a certificate. */
+/** Tracks and watches one tenant's PodCertificateRequests for as long as a pod uses a certificate. */
 import type { Client, Informer } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { certificateKey, parseCertificateKey, type CertificateUse } from './certificate-use.ts'
 
-/** A request that was made, with the key that its certificate will belong to. */
+/** A submitted request and its private key. */
 export interface Pending {
-  /** The PodCertificateRequest. */
+  /** Name of the PodCertificateRequest. */
   readonly name: string
-  /** PEM. Only here until the certificate is there: after a restart another one is asked for. */
+  /**
+   * The private key in PEM. It exists only in memory until the certificate is issued, so a restart causes a new
+   * request.
+   */
   readonly key: string
-  /** Milliseconds since the epoch. */
+  /** When the request was created, in milliseconds of the monotonic clock. */
   readonly since: number
 }
 
@@ -19,17 +22,17 @@ const idOf = (use: CertificateUse): string => `${use.namespace}/${certificateKey
 export class CertificateRequests {
   readonly #client: Client
   readonly #changed: (use: CertificateUse) => void
-  /** All that pods ask for. */
+  /** Every use that a pod needs, with its pending request if it has one. */
   readonly #uses = new Map<string, Pending | undefined>()
   #followed: { readonly informer: Informer; readonly end: () => void } | undefined
 
-  /** @param changed called for each use of a pod of whose requests one is not as it was */
+  /** @param changed called for every use of a pod when one of that pod's requests changes */
   constructor(client: Client, changed: (use: CertificateUse) => void) {
     this.#client = client
     this.#changed = changed
   }
 
-  /** Whether a pod asks for any. */
+  /** Whether any pod uses a certificate. */
   get any(): boolean {
     return this.#uses.size > 0
   }
@@ -38,7 +41,7 @@ export class CertificateRequests {
     return this.#uses.has(idOf(use))
   }
 
-  /** A pod began or ceased to ask for it. */
+  /** Records whether a pod needs the use. */
   want(use: CertificateUse, wanted: boolean): void {
     if (!wanted) this.#uses.delete(idOf(use))
     else if (!this.wanted(use)) this.#uses.set(idOf(use), undefined)
@@ -49,7 +52,7 @@ export class CertificateRequests {
     return this.#uses.get(idOf(use))
   }
 
-  /** Without `pending`, nothing is under way any more. */
+  /** Records the pending request of a use. Undefined clears it. */
   note(use: CertificateUse, pending: Pending | undefined): void {
     if (this.wanted(use)) this.#uses.set(idOf(use), pending)
   }

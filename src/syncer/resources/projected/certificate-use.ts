@@ -1,4 +1,6 @@
-/** Which certificates a tenant's pods ask for, and the host Secrets that hold them: one for each place in a volume. */
+/**
+ * Identifies the certificates that a tenant's pods use. Each `podCertificate` volume source has its own host Secret.
+ */
 import { hash } from 'node:crypto'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
@@ -7,11 +9,11 @@ export interface CertificateUse {
   readonly namespace: string
   readonly pod: { readonly name: string; readonly uid: string }
   readonly volume: string
-  /** Its place among the volume's sources. */
+  /** Index in the volume's sources. */
   readonly source: number
 }
 
-/** What a pod says of it. */
+/** A `podCertificate` volume source. */
 export interface PodCertificate {
   readonly signerName: string
   readonly keyType: string
@@ -23,7 +25,7 @@ export interface PodCertificate {
   readonly user?: number
 }
 
-/** Keys of the Secret, with the fields that say where each is in the volume. */
+/** Maps each key of the Secret to the source field that gives its path in the volume. */
 export const PARTS = { bundle: 'credentialBundlePath', key: 'keyPath', chain: 'certificateChainPath' } as const
 
 /** The host Secret's name; unique by hash, so no tenant object can have it. */
@@ -40,14 +42,14 @@ export function certificateUses(pod: KubeObject): CertificateUse[] {
   return out
 }
 
-/** `undefined`: this pod does not ask for it. */
+/** Returns the volume source for a use, or undefined if this pod does not have it. */
 export function certificateOf(pod: KubeObject, { pod: { uid }, volume, source }: CertificateUse) {
   if (pod.metadata.uid !== uid) return undefined
   const found = (pod['spec'].volumes ?? []).find(({ name }: { name: string }) => name === volume)
   return found?.projected?.sources?.[source]?.podCertificate as PodCertificate | undefined
 }
 
-/** A use as a text, without its namespace. */
+/** Serialises a use, without its namespace. */
 export function certificateKey({ pod, volume, source }: CertificateUse): string {
   return JSON.stringify([pod.name, pod.uid, volume, source])
 }

@@ -1,7 +1,8 @@
 /**
- * Certificates of tenants' pods. A kubelet would ask the signers of the host, which know neither the pod nor its account; so
- * the syncer does a kubelet's part in the virtual cluster: makes the key, asks the tenant's signer by a
- * PodCertificateRequest, and puts both into a host Secret, anew when the signer says that it is time.
+ * Issues certificates for tenants' pods. The host's kubelet would ask the host's signers, which know neither the pod
+ * nor its ServiceAccount. The syncer therefore acts as the kubelet in the virtual cluster: it generates a key, creates
+ * a PodCertificateRequest, and stores the key and certificate in a host Secret. It repeats this at the refresh time
+ * that the signer sets.
  */
 import { resources } from '../../../client/resources.ts'
 import type { Clock } from '../../../client/clock.ts'
@@ -21,9 +22,9 @@ import {
 } from './certificate-use.ts'
 
 const USE = `${DOMAIN}/certificate`
-/** Milliseconds since the epoch when the signer wants to be asked again. */
+/** The signer's refresh time, in milliseconds since the epoch. */
 const RENEW = `${DOMAIN}/certificate-renew`
-/** Milliseconds after which a request that is not there was deleted, and is not only unseen yet. */
+/** A request that is missing from the cache for this long is considered deleted rather than not yet observed. */
 const LOST = 600_000
 
 interface Condition {
@@ -43,11 +44,11 @@ export class Certificates {
     this.#complain = complain
   }
 
-  /** The use that a host Secret serves, if it is one of these. */
+  /** Returns the use that a host Secret serves, or undefined if it is not a certificate Secret. */
   useOf({ metadata }: KubeObject): CertificateUse | undefined {
     const text = metadata.annotations?.[USE]
     if (text === undefined) return undefined
-    // Somebody on the host may have written into it.
+    // The annotation may have been edited on the host.
     try {
       return parseCertificateKey(metadata.annotations![annotations.namespace]!, text)
     } catch {
@@ -55,7 +56,7 @@ export class Certificates {
     }
   }
 
-  /** Secrets of a session that want another certificate, or that nobody wants. */
+  /** Returns the uses whose Secrets are due for renewal or no longer needed. */
   due(session: Session): CertificateUse[] {
     const out: CertificateUse[] = []
     for (const secret of this.#host.ofTenant('Secret', session.tenant.uid)) {
@@ -97,7 +98,7 @@ export class Certificates {
     const outcome = (status.conditions as Condition[] | undefined)?.[0]
     if (outcome === undefined) return
     if (outcome.type !== 'Issued') {
-      // For good, as for a kubelet.
+      // A denied or failed request is final, as it is for a kubelet.
       const why = `${outcome.type.toLowerCase()}: ${outcome.reason ?? ''} ${outcome.message ?? ''}`.trimEnd()
       const what = `the certificate in volume ${use.volume} does not come, PodCertificateRequest ${pending.name} is ${why}`
       this.#complain(session, pod, 'NotSynced', what)
@@ -115,7 +116,7 @@ export class Certificates {
     } else {
       await ensureNamespace(use.namespace)
       if (session.stopped) return
-      // No Kubernetes name has a space: this identity is no tenant object's.
+      // Kubernetes names cannot contain a space, so this identity cannot collide with a tenant object's.
       const source = {
         metadata: { name: `certificate ${name}`, namespace: use.namespace, uid: use.pod.uid },
       } as KubeObject
@@ -134,7 +135,10 @@ export class Certificates {
     }
   }
 
-  /** The host tells of a Secret: only then is over what it came of. Who looked before would ask for another certificate. */
+  /**
+   * Clears the pending request once its Secret is in the host cache. Clearing it earlier would let a sync request a
+   * second certificate.
+   */
   arrived({ certificates }: Session, secret: KubeObject): void {
     const use = this.useOf(secret)
     const pending = use && certificates.pending(use)
@@ -142,7 +146,7 @@ export class Certificates {
     if (secret['data']?.key === Buffer.from(pending.key).toString('base64')) certificates.note(use!, undefined)
   }
 
-  /** Once the pod has a node that the tenant sees: the request names it. */
+  /** Creates a PodCertificateRequest. It names the pod's node, so nothing happens until that node is mirrored. */
   async #ask(session: Session, use: CertificateUse, pod: KubeObject): Promise<void> {
     const { client } = session.tenant
     const { nodeName, serviceAccountName = 'default' } = pod['spec'] as {
@@ -180,7 +184,7 @@ export class Certificates {
     )
     const text = key.export({ type: 'pkcs8', format: 'pem' }) as string
     session.certificates.note(use, { name: made.metadata.name!, key: text, since: this.#clock.steady() })
-    // From here on its changes are heard of.
+    // Starts the watch, so that changes to the request are observed.
     await session.certificates.find(use.namespace, made.metadata.name!)
   }
 }

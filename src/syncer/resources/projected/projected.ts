@@ -1,6 +1,6 @@
 /**
- * Objects of the host with the syncer's labels that are no tenant object's twin: tokens, trust bundles and certificates, which
- * it makes for volumes of pods, and Secrets that the host's programs make for custom resources.
+ * Host objects that have the syncer's labels but no tenant object: the tokens, trust bundles and certificates that the
+ * syncer creates for projected volumes, and the Secrets that host controllers generate for custom resources.
  */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Certificates } from './certificates.ts'
@@ -17,13 +17,13 @@ export interface Projected {
   readonly certificates: Certificates
 }
 
-/** Whether a host object is one of these. */
+/** Whether a host object is a projected or generated one. */
 export function isProjected({ tokens, trust, certificates }: Projected, kind: SyncedKind, host: KubeObject): boolean {
   if (kind !== 'Secret' && kind !== 'ConfigMap') return false
   return [tokens.useOf(host), trust.useOf(host), certificates.useOf(host), madeFor(host)].some(Boolean)
 }
 
-/** It is new, gone or, where others make it, not as it was: what belongs to it is looked at again. */
+/** Requeues the owner of such an object after it was added or deleted, or after a host controller updated it. */
 export function makeAgain(
   { tokens, trust, certificates }: Projected,
   queues: Queues,
@@ -35,12 +35,12 @@ export function makeAgain(
   if (bundle !== undefined) queues.trust(session, bundle)
   if (certificate !== undefined) queues.certificate(session, certificate)
   const made = madeFor(host)
-  // Somebody on the host may have written into it.
+  // The annotation may have been edited on the host.
   if (made !== undefined && session.kinds.custom.includes(made.kind))
     queues.object('up', session, made.kind, made.namespace, made.name)
 }
 
-/** Has that renewed whose time has come. */
+/** Queues the tokens and certificates that are due for renewal, and all trust bundles. */
 export function renew({ tokens, certificates }: Projected, queues: Queues, session: Session): void {
   for (const use of tokens.due(session)) queues.token(session, use)
   for (const use of certificates.due(session)) queues.certificate(session, use)

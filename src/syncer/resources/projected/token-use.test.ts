@@ -21,7 +21,7 @@ function projected(pod: KubeObject): { name: string; items: { key: string; path:
   return made.object['spec'].volumes[0].projected.sources.map((source: KubeObject) => source['secret'])
 }
 
-test('pods of the common account share a token; no audience and an empty one are the same', () => {
+test('pods of the default account share a token, and an empty audience equals none', () => {
   const names = [undefined, 'default'].flatMap((account) =>
     [usual, { ...usual, audience: '' }, { path: 'x' }].map((token) => projected(podWith(account, token))[0]!.name),
   )
@@ -30,7 +30,7 @@ test('pods of the common account share a token; no audience and an empty one are
   assert.deepEqual(tokensOf(podWith('default', usual)), [])
 })
 
-test('pods with an account of their own, or a lifetime, have tokens of their own in one Secret', () => {
+test('pods with another account or a custom lifetime get one Secret of their own', () => {
   const pod = podWith('builder', usual, { path: 'vault', audience: 'vault', expirationSeconds: 600 }, { path: 'again' })
   const secrets = projected(pod)
   assert.equal(new Set(secrets.map(({ name }) => name)).size, 1)
@@ -54,7 +54,7 @@ test('pods with an account of their own, or a lifetime, have tokens of their own
   assert.notEqual(projected(other)[0]!.name, secrets[0]!.name)
 })
 
-test('uses are read back from what the host has of them', () => {
+test('parseTokenKey restores a serialised use', () => {
   for (const pod of [podWith('default', usual), podWith('default', { ...usual, audience: 'a' }), podWith('b', usual)])
     for (const use of tokenUses(pod)) assert.deepEqual(parseTokenKey(use.namespace, tokenKey(use)), use)
 })

@@ -1,33 +1,33 @@
 /**
- * Which tokens a tenant's pods ask for, and the host Secrets that hold them.
+ * Identifies the ServiceAccount tokens that a tenant's pods use, and the host Secrets that hold them.
  *
- * Tokens are bound to their pod, as a kubelet's are: they end with it, and say where it runs. Only pods of the account that
- * all have who never asked for one share a token, unless they ask for more than the usual: it gives them no rights, and most
- * never use it.
+ * As with a kubelet, a token is bound to its pod: it expires with the pod and names the pod's node. The exception is
+ * pods of the `default` ServiceAccount that use the default lifetime, which share a token. That account has no
+ * permissions by default, and most pods never use its token.
  */
 import { hash } from 'node:crypto'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
 
-/** The only token of most Secrets. */
+/** Key of the first token in a Secret. Most Secrets hold only one. */
 const FIRST = 'token'
-/** The account of pods that name none. */
+/** The ServiceAccount of pods that name none. */
 const COMMON = 'default'
-/** Seconds for which admission asks for the usual token. */
+/** Lifetime of the token that ServiceAccount admission injects. */
 export const USUAL_SECONDS = 3607
 
-/** What one host Secret is for: a token for all pods of an account, or all tokens of a pod. */
+/** Identifies one host Secret: either the shared token of an account, or all tokens of one pod. */
 export interface TokenUse {
   readonly namespace: string
   readonly account: string
-  /** Without it, and for pods: the API server's own. */
+  /** Undefined for the API server's default audience, and for a per-pod Secret. */
   readonly audience: string | undefined
   readonly pod?: { readonly name: string; readonly uid: string }
 }
 
 /** One token in a pod's volumes. */
 export interface PodToken {
-  /** In the pod's Secret. */
+  /** The token's key in the pod's Secret. */
   readonly key: string
   readonly audience: string | undefined
   readonly seconds: number
@@ -44,7 +44,7 @@ export function tokenSecretName(cluster: string, { namespace, account, audience,
   return `tenantry-token-${hash('sha256', JSON.stringify(of)).slice(0, 24)}`
 }
 
-/** Where the token of a source in a pod's volumes is. */
+/** Returns the Secret and the key that hold the token for a volume source. */
 export function tokenAt(pod: KubeObject, source: Source): { readonly use: TokenUse; readonly key: string } {
   const use = useOf(pod, source)
   const { audience, seconds } = askedBy(source)
@@ -64,12 +64,12 @@ function askedBy({ audience, expirationSeconds = USUAL_SECONDS }: Source): Omit<
   return { audience: audience || undefined, seconds: expirationSeconds }
 }
 
-/** The tokens that a tenant pod's volumes ask for. */
+/** Returns the use for each token source in a tenant pod's volumes. */
 export function tokenUses(pod: KubeObject): TokenUse[] {
   return sourcesOf(pod).map((source) => useOf(pod, source))
 }
 
-/** Those that are in the Secret of the pod's own. */
+/** Returns the distinct tokens that are stored in the pod's own Secret. */
 export function tokensOf(pod: KubeObject): PodToken[] {
   const out: PodToken[] = []
   for (const source of sourcesOf(pod)) {
@@ -89,7 +89,7 @@ function sourcesOf(pod: KubeObject): Source[] {
   return out
 }
 
-/** A use as a text, without its namespace. */
+/** Serialises a use, without its namespace. */
 export function tokenKey({ account, audience, pod }: TokenUse): string {
   return JSON.stringify([account, audience ?? null, ...(pod === undefined ? [] : [pod.name, pod.uid])])
 }

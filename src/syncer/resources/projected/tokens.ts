@@ -1,11 +1,10 @@
 /**
- * Tokens of the tenant's service accounts, for pods on the host: made by TokenRequest on the tenant's API server, put into
- * host Secrets, and renewed there as a kubelet renews them.
+ * Issues the tenant's ServiceAccount tokens for host pods. The host's kubelet cannot call the tenant's API server, so
+ * the syncer makes the TokenRequests, stores the tokens in host Secrets and renews them as a kubelet would.
  *
- * Kubelet-made tokens are not possible: the host's kubelet cannot ask the tenant's API server. Each pod has one Secret
- * with every token that it asks for, bound to it and its node. Only pods of the account `default` share one for each
- * audience, bound to no pod, unless they ask for a lifetime: most of them never use it, and each Secret more costs the
- * host two writes.
+ * Each pod has one Secret with all its tokens, bound to the pod and its node. Pods of the `default` account instead
+ * share one unbound token per audience, unless they request a lifetime: most never use it, and each additional Secret
+ * costs the host two writes.
  */
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -24,12 +23,15 @@ import {
 } from './token-use.ts'
 
 const USE = 'tenantry.dev/token'
-/** Of the token that ends first. */
+/** Expiry time of the token that expires first. */
 const EXPIRES = 'tenantry.dev/token-expires'
 const ISSUED = 'tenantry.dev/token-issued'
-/** The node that the tokens name: they are made before the pod has one, so that it never waits for them, and again then. */
+/**
+ * The node that the tokens name. Tokens are issued before the pod is scheduled, so that it never waits for them, and
+ * again afterwards.
+ */
 const NODE = 'tenantry.dev/token-node'
-/** Milliseconds after which a token is renewed at the latest. */
+/** A token is renewed after this time at the latest. */
 const DAY = 24 * 60 * 60_000
 /**
  * Tokens with at most this lifetime are renewed at half of it. A new token reaches the container up to 150 s after it is due
@@ -43,7 +45,7 @@ export function computeRenewalTime(issued: number, expires: number): number {
   return issued + Math.min(lifetime * (lifetime <= SHORT_LIFETIME_MS ? 0.5 : 0.8), DAY)
 }
 
-/** What a Secret holds, and until when. */
+/** A Secret's data, and its earliest expiry in milliseconds since the epoch. */
 interface Issued {
   readonly data: Readonly<Record<string, string>>
   readonly expires: number
@@ -62,7 +64,7 @@ export class Tokens {
   useOf({ metadata }: KubeObject): TokenUse | undefined {
     const text = metadata.annotations?.[USE]
     if (text === undefined) return undefined
-    // Somebody on the host may have written into it.
+    // The annotation may have been edited on the host.
     try {
       return parseTokenKey(metadata.annotations![annotations.namespace]!, text)
     } catch {
@@ -129,7 +131,7 @@ export class Tokens {
         annotations: {
           [annotations.cluster]: `${tenant.namespace}/${tenant.name}`,
           [annotations.namespace]: use.namespace,
-          // No Kubernetes name has a space: this identity is no tenant object's.
+          // Kubernetes names cannot contain a space, so this identity cannot collide with a tenant object's.
           [annotations.name]: `token ${name}`,
           [annotations.uid]: use.pod?.uid ?? name,
           [USE]: tokenKey(use),
@@ -146,7 +148,7 @@ export class Tokens {
     }
   }
 
-  /** `undefined`: the account or the pod is gone, and tokens are of no use. */
+  /** Returns undefined if the ServiceAccount or the pod no longer exists. */
   async #issue(session: Session, use: TokenUse, pod: KubeObject | undefined): Promise<Issued | undefined> {
     const shared = { key: 'token', audience: use.audience, seconds: USUAL_SECONDS }
     const data: Record<string, string> = {}

@@ -1,7 +1,6 @@
 /**
- * Trust bundles of tenants for pods on the host: one ConfigMap for each choice that a pod's volumes make.
- *
- * Bundles are followed while a pod asks for some.
+ * Syncs a tenant's ClusterTrustBundles for host pods, with one ConfigMap for each distinct selection in a pod's
+ * volumes.
  */
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -20,11 +19,11 @@ export class Trust {
     this.#host = host
   }
 
-  /** The use that a host ConfigMap serves, if it is one of these. */
+  /** Returns the use that a host ConfigMap serves, or undefined if it is not a trust bundle ConfigMap. */
   useOf(host: KubeObject): TrustUse | undefined {
     const text = host.metadata.annotations?.[USE]
     if (text === undefined) return undefined
-    // Somebody on the host may have written into it.
+    // The annotation may have been edited on the host.
     try {
       return { ...parseTrustKey(text), namespace: host.metadata.annotations![annotations.namespace]! }
     } catch {
@@ -39,7 +38,7 @@ export class Trust {
     const text = bundles.wanted(use) ? await bundles.select(use) : undefined
     const there = this.#host.informers.ConfigMap.get(namespace, name)
     if (text === undefined) {
-      // Pods that need it wait for it, as they do for a ConfigMap.
+      // Pods that need the bundle wait, as they do for any missing ConfigMap.
       if (there !== undefined) await this.#host.delete(resources.configmaps, there)
       return
     }
@@ -51,7 +50,7 @@ export class Trust {
     }
     await ensureNamespace(use.namespace)
     if (session.stopped) return
-    // No Kubernetes name has a space: this identity is no tenant object's.
+    // Kubernetes names cannot contain a space, so this identity cannot collide with a tenant object's.
     const source = { metadata: { name: `trust ${name}`, namespace: use.namespace, uid: name } } as KubeObject
     const own = marks(source, tenant)
     const object: KubeObject = {

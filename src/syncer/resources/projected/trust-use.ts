@@ -1,21 +1,21 @@
-/** Which trust bundles a tenant's pods ask for, and the host ConfigMaps that hold them. */
+/** Identifies the trust bundles that a tenant's pods use, and the host ConfigMaps that hold them. */
 import { createHash } from 'node:crypto'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { LabelSelectorObject } from '../../../machinery/selector/labels.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
 
-/** What a volume asks for: one bundle by its name, or those of a signer that a selector chooses. */
+/** A volume source's selection: one bundle by name, or a signer's bundles by label selector. */
 export interface TrustUse {
   readonly namespace: string
   readonly name?: string
   readonly signer?: string
-  /** None chooses nothing, an empty one everything. */
+  /** An absent selector matches nothing, and an empty one matches everything. */
   readonly selector?: LabelSelectorObject
-  /** Whether pods start without any. */
+  /** Whether the pod starts even if no bundle matches. */
   readonly optional: boolean
 }
 
-/** The key of the host ConfigMap at which the certificates are. */
+/** The key of the certificates in the host ConfigMap. */
 export const TRUST_KEY = 'ca.crt'
 
 /** The host ConfigMap's name; unique by hash, so no tenant object can have it. */
@@ -27,7 +27,7 @@ export function trustMapName(cluster: string, use: TrustUse): string {
   return `tenantry-trust-${hash}`
 }
 
-/** The same text for the same use. */
+/** Serialises a use. Equal uses give equal strings. */
 export function trustKey({ namespace, name, signer, selector, optional }: TrustUse): string {
   return JSON.stringify([namespace, name ?? null, signer ?? null, selector ?? null, optional])
 }
@@ -49,7 +49,7 @@ export function parseTrustKey(text: string): TrustUse {
   }
 }
 
-/** What a source of a projected volume asks for. */
+/** Returns the use for a `clusterTrustBundle` volume source. */
 export function trustUse(namespace: string, projection: KubeObject['spec']): TrustUse {
   const { name, signerName, labelSelector, optional = false } = projection
   return {
