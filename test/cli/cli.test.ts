@@ -62,7 +62,7 @@ suite('without a host', () => {
       ],
       [
         'up --rules {"exclusiveHosts":"yes"}',
-        'tenantry: --rules: exclusiveHosts is true or false\nSee docs/reference/host-rules.md for all rules.\n',
+        'tenantry: --rules: exclusiveHosts must be true or false\nSee docs/reference/host-rules.md for all rules.\n',
       ],
       [
         'create a --timeout soon',

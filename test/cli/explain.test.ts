@@ -83,6 +83,11 @@ suite('explain', () => {
     return JSON.parse(stdout) as Awaited<ReturnType<typeof explained>>
   }
 
+  test('explain -o json has the aliases warnings and blockers', async () => {
+    const { told, holds, warnings, blockers } = (await explained('pod/web')) as Explanation & Record<string, unknown>
+    assert.deepEqual([warnings, blockers], [told, holds])
+  })
+
   test('a pod that runs is held up by nothing', async () => {
     const { host: place, holds, changed, otherwise, given } = await explained('pod/web')
     const { metadata, spec } = await host.client.get(resources.pods, place.name, { namespace: place.namespace })
@@ -114,7 +119,7 @@ suite('explain', () => {
     })
     const { holds, host: place } = await explained('po more --cluster acme')
     assert.equal(place.there, false)
-    assert.match(holds.join(), /^the host refuses it: .*exceeded quota: few/)
+    assert.match(holds.join(), /^the host rejects the object: .*exceeded quota: few/)
   })
 
   test('custom resources that go to the host by a rule', async () => {
@@ -144,19 +149,19 @@ suite('explain', () => {
     const alone = await of('pod/web')
     assert.deepEqual([alone.host, alone.cluster, alone.changed], [undefined, 'tenantry/farm', []])
     assert.match(alone.holds[0]!, /^no node has joined the virtual cluster yet/)
-    assert.equal(alone.holds.at(-1), 'it waits for Secret default/key, which is not there')
+    assert.equal(alone.holds.at(-1), 'the pod waits for Secret default/key, which does not exist')
 
     await farm.create(resources.nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name: 'small' } })
     const full = await eventually('the scheduler has looked at the node', async () => {
       const { holds } = await of('pod/web')
-      return holds[0]!.startsWith('the virtual cluster does not schedule it: 0/1 nodes') && holds
+      return holds[0]!.startsWith('the virtual cluster cannot schedule the pod: 0/1 nodes') && holds
     })
     assert.equal(full.length, 2)
     const { stdout } = await cli.run(`explain pod/web --cluster farm --kubeconfig ${file}`)
     assert.match(stdout, /^not synced to the host: the virtual cluster has its own nodes$/m)
     const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'lb' }, spec: { type: 'LoadBalancer', ports: [{ port: 80 }] } } // prettier-ignore
     await farm.create(resources.services, service, at)
-    assert.deepEqual((await of('svc/lb')).holds, ['the virtual cluster has given it no load balancer yet'])
+    assert.deepEqual((await of('svc/lb')).holds, ['the virtual cluster has not provisioned a load balancer yet'])
   })
 
   test('what is not there is said, too', async () => {

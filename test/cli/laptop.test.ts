@@ -81,7 +81,7 @@ suite('over the host’s API server alone', { skip }, () => {
   test('what the virtual cluster has is explained', async () => {
     const { stdout, stderr, code } = await cli.run(`explain service/kubernetes --kubeconfig ${file}`)
     assert.equal(code, 0, stderr)
-    assert.match(stdout, /it is the virtual cluster's own API server/)
+    assert.match(stdout, /the Service is the virtual cluster's own API server/)
   })
 
   test('behind the command a port stays, over every cut, until disconnect', async () => {

@@ -62,7 +62,7 @@ test('the page', { skip }, async () => {
     // One that the host does not have is in the tenant all the same.
     await row('lost default').getByText('not synced').waitFor()
     await row('lost default')
-      .getByText(/nodeName is mine, which is no node of the host/)
+      .getByText(/nodeName is mine, which is not a node of the host/)
       .waitFor()
     await tenant.delete(resources.pods, 'web', at)
     await row('web default').waitFor({ state: 'detached' })

@@ -50,19 +50,19 @@ suite('objects of tenants', () => {
             }
             return status['podIP'] as string | undefined
           }),
-        /it is a pod of somebody else$/,
+        /it belongs to a pod outside this virtual cluster$/,
       ],
       'a node': [
         async ({ host }) => {
           const { items } = await host.client.list(resources.nodes)
           return items[0]!['status'].addresses.find(({ type }: { type: string }) => type === 'InternalIP').address
         },
-        /it is a machine of the host cluster$/,
+        /it belongs to a node or API server of the host cluster$/,
       ],
-      'a Service of the host': [() => '10.96.0.1', /it is in the range of Services of the host cluster$/],
+      'a Service of the host': [() => '10.96.0.1', /it is in the Service CIDR of the host cluster$/],
       'what the operator has not allowed': [
         () => '203.0.113.9',
-        /the host's operator allows pods of yours, and addresses in/,
+        /the host administrator allows only your own pods and addresses in/,
       ],
     }
     for (const [what, [address, says]] of Object.entries(ADDRESSES))
@@ -83,7 +83,7 @@ suite('objects of tenants', () => {
       'no ingress class at all': [resources.ingresses, ingress('web-2', {}), /ingress ?class/i],
       'a storage class of the host': [resources.persistentvolumeclaims, claim('fast', { storageClassName: 'secret' }), /storage class|storageClassName/], // prettier-ignore
       'a volume of others by its name': [resources.persistentvolumeclaims, claim('theirs', { volumeName: 'pvc-1', storageClassName: '' }), /volumeName|volume/], // prettier-ignore
-      'a node that is not there': [resources.pods, pod('there', { nodeName: 'control-plane' }), /spec\.nodeName is control-plane, which is no node of the host/], // prettier-ignore
+      'a node that is not there': [resources.pods, pod('there', { nodeName: 'control-plane' }), /spec\.nodeName is control-plane, which is not a node of the host/], // prettier-ignore
     }
     for (const [what, [resource, object, says]] of Object.entries(KEPT))
       test(what, () => world.keptBack(resource, object, says))

@@ -35,7 +35,7 @@ const PODS: Readonly<Record<string, readonly [spec: object, says: RegExp]>> = {
   'no AppArmor for all containers': [{ securityContext: { appArmorProfile: { type: 'Unconfined' } } }, /forbidden AppArmor profile/], // prettier-ignore
   'no bounds of SELinux for all containers': [{ securityContext: { seLinuxOptions: { type: 'unconfined_t' } } }, /seLinuxOptions \(pod set/], // prettier-ignore
   'to be processes of a Windows node': [{ securityContext: { windowsOptions: { hostProcess: true } }, hostNetwork: true }, /hostProcess \(pod/], // prettier-ignore
-  'devices of the node': [{ resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }, /resourceClaims would claim devices/], // prettier-ignore
+  'devices of the node': [{ resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }, /resourceClaims requests devices/], // prettier-ignore
   'a runtime class that is not there': [{ runtimeClassName: 'plain' }, /RuntimeClass "plain" not found/],
 }
 
@@ -79,7 +79,7 @@ suite('pods may not have', () => {
     test(`${what} that goes elsewhere`, () =>
       refused(
         pod('p', { containers: [{ name: 'c', image: 'busybox', ...container }] }),
-        /host.*(is asked from the node|probe or handler host|Probe|hostProbes)/i,
+        /host.*(would connect from the node|probe or handler host|Probe|hostProbes)/i,
       ))
 
   test('no AppArmor by annotation', () =>
@@ -96,7 +96,7 @@ suite('pods may not have', () => {
       await world.keptBack(
         resources.pods,
         pod(`in-${runtimeClassName}`, { runtimeClassName }),
-        /with the handler \w+, which the host's operator does not offer; none is$/,
+        /with the handler \w+, which the host administrator does not allow; none is allowed$/,
       )
   })
 

@@ -5,13 +5,16 @@ import { resources } from '../../src/index.ts'
 import { at, pod, World } from './world.ts'
 
 const OUTSIDE =
-  /names storage outside, which the host's operator does not offer \(rule volumes\): use a claim|not allowed|restricted volume/
+  /mounts external storage, which the host administrator does not allow \(rule volumes\): use a PersistentVolumeClaim|not allowed|restricted volume/
 
 /** The source, and why not. */
 const REFUSED: Readonly<Record<string, readonly [source: object, says: RegExp]>> = {
   'files of the node': [{ hostPath: { path: '/etc' } }, /hostPath volumes \(volume "v"\)/],
   'the socket of the node’s containers': [{ hostPath: { path: '/run/containerd/containerd.sock', type: 'Socket' } }, /hostPath volumes/], // prettier-ignore
-  'a program of the node': [{ flexVolume: { driver: 'example.com/x' } }, /flexVolume would run a program of the node/],
+  'a program of the node': [
+    { flexVolume: { driver: 'example.com/x' } },
+    /flexVolume would run a driver binary on the node/,
+  ],
   'git on the node': [{ gitRepo: { repository: 'https://git.example/x.git' } }, /gitRepo would run git on the node/],
   nfs: [{ nfs: { server: 'files.example', path: '/' } }, OUTSIDE],
   iscsi: [{ iscsi: { targetPortal: '192.0.2.1:3260', iqn: 'iqn.2001-04.example:x', lun: 0 } }, OUTSIDE],

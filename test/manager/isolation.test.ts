@@ -103,7 +103,7 @@ suite('isolation', () => {
     const told = async (): Promise<unknown> =>
       (await tenant.client.list(resources.events, at)).items.find((one) => one['involvedObject'].name === 'weaker')
     const event = (await eventually('it is told', told)) as KubeObject
-    assert.match(event['message'] as string, /^spec\.runtimeClassName is runc-plain with the handler runc-plain, which the host's operator does not offer; offered: kata \(kata\)/) // prettier-ignore
+    assert.match(event['message'] as string, /^spec\.runtimeClassName is runc-plain with the handler runc-plain, which the host administrator does not allow; allowed: kata \(kata\)/) // prettier-ignore
     // Once its operator offers it, it runs.
     const body = { spec: { isolation: { runtimeClasses: ['kata', 'runc-plain'] } } }
     await cluster.client.patch(resources.virtualclusters, 'choosy', { type: 'merge', body }, host)

@@ -150,7 +150,7 @@ suite('certificates of pods', () => {
     )
     assert.equal(
       event,
-      `NotSynced: the certificate in volume tls does not come, PodCertificateRequest ${request.metadata.name} is denied: Tested as told`,
+      `NotSynced: the certificate in volume tls was not issued: PodCertificateRequest ${request.metadata.name} is denied: Tested as told`,
     )
   })
 })

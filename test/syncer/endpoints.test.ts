@@ -100,7 +100,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await tenant.client.create(resources.services, service('mixed'), at)
       await tenant.client.create(resources.endpointslices, slice('mixed-1', 'mixed', mine, theirs, OUTSIDE), at)
       await leadsTo('mixed', [mine, OUTSIDE].toSorted().join())
-      await told('mixed-1', new RegExp(`^endpoints\\[1\\] \\(${theirs}\\) is not synced to the host: it is a pod of somebody else$`)) // prettier-ignore
+      await told('mixed-1', new RegExp(`^endpoints\\[1\\] \\(${theirs}\\) is not synced to the host: it belongs to a pod outside this virtual cluster$`)) // prettier-ignore
       await tenant.client.delete(resources.pods, 'mine', { ...at, gracePeriodSeconds: 0 })
       await leadsTo('mixed', OUTSIDE)
     })
@@ -108,7 +108,7 @@ for (const placement of ['namespaces', 'single'] as const) {
     test('outside the ranges that the operator allows', async () => {
       await tenant.client.create(resources.services, service('far'), at)
       await tenant.client.create(resources.endpointslices, slice('far-1', 'far', '203.0.113.5'), at)
-      await told('far-1', /^endpoints\[0\] \(203\.0\.113\.5\) is not synced to the host: the host's operator allows pods of yours, and addresses in 192\.0\.2\.0\/24$/) // prettier-ignore
+      await told('far-1', /^endpoints\[0\] \(203\.0\.113\.5\) is not synced to the host: the host administrator allows only your own pods and addresses in 192\.0\.2\.0\/24$/) // prettier-ignore
       assert.equal(await behind('far'), '')
     })
 

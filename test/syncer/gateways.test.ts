@@ -140,7 +140,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       )
       await host.client.create(of('HTTPRoute'), object('HTTPRoute', 'bank', { hostnames: ['bank.example'] }), at)
       await create('HTTPRoute', 'thief', { parentRefs: [{ name: 'public', namespace: 'infra' }], hostnames: ['bank.example'] }) // prettier-ignore
-      await told('thief', "the host name bank.example is somebody else's on the host cluster")
+      await told('thief', 'the host name bank.example is already in use on the host cluster')
       assert.equal(await find(of('HTTPRoute'), 'thief'), undefined)
     })
 

@@ -104,7 +104,7 @@ for (const placement of ['namespaces', 'single'] as const) {
 
     test('a host name belongs to who had it first', async () => {
       await other.client.create(resources.ingresses, ingress('thief', '*.example', { ingressClassName: 'web' }), at)
-      await told(other, 'thief', "the host name *.example is somebody else's on the host cluster")
+      await told(other, 'thief', 'the host name *.example is already in use on the host cluster')
       assert.equal(await twin('thief', resources.ingresses, other), undefined)
       await tenant.client.delete(resources.ingresses, 'shop', at)
       await eventually('it is free', () => twin('thief', resources.ingresses, other))

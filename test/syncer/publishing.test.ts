@@ -19,7 +19,7 @@ const rules = {
   gateways: ['edge/shared'],
   exclusiveHosts: true,
 }
-const TAKEN = "is somebody else's on the host cluster"
+const TAKEN = 'is already in use on the host cluster'
 const ALLOW_LIST = 'nginx.ingress.kubernetes.io/whitelist-source-range'
 
 const rulesFor = (...hosts: string[]) =>

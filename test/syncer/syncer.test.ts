@@ -235,7 +235,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       )
       await tenant.client.create(resources.pods, pod('handmade', { ...uses('private'), nodeName: 'node-0' }), at)
       await eventually('it has an event', async () =>
-        (await eventsOf('handmade')).some((e) => /spec\.nodeName is node-0, which is no node of the host/.test(e)),
+        (await eventsOf('handmade')).some((e) => /spec\.nodeName is node-0, which is not a node of the host/.test(e)),
       )
       assert.deepEqual(await onHost(resources.configmaps, 'private'), [])
       assert.deepEqual(await onHost(resources.pods, 'handmade'), [])

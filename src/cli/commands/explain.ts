@@ -1,6 +1,7 @@
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { STATE, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import { addAliases } from '../../syncer/explain/explanation.ts'
 import { explainAtHome } from '../../syncer/explain/private-nodes.ts'
 import { explainObject, type LookOptions } from '../../syncer/explain/inspect.ts'
 import { kindsOf, type Kinds, type SyncedKind } from '../../syncer/resources/registry.ts'
@@ -83,7 +84,7 @@ export const command: Command = {
         throw new CliError(`the virtual cluster "${cluster.metadata.name!}" has no ${what}`, exitCodes.notFound)
       }
       const whole = { ...explanation, holds: [...(pod?.holds ?? []), ...explanation.holds] }
-      print(text(input, 'output'), whole, () => explanationText(whole, Date.now()))
+      print(text(input, 'output'), addAliases(whole), () => explanationText(whole, Date.now()))
     } catch (error) {
       throw explain(error, `cannot explain ${workload?.kind ?? kind} "${name}"`)
     }

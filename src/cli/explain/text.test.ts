@@ -82,22 +82,22 @@ What holds it up:
   nothing
 
 Changed during sync to the host:
-  containers are told where the API server and the Services of the virtual cluster are
+  environment variables point to the API server and the Services of the virtual cluster
     spec.containers[c].env: KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, KUBERNETES_SERVICE_PORT_HTTPS, KUBERNETES_PORT and 3 more are added
     spec.enableServiceLinks: false is added
-  on the host it runs as an account that may do nothing there; its tokens are for the virtual cluster
+  the pod runs as a host ServiceAccount without permissions; its tokens are for the virtual cluster
     spec.serviceAccountName: cart becomes tenantry-61dcf47c06
     spec.automountServiceAccountToken: false is added
-  what it refers to has another name on the host
+  the referenced object has a different name on the host
     spec.imagePullSecrets[pull].name: pull becomes pull-x-shop-x-acme-57f593fbfd
   the pod keeps the hostname that it has in its virtual cluster
     spec.hostname: web is added
-  in a shared namespace of the host no selector of others may find it
+  labels are renamed in a shared host namespace, so that no foreign selector matches the object
     metadata.labels.app: web becomes label.tenantry.dev/app=web
-  tools of the host group objects by it
+  tools on the host group objects by this label
     metadata.labels['app.kubernetes.io/name']: web-x-shop-x-acme is added
     metadata.labels['app.kubernetes.io/instance']: web-x-shop-x-acme is added
-  the host's operator does not let tenants say it there (rule annotations)
+  the host administrator does not allow this annotation (rule annotations)
     metadata.annotations['cni.cncf.io/x']: a is left out
 
 Differs on the host:
@@ -133,18 +133,18 @@ test('formatExplanation describes an unschedulable pod with a missing Secret', (
 on the host: tc-acme-shop-c929fb5d38e5/web
 
 What holds it up:
-  the virtual cluster does not show yet what the host says
-  the host does not schedule it: 0/3 nodes are available: 3 Insufficient cpu.
-  it waits for Secret shop/keys, which is not there
+  the host's status is not synced to the virtual cluster yet
+  the host cannot schedule the pod: 0/3 nodes are available: 3 Insufficient cpu.
+  the pod waits for Secret shop/keys, which does not exist
 
 Changed during sync to the host:
-  what it refers to has another name on the host
+  the referenced object has a different name on the host
     spec.containers[c].envFrom[0].secretRef.name: keys becomes keys-af62236295
     spec.containers[c].envFrom[1].secretRef.name: more becomes more-4daafc710b
-  containers are told where the API server and the Services of the virtual cluster are
+  environment variables point to the API server and the Services of the virtual cluster
     spec.containers[c].env: KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, KUBERNETES_SERVICE_PORT_HTTPS, KUBERNETES_PORT and 3 more are added
     spec.enableServiceLinks: true is added
-  on the host it runs as an account that may do nothing there; its tokens are for the virtual cluster
+  the pod runs as a host ServiceAccount without permissions; its tokens are for the virtual cluster
     spec.serviceAccountName: tenantry-61dcf47c06 is added
     spec.automountServiceAccountToken: false is added
   the pod keeps the hostname that it has in its virtual cluster
@@ -170,13 +170,13 @@ test('formatExplanation describes a pod that exceeds the host quota', () => {
 not on the host; it would be tc-acme-shop-c929fb5d38e5/web
 
 What holds it up:
-  the host refuses it: pods "web" is forbidden: exceeded quota: team, requested: pods=1, used: pods=10, limited: pods=10
+  the host rejects the object: pods "web" is forbidden: exceeded quota: team, requested: pods=1, used: pods=10, limited: pods=10
 
 Changed during sync to the host:
-  containers are told where the API server and the Services of the virtual cluster are
+  environment variables point to the API server and the Services of the virtual cluster
     spec.containers[c].env: KUBERNETES_SERVICE_HOST, KUBERNETES_SERVICE_PORT, KUBERNETES_SERVICE_PORT_HTTPS, KUBERNETES_PORT and 3 more are added
     spec.enableServiceLinks: true is added
-  on the host it runs as an account that may do nothing there; its tokens are for the virtual cluster
+  the pod runs as a host ServiceAccount without permissions; its tokens are for the virtual cluster
     spec.serviceAccountName: tenantry-61dcf47c06 is added
     spec.automountServiceAccountToken: false is added
   the pod keeps the hostname that it has in its virtual cluster
@@ -227,10 +227,10 @@ test('formatExplanation describes a Service that waits for its load balancer', (
 on the host: tc-acme-shop-c929fb5d38e5/web
 
 What holds it up:
-  the host has given it no load balancer yet: no address is free
+  the host has not provisioned a load balancer yet: no address is free
 
 Changed during sync to the host:
-  selectors mean the virtual cluster's own pods, by the labels that these have on the host
+  selectors match only the virtual cluster's own pods, by their labels on the host
     spec.selector['tenantry.dev/cluster-uid']: 11111111-1111-4111-8111-111111111111 is added
 
 Set by the host:
@@ -256,7 +256,7 @@ test('formatExplanation shows the keys of a Secret but not its values', () => {
   })
   assert.match(text, /data\.key: differs/)
   assert.doesNotMatch(text, /c2VjcmV0|b3RoZXI=|bW9yZQ/)
-  assert.match(said({ kind: 'Secret', object, known: { wanted: false } }), /nothing that is on the host needs it/)
+  assert.match(said({ kind: 'Secret', object, known: { wanted: false } }), /no synced object refers to it/)
 })
 
 test('formatExplanation gives the reason of the syncer’s latest event', () => {
@@ -269,6 +269,6 @@ test('formatExplanation gives the reason of the syncer’s latest event', () => 
 test('formatExplanation escapes control characters and line feeds in tenant text', () => {
   const tenant = [event('SyncError', 'a\u001b[2J\u202e\n\nEvents:')]
   const text = said({ kind: 'Pod', object: tenantPod(), known: { events: { tenant, host: [] } } })
-  assert.ok(text.includes('  the host refuses it: a\\u001b[2J\\u202e\\n\\nEvents:\n'))
+  assert.ok(text.includes('  the host rejects the object: a\\u001b[2J\\u202e\\n\\nEvents:\n'))
   assert.equal(text.match(/^Events:/gm)!.length, 1)
 })

@@ -15,17 +15,17 @@ import { parseJson } from '../../machinery/codec/json.ts'
 
 /** Why an object of each kind may not be synced at all. */
 const UNWANTED: Partial<Readonly<Record<SyncedKind, string>>> = {
-  Service: "it is the virtual cluster's own API server, which the manager serves",
-  ConfigMap: 'nothing that is on the host needs it: it stays in the virtual cluster',
-  Secret: 'nothing that is on the host needs it: it stays in the virtual cluster',
-  PodDisruptionBudget: 'it is about no pods yet',
-  EndpointSlice: 'the host makes the endpoints of this Service by itself',
+  Service: "the Service is the virtual cluster's own API server, which the manager serves",
+  ConfigMap: 'no synced object refers to it, so it stays in the virtual cluster',
+  Secret: 'no synced object refers to it, so it stays in the virtual cluster',
+  PodDisruptionBudget: 'the PodDisruptionBudget covers no pods yet',
+  EndpointSlice: 'the host generates the endpoints of this Service itself',
 }
 
 export function holdsOf(known: Known): string[] {
   const { kind, object, host, wanted } = known
   const ending = endingOf(object)
-  if (!wanted) return [...ending, UNWANTED[kind] ?? 'it stays in the virtual cluster']
+  if (!wanted) return [...ending, UNWANTED[kind] ?? 'the object stays in the virtual cluster']
   if (host === undefined) return [...ending, ...absence(known)]
   const isReplaced = kind !== 'Pod' && host.metadata.deletionTimestamp !== undefined && ending.length === 0
   if (identityOf(host)?.uid !== object.metadata.uid || isReplaced) return [...ending, REPLACING.message]
@@ -40,7 +40,7 @@ export function holdsOf(known: Known): string[] {
 export function endingOf({ metadata }: KubeObject): string[] {
   const { deletionTimestamp, finalizers = [] } = metadata
   if (deletionTimestamp === undefined) return []
-  return [`it is being deleted${finalizers.length === 0 ? '' : `, and waits for ${finalizers.join(', ')}`}`]
+  return [`the object is being deleted${finalizers.length === 0 ? '' : `, and waits for ${finalizers.join(', ')}`}`]
 }
 
 /** Returns why the object is not on the host, in the words of the syncer's event. */
@@ -51,7 +51,7 @@ function absence(known: Known): string[] {
     return [findDependency(view, kind, object, hasService)?.message ?? 'the object stays in the virtual cluster']
   }
   if (missing !== undefined) return [missing]
-  return [latestBlocker(known) ?? 'the manager has not carried it to the host yet']
+  return [latestBlocker(known) ?? 'the manager has not synced the object to the host yet']
 }
 
 /** Only the syncer knows of rejections, errors and queues, and its latest event has the current one. */
@@ -61,7 +61,7 @@ function latestBlocker({ events }: Known): string | undefined {
     .toSorted((a, b) => Number(a.metadata.resourceVersion ?? 0) - Number(b.metadata.resourceVersion ?? 0))
     .at(-1)
   if (latest === undefined) return undefined
-  return `${latest['reason'] === 'SyncError' ? 'the host refuses it: ' : ''}${latest['message']}`
+  return `${latest['reason'] === 'SyncError' ? 'the host rejects the object: ' : ''}${latest['message']}`
 }
 
 /** Tokens, trust bundles and certificates are not tenant objects, so their events are recorded on the pod. */
@@ -83,11 +83,11 @@ function underWay(known: Known, host: KubeObject): string[] {
       ...(descriptor.subresources?.(desired, host, touched) ?? []),
     ]
     const blocker = latestBlocker(known)
-    for (const { body } of changes) out.push(`the host has not yet what was changed of ${partsOf(body)}`)
+    for (const { body } of changes) out.push(`changes to ${partsOf(body)} are not synced to the host yet`)
     if (changes.length > 0 && blocker !== undefined) out.push(blocker)
   }
   const back = descriptor.toTenant?.(object, host, view) ?? {}
-  if (isNews(back)) out.push('the virtual cluster does not show yet what the host says')
+  if (isNews(back)) out.push("the host's status is not synced to the virtual cluster yet")
   return out
 }
 
@@ -123,17 +123,14 @@ export function saidOf(said: Said, there: KubeObject): string[] {
   const conditions = (status.conditions ?? []) as Condition[]
   if (kind === 'Pod') return ofPod(said, there, conditions)
   if (kind === 'PersistentVolumeClaim')
-    return status.phase === 'Bound' ? [] : [`${who} has no volume for it yet${latest(events)}`]
+    return status.phase === 'Bound' ? [] : [`${who} has not bound a volume to the claim yet${latest(events)}`]
   if (kind === 'Service')
     return there['spec'].type === 'LoadBalancer' && (status.loadBalancer?.ingress ?? []).length === 0
-      ? [`${who} has given it no load balancer yet${latest(events)}`]
+      ? [`${who} has not provisioned a load balancer yet${latest(events)}`]
       : []
   return conditions
     .filter((one) => one.status === 'False')
-    .map(
-      ({ type, reason, message }) =>
-        `${who} says that it is not ${type}: ${[reason, message].filter(Boolean).join(': ')}`,
-    )
+    .map(({ type, reason, message }) => `${who} reports ${type}=False: ${[reason, message].filter(Boolean).join(': ')}`)
 }
 
 function latest(events: readonly KubeObject[]): string {
@@ -145,18 +142,21 @@ function ofPod({ object, there, who }: Said, host: KubeObject, conditions: reado
   const { phase, message, reason, containerStatuses = [], initContainerStatuses = [] } = host['status'] ?? {}
   if (phase === 'Succeeded') return []
   if (phase === 'Failed')
-    return [`it has failed: ${[reason, message].filter(Boolean).join(': ') || 'see its containers'}`]
+    return [`the pod has failed: ${[reason, message].filter(Boolean).join(': ') || 'see its containers'}`]
   const out: string[] = []
   const scheduled = conditions.find(({ type }) => type === 'PodScheduled')
-  if (scheduled?.status === 'False') out.push(`${who} does not schedule it: ${scheduled.message ?? scheduled.reason}`)
+  if (scheduled?.status === 'False')
+    out.push(`${who} cannot schedule the pod: ${scheduled.message ?? scheduled.reason}`)
   const waits = [...initContainerStatuses, ...containerStatuses].some(({ state }) => state?.waiting !== undefined)
   if (phase !== 'Running' || waits) out.push(...lacking(object, there))
   for (const { name, state } of [...initContainerStatuses, ...containerStatuses])
     if (state?.waiting !== undefined)
-      out.push(`container ${name} waits: ${[state.waiting.reason, state.waiting.message].filter(Boolean).join(': ')}`)
+      out.push(
+        `container ${name} is waiting: ${[state.waiting.reason, state.waiting.message].filter(Boolean).join(': ')}`,
+      )
   for (const { conditionType } of object['spec'].readinessGates ?? [])
     if (conditions.find(({ type }) => type === conditionType)?.status !== 'True')
-      out.push(`its readiness gate ${conditionType} is not True`)
+      out.push(`readiness gate ${conditionType} is not True`)
   return out
 }
 
@@ -169,8 +169,8 @@ function lacking({ metadata, spec }: KubeObject, there: Known['there']): string[
   renameReferences(needed, (kind: ReferredKind, name) => {
     const where = there(kind, name)
     const what = `${kind} ${metadata.namespace!}/${name}`
-    if (where === 'nowhere') found.set(what, `it waits for ${what}, which is not there`)
-    else if (where === 'tenant') found.set(what, `it waits for ${what}, which is not on the host yet`)
+    if (where === 'nowhere') found.set(what, `the pod waits for ${what}, which does not exist`)
+    else if (where === 'tenant') found.set(what, `the pod waits for ${what}, which is not on the host yet`)
     return name
   })
   return [...found.values()]

@@ -75,6 +75,13 @@ export interface Explanation {
   readonly events: readonly ToldEvent[]
 }
 
+/** Adds `warnings` and `blockers`, the standard names for `told` and `holds` in JSON and YAML output. */
+export function addAliases(
+  explanation: Explanation,
+): Explanation & { readonly warnings: readonly string[]; readonly blockers: readonly string[] } {
+  return { ...explanation, warnings: explanation.told, blockers: explanation.holds }
+}
+
 export function explanationOf(known: Known): Explanation {
   const { kind, view, object, wanted, translated, place, host } = known
   const desired = wanted ? translated.object : undefined
@@ -134,12 +141,12 @@ function veiled<T extends Difference>(kind: SyncedKind, one: T): T {
   return rest as T
 }
 
-const SHARED = 'in a shared namespace of the host no selector of others may find it'
-const HEARD = 'programs of the host listen to it (rule reservedLabels)'
+const SHARED = 'labels are renamed in a shared host namespace, so that no foreign selector matches the object'
+const HEARD = 'controllers on the host act on this label (rule reservedLabels)'
 const OWNED = 'GitOps tools on the host would adopt and prune an object with this label'
-const READ = 'programs of the host read such objects by their labels'
-const GROUPS = 'tools of the host group objects by it'
-const UNSAID = "the host's operator does not let tenants say it there (rule annotations)"
+const READ = 'controllers on the host select objects of this kind by label'
+const GROUPS = 'tools on the host group objects by this label'
+const UNSAID = 'the host administrator does not allow this annotation (rule annotations)'
 
 /** Returns the changes to labels and annotations, except for those that the syncer adds for itself. */
 function metadataChanges(kind: SyncedKind, view: TenantView, object: KubeObject, desired: KubeObject): Change[] {

@@ -30,13 +30,14 @@ const TABLES: Partial<Readonly<Record<SyncedKind, Table>>> = {
   Ingress: { fields: INGRESS_FIELDS, type: 'io.k8s.api.networking.v1.IngressSpec', at: 'spec' },
 }
 
-const NAMES = 'what it refers to has another name on the host'
-const ITSELF = 'what a pod reads of itself is as in its virtual cluster'
-const ACCOUNT = 'on the host it runs as an account that may do nothing there; its tokens are for the virtual cluster'
-const LINKS = 'containers are told where the API server and the Services of the virtual cluster are'
+const NAMES = 'the referenced object has a different name on the host'
+const ITSELF = 'the downward API returns the values from the virtual cluster'
+const ACCOUNT = 'the pod runs as a host ServiceAccount without permissions; its tokens are for the virtual cluster'
+const LINKS = 'environment variables point to the API server and the Services of the virtual cluster'
 const CALLED = 'the pod keeps the hostname that it has in its virtual cluster'
-const NODES = 'nodes that its isolation, cordons, taints and labels of the virtual cluster leave open to it'
-const OWN_PODS = "selectors mean the virtual cluster's own pods, by the labels that these have on the host"
+const NODES =
+  'the isolation settings, and the cordons, taints and labels in the virtual cluster, restrict the nodes of the pod'
+const OWN_PODS = "selectors match only the virtual cluster's own pods, by their labels on the host"
 
 type Reason = readonly [path: RegExp, why: string]
 
@@ -45,47 +46,47 @@ const REASONS: Partial<Readonly<Record<SyncedKind, readonly Reason[]>>> = {
   Pod: [
     [/^spec\.(serviceAccount|serviceAccountName|automountServiceAccountToken)$/, ACCOUNT],
     [/^spec\.(hostname|hostnameOverride|setHostnameAsFQDN)$/, CALLED],
-    [/^spec\.(dnsPolicy|dnsConfig)\b/, 'it asks the name server of the virtual cluster'],
-    [/^spec\.(schedulerName|nodeName)$/, 'the host schedules it'],
-    [/^spec\.(priority|priorityClassName|preemptionPolicy)$/, 'it gets the nearest priority class that the host offers (rule priorityClasses)'],
-    [/^spec\.tolerations\b/, "tolerations reach no nodes that the host's operator keeps (rule reservedTaints)"],
+    [/^spec\.(dnsPolicy|dnsConfig)\b/, 'the pod uses the DNS server of the virtual cluster'],
+    [/^spec\.(schedulerName|nodeName)$/, 'the host schedules the pod'],
+    [/^spec\.(priority|priorityClassName|preemptionPolicy)$/, 'the pod gets the nearest priority class that the host allows (rule priorityClasses)'],
+    [/^spec\.tolerations\b/, "taints that the host administrator reserves cannot be tolerated (rule reservedTaints)"],
     [/^spec\.(nodeSelector|affinity\.nodeAffinity)\b/, NODES],
     [/^spec\.affinity$/, NODES],
     [/^spec\.(affinity|topologySpreadConstraints)\b/, OWN_PODS],
-    [/\.resources\.(requests|limits)\b/, 'the tenant has declared this resource itself: the host does not know it'],
-    [/^spec\.runtimeClassName$/, 'it gets the runtime class that the host offers for its handler, or that of its isolation (spec.isolation of the VirtualCluster)'],
+    [/\.resources\.(requests|limits)\b/, 'the tenant declared this extended resource, and the host does not have it'],
+    [/^spec\.runtimeClassName$/, 'the pod gets the allowed host runtime class with the same handler, or the one in spec.isolation of the VirtualCluster'],
     [/^spec\.enableServiceLinks$|\.env\[\w+\]$/, LINKS],
     [/\.valueFrom\.(configMap|secret)KeyRef\b/, NAMES],
     [/\.env\[[^\]]*\]\.value(From)?\b|\.fieldRef\b/, ITSELF],
-    [/\.sources\[\d+\]\.(serviceAccountToken|clusterTrustBundle|podCertificate|secret|configMap)$/, 'tokens, certificates and trust bundles of the virtual cluster come in a Secret or ConfigMap'],
-    [/^spec\.volumes\[[^\]]*\]\.(ephemeral|persistentVolumeClaim)$/, 'the virtual cluster makes the claims of its volumes'],
+    [/\.sources\[\d+\]\.(serviceAccountToken|clusterTrustBundle|podCertificate|secret|configMap)$/, 'tokens, certificates and trust bundles of the virtual cluster are mounted from a Secret or ConfigMap'],
+    [/^spec\.volumes\[[^\]]*\]\.(ephemeral|persistentVolumeClaim)$/, 'the virtual cluster creates the claims of ephemeral volumes'],
     [/^spec\.resourceClaims\b/, NAMES],
     [/\.(name|secretName|claimName)$|^spec\.(imagePullSecrets|subdomain)\b/, NAMES],
   ],
   VolumeSnapshot: [
     [/^spec\.source\b/, NAMES],
-    [/^spec\.volumeSnapshotClassName$/, 'it gets the default class for the driver of its claim'],
+    [/^spec\.volumeSnapshotClassName$/, 'the snapshot gets the default class for the driver of its claim'],
   ],
   Service: [[/^spec\.selector\b/, OWN_PODS]],
-  Secret: [[/^type$/, 'the host must not take it for a token of one of its own accounts']],
+  Secret: [[/^type$/, 'the host must not treat the Secret as a token of one of its own ServiceAccounts']],
   PodDisruptionBudget: [
     [/^spec\.selector\b/, OWN_PODS],
-    [/^spec\./, 'the host gets the number of pods that the virtual cluster has worked out: it knows no controllers of theirs'],
+    [/^spec\./, 'the host gets the pod count that the virtual cluster computed, because the workload controllers are not synced'],
   ],
   PersistentVolumeClaim: [
-    [/^spec\.storageClassName$/, 'without a class it has the default one'],
+    [/^spec\.storageClassName$/, 'a claim without a class gets the default class'],
     [/^spec\.dataSource/, NAMES],
   ],
-  EndpointSlice: [[/^endpoints\[\d*\]$/, 'endpoints lead where the tenant may go (rule endpoints)']],
-  NetworkPolicy: [[/^spec\b/, 'namespaces, pods and servers of the virtual cluster are named as the host has them']],
+  EndpointSlice: [[/^endpoints\[\d*\]$/, 'only endpoints with allowed addresses are synced (rule endpoints)']],
+  NetworkPolicy: [[/^spec\b/, 'namespaces, pods and servers of the virtual cluster are translated to their host names and labels']],
 } // prettier-ignore
 
 /** Fallback reasons, by the field's column in its table. */
 const COLUMNS: Readonly<Record<Exclude<keyof Columns, 'refused'>, string>> = {
   carried: NAMES,
-  given: 'the host decides it',
-  served: 'the virtual cluster does this itself',
-  offered: "the host's operator decides which there are (docs/reference/host-rules.md)",
+  given: 'the host assigns this field',
+  served: 'the virtual cluster implements this field itself',
+  offered: 'the host administrator decides which values are allowed (docs/reference/host-rules.md)',
 }
 
 /** Returns why the syncer changes the field at a path. */
@@ -117,7 +118,7 @@ function ofColumn(kind: SyncedKind, path: string): string | undefined {
 
 function whyOf(columns: Columns, field: string): string | undefined {
   const refused = columns.refused?.[field]
-  if (refused !== undefined) return `it ${refused}`
+  if (refused !== undefined) return `the field ${refused}`
   for (const column of Object.keys(COLUMNS) as (keyof typeof COLUMNS)[])
     if (columns[column]?.split(' ').includes(field) === true) return COLUMNS[column]
   return undefined

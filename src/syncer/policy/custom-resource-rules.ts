@@ -27,7 +27,7 @@ const PATH = /^[A-Za-z]\w*(\.\w+)+$/
 const CORE: ReadonlySet<string> = new Set(['Secret', 'ConfigMap', 'Service'])
 const FIELDS: ReadonlySet<string> = new Set(['kind', 'version', 'scope', 'reads', 'makes', 'shared', 'virtualClusters'])
 
-const CLUSTERS = 'is a list of names with their namespaces, such as ["team-a/*"]'
+const CLUSTERS = 'must be a list of namespace/name patterns, such as ["team-a/*"]'
 const areClusters = (value: unknown): boolean =>
   Array.isArray(value) && value.every((one) => typeof one === 'string' && one.split('/').length === 2)
 
@@ -38,35 +38,37 @@ const isObject = (value: unknown): value is Record<string, unknown> =>
 export function checkCustomRules(rules: unknown): void {
   if (!isObject(rules))
     throw new TypeError(
-      'customResources has definitions, such as {"certificates.cert-manager.io": {"kind": "Certificate", "version": "v1"}}',
+      'customResources must map CRD names to rules, such as {"certificates.cert-manager.io": {"kind": "Certificate", "version": "v1"}}',
     )
   for (const [definition, rule] of Object.entries(rules)) {
     const at = `customResources: ${definition}`
     if (!DEFINITION.test(definition))
-      throw new TypeError(`${at} is no name of a definition, such as certificates.cert-manager.io`)
+      throw new TypeError(`${at} is not a CRD name, such as certificates.cert-manager.io`)
     if (!isObject(rule) || typeof rule['kind'] !== 'string' || typeof rule['version'] !== 'string')
       throw new TypeError(`${at} needs a kind and a version, such as {"kind": "Certificate", "version": "v1"}`)
     const other = Object.keys(rule).find((field) => !FIELDS.has(field))
-    if (other !== undefined) throw new TypeError(`${at} has no ${other}; there are ${[...FIELDS].join(', ')}`)
+    if (other !== undefined)
+      throw new TypeError(`${at} has an unknown field ${other}; the fields are ${[...FIELDS].join(', ')}`)
     const { scope = 'Namespaced', reads = {}, makes = {}, shared = [], virtualClusters = [] } = rule
-    if (scope !== 'Namespaced' && scope !== 'Cluster') throw new TypeError(`${at}: scope is Namespaced or Cluster`)
+    if (scope !== 'Namespaced' && scope !== 'Cluster') throw new TypeError(`${at}: scope must be Namespaced or Cluster`)
     // The host's controller would write the Secret to its own namespace.
     if (scope === 'Cluster' && isObject(makes) && Object.keys(makes).length > 0)
-      throw new TypeError(`${at}: makes is for kinds with namespaces only`)
+      throw new TypeError(`${at}: makes is allowed only for namespaced kinds`)
     if (!Array.isArray(shared) || shared.some((one) => typeof one !== 'string'))
-      throw new TypeError(`${at}: shared is a list of texts`)
+      throw new TypeError(`${at}: shared must be a list of strings`)
     if (!areClusters(virtualClusters)) throw new TypeError(`${at}: virtualClusters ${CLUSTERS}`)
     for (const [what, names] of Object.entries({ reads, makes })) {
-      if (!isObject(names)) throw new TypeError(`${at}: ${what} has paths, such as {"spec.secretName": "Secret"}`)
+      if (!isObject(names))
+        throw new TypeError(`${at}: ${what} must map field paths to kinds, such as {"spec.secretName": "Secret"}`)
       for (const [path, target] of Object.entries(names)) {
-        if (!PATH.test(path)) throw new TypeError(`${at}: ${path} is no path, such as spec.secretName`)
+        if (!PATH.test(path)) throw new TypeError(`${at}: ${path} is not a field path, such as spec.secretName`)
         const known =
           what === 'makes' ? target === 'Secret' : CORE.has(target as string) || Object.hasOwn(rules, target as string)
         if (!known)
           throw new TypeError(
             what === 'makes'
-              ? `${at}: ${path} can only make a Secret`
-              : `${at}: ${path} names ${String(target)}; it can be Secret, ConfigMap, Service or a definition of this rule`,
+              ? `${at}: ${path} in makes must name a Secret`
+              : `${at}: ${path} names ${String(target)}; it must be Secret, ConfigMap, Service or another CRD in customResources`,
           )
       }
     }

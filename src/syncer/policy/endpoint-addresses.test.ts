@@ -6,7 +6,7 @@ import { MANAGED_SELECTOR, MANAGER, annotations, labels } from '../identity.ts'
 
 const at = { namespace: 'default' }
 
-suite('addresses of endpoints', () => {
+suite('EndpointAddressPolicy', () => {
   let host: HostCluster
   let addresses: Addresses
   let now = 0
@@ -75,20 +75,20 @@ suite('addresses of endpoints', () => {
     const refused: Record<string, RegExp> = {
       // A multicast address from the documentation range.
       '233.252.0.1': /multicast/,
-      '198.51.100.5': /machine of the host/,
+      '198.51.100.5': /node or API server of the host/,
       // Gateways translate this to the embedded IPv4 address.
-      '64:ff9b::198.51.100.5': /machine of the host/,
+      '64:ff9b::198.51.100.5': /node or API server of the host/,
       '10.244.1.8': /pod network/,
       'fd01::8': /pod network/,
-      '10.96.0.1': /range of Services/,
-      'fd00::1': /range of Services/,
-      '64:ff9b::10.96.0.1': /range of Services/,
-      '10.50.0.8': /pod of somebody else/,
-      '10.50.0.9': /pod of somebody else/,
+      '10.96.0.1': /Service CIDR/,
+      'fd00::1': /Service CIDR/,
+      '64:ff9b::10.96.0.1': /Service CIDR/,
+      '10.50.0.8': /pod outside this virtual cluster/,
+      '10.50.0.9': /pod outside this virtual cluster/,
       // The field selector matches only a pod's primary address.
-      'fd02::9': /pod of somebody else/,
-      '203.0.113.1': /operator allows pods of yours, and addresses in 192\.0\.2\.0\/24, /,
-      'db.example': /no IP address/,
+      'fd02::9': /pod outside this virtual cluster/,
+      '203.0.113.1': /administrator allows only your own pods and addresses in 192\.0\.2\.0\/24, /,
+      'db.example': /not an IP address/,
     }
     for (const [address, why] of Object.entries(refused)) assert.match((await refusal(address)) ?? 'none', why, address)
   })

@@ -110,7 +110,7 @@ export class Addresses {
   #evident(tenant: string, text: string): string | undefined {
     const { pods, ranges, outside } = this.#options
     const parsed = parseAddress(text)
-    if (parsed === undefined) return 'it is no IP address'
+    if (parsed === undefined) return 'it is not an IP address'
     // A gateway such as NAT64 translates some IPv6 addresses to the IPv4 address that they embed.
     const bytes = embedded(parsed.bytes)
     const address = formatAddress(bytes)
@@ -119,12 +119,13 @@ export class Addresses {
     if (machines.has(address)) return MACHINE
     const there = pods.byIndex(BY_ADDRESS, address)
     if (there.length > 0) return there.every((pod) => identityOf(pod)?.tenant === tenant) ? '' : POD
-    if (machines.podNetwork.contains(bytes)) return 'it is in the pod network of the host cluster, and no pod of yours'
-    if (new Prefixes(ranges()).contains(bytes)) return 'it is in the range of Services of the host cluster'
+    if (machines.podNetwork.contains(bytes))
+      return 'it is in the pod network of the host cluster and is not one of your pods'
+    if (new Prefixes(ranges()).contains(bytes)) return 'it is in the Service CIDR of the host cluster'
     if (this.#outside.contains(bytes)) return undefined
     return outside.length === 0
-      ? "the host's operator allows pods of yours only"
-      : `the host's operator allows pods of yours, and addresses in ${outside.join(', ')}`
+      ? 'the host administrator allows only your own pods (rule endpoints)'
+      : `the host administrator allows only your own pods and addresses in ${outside.join(', ')}`
   }
 
   /**
@@ -186,8 +187,8 @@ export class Addresses {
   }
 }
 
-const POD = 'it is a pod of somebody else'
-const MACHINE = 'it is a machine of the host cluster'
+const POD = 'it belongs to a pod outside this virtual cluster'
+const MACHINE = 'it belongs to a node or API server of the host cluster'
 
 /** Returns a pod's IP addresses. A pod on the host network has none of its own. */
 export function podAddresses(pod: KubeObject): readonly string[] {

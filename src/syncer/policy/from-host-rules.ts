@@ -31,27 +31,29 @@ const FIELDS: ReadonlySet<string> = new Set([
 /** @throws TypeError that names the invalid field */
 export function checkShownRules(rules: unknown): void {
   if (!Array.isArray(rules))
-    throw new TypeError('fromHost is a list, such as [{"resource": "configmaps", "namespace": "platform"}]')
+    throw new TypeError('fromHost must be a list, such as [{"resource": "configmaps", "namespace": "platform"}]')
   for (const [i, rule] of (rules as unknown[]).entries()) {
     const at = `fromHost[${i}]`
-    if (typeof rule !== 'object' || rule === null || Array.isArray(rule)) throw new TypeError(`${at} is an object`)
+    if (typeof rule !== 'object' || rule === null || Array.isArray(rule)) throw new TypeError(`${at} must be an object`)
     for (const [field, value] of Object.entries(rule)) {
-      if (!FIELDS.has(field)) throw new TypeError(`${at} has no ${field}; there are ${[...FIELDS].join(', ')}`)
-      if (typeof value !== 'string' || value === '') throw new TypeError(`${at}: ${field} is a text`)
+      if (!FIELDS.has(field))
+        throw new TypeError(`${at} has an unknown field ${field}; the fields are ${[...FIELDS].join(', ')}`)
+      if (typeof value !== 'string' || value === '') throw new TypeError(`${at}: ${field} must be a non-empty string`)
     }
     const { resource = '', kind, version, namespace, selector = '', virtualCluster } = rule as Partial<ShownRule>
     if (virtualCluster !== undefined && virtualCluster.split('/').length !== 2)
-      throw new TypeError(`${at}: virtualCluster is a name with its namespace, such as team-a/*`)
+      throw new TypeError(`${at}: virtualCluster must be namespace/name, such as team-a/*`)
     if (CORE.has(resource)) {
-      if (namespace === undefined) throw new TypeError(`${at} needs the namespace on the host`)
+      if (namespace === undefined)
+        throw new TypeError(`${at} needs the field namespace, which names the host namespace to read from`)
     } else if (!resource.includes('.') || kind === undefined || version === undefined)
       throw new TypeError(
-        `${at}: resource is configmaps, secrets or a definition with kind and version, such as {"resource": "clusterissuers.cert-manager.io", "kind": "ClusterIssuer", "version": "v1"}`,
+        `${at}: resource must be configmaps, secrets, or a CRD name with kind and version, such as {"resource": "clusterissuers.cert-manager.io", "kind": "ClusterIssuer", "version": "v1"}`,
       )
     try {
       parseLabelSelector(selector)
     } catch {
-      throw new TypeError(`${at}: ${JSON.stringify(selector)} is no selector of labels, such as app=web`)
+      throw new TypeError(`${at}: ${JSON.stringify(selector)} is not a label selector, such as app=web`)
     }
   }
 }

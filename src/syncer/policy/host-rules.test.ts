@@ -43,12 +43,12 @@ test('checkRules rejects invalid rules', () => {
   assert.equal(checkRules(rules), rules)
   assert.equal(checkRules(defaultRules), defaultRules)
   for (const [wrong, why] of [
-    [null, /rules are an object/],
-    [{ ingressClass: [] }, /there is no rule ingressClass; there are .*ingressClasses/],
-    [{ toString: [] }, /there is no rule toString/],
-    [{ ingressClasses: 'public' }, /ingressClasses is a list of texts/],
-    [{ exclusiveHosts: 'yes' }, /exclusiveHosts is true or false/],
-    [{ endpoints: ['10.0.0.0'] }, /endpoints: "10\.0\.0\.0" is no address range/],
+    [null, /rules must be an object/],
+    [{ ingressClass: [] }, /unknown rule ingressClass; the rules are .*ingressClasses/],
+    [{ toString: [] }, /unknown rule toString/],
+    [{ ingressClasses: 'public' }, /ingressClasses must be a list of strings/],
+    [{ exclusiveHosts: 'yes' }, /exclusiveHosts must be true or false/],
+    [{ endpoints: ['10.0.0.0'] }, /endpoints: "10\.0\.0\.0" is not a CIDR/],
   ] as const)
     assert.throws(() => checkRules(wrong), why)
 })

@@ -193,22 +193,22 @@ const TYPES: Readonly<Record<keyof HostRules, 'texts' | 'ranges' | 'switch' | 't
 /** Validates user-supplied rules. @throws TypeError that names the invalid rule and the expected value */
 export function checkRules(value: unknown): Partial<HostRules> {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
-    throw new TypeError('rules are an object, such as {"ingressClasses": ["public"]}')
+    throw new TypeError('rules must be an object, such as {"ingressClasses": ["public"]}')
   for (const [key, rule] of Object.entries(value)) {
     const type = Object.hasOwn(TYPES, key) ? TYPES[key as keyof HostRules] : undefined
-    if (type === undefined) throw new TypeError(`there is no rule ${key}; there are ${Object.keys(TYPES).join(', ')}`)
-    if (type === 'switch' && typeof rule !== 'boolean') throw new TypeError(`${key} is true or false`)
-    if (type === 'text' && typeof rule !== 'string') throw new TypeError(`${key} is a text`)
+    if (type === undefined) throw new TypeError(`unknown rule ${key}; the rules are ${Object.keys(TYPES).join(', ')}`)
+    if (type === 'switch' && typeof rule !== 'boolean') throw new TypeError(`${key} must be true or false`)
+    if (type === 'text' && typeof rule !== 'string') throw new TypeError(`${key} must be a string`)
     if (type === 'custom') checkCustomRules(rule)
     if (type === 'shown') checkShownRules(rule)
     if (type !== 'texts' && type !== 'ranges') continue
     if (rule === null)
       throw new TypeError(`${key} is empty; it must be a list of strings: write [] for none, or remove the key`)
     if (!Array.isArray(rule) || rule.some((one) => typeof one !== 'string'))
-      throw new TypeError(`${key} is a list of texts`)
+      throw new TypeError(`${key} must be a list of strings`)
     const wrong = type === 'ranges' && rule.find((range: string) => parsePrefix(range) === undefined)
     if (wrong !== false && wrong !== undefined)
-      throw new TypeError(`${key}: ${JSON.stringify(wrong)} is no address range, such as 10.0.0.0/8`)
+      throw new TypeError(`${key}: ${JSON.stringify(wrong)} is not a CIDR, such as 10.0.0.0/8`)
   }
   return value
 }

@@ -112,7 +112,7 @@ export class Hostnames {
     for (const name of hostsOf(object)) {
       if (name === ANY_HOST) return describeCatchAll(object)
       if (!this.#isAvailable(tenant, patternOf(object, name), hostObject))
-        return `the host name ${name} is somebody else's on the host cluster: choose another name, or wait until its holder releases it`
+        return `the host name ${name} is already in use on the host cluster: choose another name, or wait until its holder releases it`
     }
     this.#reserve(tenant, object)
     return undefined

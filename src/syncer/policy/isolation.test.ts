@@ -13,7 +13,7 @@ test('the pod guard rejects isolation violations and warns about a CSI driver th
   const volumes = [{ name: 'v', csi: { driver: 'secrets.example' } }]
   await cluster.create('v1/pods', pod('reader', 'default', { volumes }), { ...call, warnings })
   assert.deepEqual(warnings, [
-    "the pod waits: spec.volumes[0] is an inline volume of the CSI driver secrets.example, which the host's operator does not offer (rule csiDrivers); none is",
+    'the pod waits: spec.volumes[0] is an inline volume of the CSI driver secrets.example, which the host administrator does not allow (rule csiDrivers); none is allowed',
   ])
 })
 

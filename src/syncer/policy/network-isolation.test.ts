@@ -22,7 +22,7 @@ const nodes = [
 }))
 const found = { nodes, services: ['10.96.0.0/12'], servers: ['203.0.113.9'], pods: ['10.244.7.5'] }
 
-suite('where the host is', () => {
+suite('host address detection', () => {
   test('infers one pod network of the usual size', () => {
     const { pods, nodes: gates, own } = hostAddresses(found)
     assert.deepEqual(pods, ['10.244.0.0/16'])

@@ -14,7 +14,7 @@ const refused: readonly [string, object, RegExp][] = [
   ['a host path', volume({ hostPath: { path: '/' } }), /hostPath/],
   ['a flex volume', volume({ flexVolume: { driver: 'x/y' } }), /flexVolume/],
   ['a git repository', volume({ gitRepo: { repository: 'x' } }), /gitRepo/],
-  ['a host port', container({ ports: [{ containerPort: 1, hostPort: 80 }] }), /ports\[0\]\.hostPort would take/],
+  ['a host port', container({ ports: [{ containerPort: 1, hostPort: 80 }] }), /ports\[0\]\.hostPort would bind/],
   ['privileged', context({ privileged: true }), /privileged/],
   ['an unmasked /proc', context({ procMount: 'Unmasked' }), /procMount/],
   ['a capability', context({ capabilities: { add: ['CHOWN', 'NET_RAW'] } }), /NET_RAW/],

@@ -69,7 +69,7 @@ function without(fields: Fields, names: ReadonlySet<string>): Fields {
 function podContext(context: PodSecurityContext, out: string[]): void {
   profiles(context, 'spec.securityContext', out)
   for (const sysctl of context.sysctls ?? [])
-    if (!SYSCTLS.has(sysctl.name)) out.push(`sysctl ${sysctl.name} is not a safe one`)
+    if (!SYSCTLS.has(sysctl.name)) out.push(`sysctl ${sysctl.name} is not a safe sysctl`)
 }
 
 function containerRules(container: Container, path: string, out: string[]): void {

@@ -100,20 +100,20 @@ test('custom resource rules are validated', () => {
   assert.ok(checkRules({ customResources, fromHost: [{ resource: 'configmaps', namespace: 'platform' }] }))
   const one = (rule: object) => ({ customResources: { 'a.example.com': { kind: 'A', version: 'v1', ...rule } } })
   for (const [wrong, why] of [
-    [{ customResources: [] }, /customResources has definitions/],
-    [{ customResources: { certificates: {} } }, /certificates is no name of a definition/],
+    [{ customResources: [] }, /customResources must map CRD names/],
+    [{ customResources: { certificates: {} } }, /certificates is not a CRD name/],
     [{ customResources: { 'a.example.com': {} } }, /needs a kind and a version/],
-    [one({ names: {} }), /has no names; there are kind, version, scope, reads, makes, shared/],
-    [one({ scope: 'Everywhere' }), /scope is Namespaced or Cluster/],
-    [one({ scope: 'Cluster', makes: { 'spec.x': 'Secret' } }), /makes is for kinds with namespaces only/],
-    [one({ virtualClusters: ['acme'] }), /virtualClusters is a list of names with their namespaces/],
-    [one({ reads: { 'spec.x': 'Pod' } }), /spec\.x names Pod; it can be Secret/],
-    [one({ makes: { 'spec.x': 'ConfigMap' } }), /spec\.x can only make a Secret/],
-    [one({ reads: { spec: 'Secret' } }), /spec is no path/],
-    [{ fromHost: {} }, /fromHost is a list/],
-    [{ fromHost: [{ resource: 'configmaps' }] }, /fromHost\[0\] needs the namespace/],
-    [{ fromHost: [{ resource: 'pods' }] }, /resource is configmaps, secrets or a definition/],
-    [{ fromHost: [{ resource: 'secrets', namespace: 'a', selector: 'a in' }] }, /is no selector of labels/],
+    [one({ names: {} }), /has an unknown field names; the fields are kind, version, scope, reads, makes, shared/],
+    [one({ scope: 'Everywhere' }), /scope must be Namespaced or Cluster/],
+    [one({ scope: 'Cluster', makes: { 'spec.x': 'Secret' } }), /makes is allowed only for namespaced kinds/],
+    [one({ virtualClusters: ['acme'] }), /virtualClusters must be a list of namespace\/name patterns/],
+    [one({ reads: { 'spec.x': 'Pod' } }), /spec\.x names Pod; it must be Secret/],
+    [one({ makes: { 'spec.x': 'ConfigMap' } }), /spec\.x in makes must name a Secret/],
+    [one({ reads: { spec: 'Secret' } }), /spec is not a field path/],
+    [{ fromHost: {} }, /fromHost must be a list/],
+    [{ fromHost: [{ resource: 'configmaps' }] }, /fromHost\[0\] needs the field namespace/],
+    [{ fromHost: [{ resource: 'pods' }] }, /resource must be configmaps, secrets, or a CRD name/],
+    [{ fromHost: [{ resource: 'secrets', namespace: 'a', selector: 'a in' }] }, /is not a label selector/],
   ] as const)
     assert.throws(() => checkRules(wrong), why)
 })

@@ -47,5 +47,5 @@ test('affinity terms on tenant labels select nodes by hostname, and an empty ter
 
 test('a topology key that is a tenant label causes a warning', () => {
   const { told } = translated({ topologySpreadConstraints: [{ topologyKey: 'disk' }, { topologyKey: 'zone' }] })
-  assert.match(told.join(), /^the topology disk is a label of yours/)
+  assert.match(told.join(), /^the topology key disk is a node label that exists only in the virtual cluster/)
 })

@@ -54,7 +54,8 @@ export function chooseByOwnLabels(spec: PodSpec, labelled: LabelledNodes): strin
   return topologies(spec)
     .filter((key) => keys.has(key))
     .map(
-      (key) => `the topology ${key} is a label of yours that the host's scheduler does not see: take one of the host's`,
+      (key) =>
+        `the topology key ${key} is a node label that exists only in the virtual cluster, so the host scheduler cannot use it: use a label of the host's nodes`,
     )
 }
 

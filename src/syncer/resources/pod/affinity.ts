@@ -38,7 +38,7 @@ export function restrictAffinity(spec: PodSpec, view: TenantView, { metadata }: 
     matchKeys(term, labelsOf)
     const names = namespacesOf(term, namespace, view)
     if (names !== undefined && names.length > MAX_NAMESPACES)
-      return `a namespaceSelector of spec.affinity selects ${names.length} namespaces, more than ${MAX_NAMESPACES}: leave it empty for all`
+      return `a namespaceSelector of spec.affinity selects ${names.length} namespaces, more than ${MAX_NAMESPACES}: narrow it, or leave it empty to select all namespaces`
     delete term.namespaces
     delete term.namespaceSelector
     if (term.labelSelector !== undefined) term.labelSelector = hostSelector(view, term.labelSelector) as LabelSelector

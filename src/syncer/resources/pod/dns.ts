@@ -42,5 +42,7 @@ export function useNames(
   const over = [...nameservers.slice(MAX_SERVERS), ...searches.slice(kept)]
   return over.length === 0
     ? []
-    : [`spec.dnsConfig: with those of the cluster there are more than a pod can have; left out: ${over.join(', ')}`]
+    : [
+        `spec.dnsConfig: together with the cluster's entries, the lists exceed the Kubernetes limits; left out: ${over.join(', ')}`,
+      ]
 }

@@ -8,8 +8,8 @@ const CONTAINER =
 /** Shared by node affinity and pod (anti-)affinity. */
 const TERMS = 'requiredDuringSchedulingIgnoredDuringExecution preferredDuringSchedulingIgnoredDuringExecution'
 /** The kubelet connects from the node, so a probe or hook with a `host` could reach addresses that the pod cannot. */
-const OTHER_HOST = 'is asked from the node, which reaches more than the pod: leave it out, the pod itself is meant then'
-const IDENTITY = 'is of the host cluster, not of yours: take a Secret or ConfigMap'
+const OTHER_HOST = 'would connect from the node, bypassing network isolation: remove it to connect to the pod itself'
+const IDENTITY = 'refers to an object of the host cluster: set gmsaCredentialSpec instead'
 
 export const POD_FIELDS: Fields = {
   PodSpec: {
@@ -24,8 +24,8 @@ export const POD_FIELDS: Fields = {
     offered: 'runtimeClassName priorityClassName priority preemptionPolicy resourceClaims',
     refused: {
       hostNetwork: "would give the pod the node's network: use a Service",
-      hostPID: "would show the pod the node's processes: leave it out",
-      hostIPC: "would let the pod at the node's shared memory: leave it out",
+      hostPID: "would expose the node's processes to the pod: remove it",
+      hostIPC: "would expose the node's shared memory to the pod: remove it",
     },
   },
   Volume: {
@@ -37,8 +37,8 @@ export const POD_FIELDS: Fields = {
       'csi nfs iscsi fc rbd cephfs glusterfs cinder quobyte flocker portworxVolume scaleIO storageos vsphereVolume ' +
       'photonPersistentDisk awsElasticBlockStore gcePersistentDisk azureDisk azureFile',
     refused: {
-      hostPath: "would open the node's files: use an emptyDir or a claim",
-      flexVolume: 'would run a program of the node: use a claim',
+      hostPath: "would expose the node's files: use an emptyDir or a PersistentVolumeClaim",
+      flexVolume: 'would run a driver binary on the node: use a PersistentVolumeClaim',
       gitRepo: 'would run git on the node: use an init container',
     },
   },
@@ -65,7 +65,7 @@ export const POD_FIELDS: Fields = {
   EphemeralContainer: { carried: `${CONTAINER} targetContainerName` },
   ContainerPort: {
     carried: 'name containerPort protocol hostIP',
-    refused: { hostPort: 'would take a port of the node: use a Service of type NodePort' },
+    refused: { hostPort: 'would bind a port on the node: use a Service of type NodePort' },
   },
   EnvFromSource: { carried: 'prefix configMapRef secretRef' },
   ConfigMapEnvSource: { carried: 'name optional' },
@@ -108,7 +108,9 @@ export const POD_FIELDS: Fields = {
     carried:
       'capabilities seLinuxOptions windowsOptions runAsUser runAsGroup runAsNonRoot readOnlyRootFilesystem ' +
       'allowPrivilegeEscalation procMount seccompProfile appArmorProfile',
-    refused: { privileged: 'would make the container an owner of the node: add the capabilities that it needs' },
+    refused: {
+      privileged: 'would give the container root access to the node: add only the capabilities that it needs',
+    },
   },
   Capabilities: { carried: 'add drop' },
   SeccompProfile: { carried: 'type localhostProfile' },
@@ -117,15 +119,15 @@ export const POD_FIELDS: Fields = {
   SELinuxOptions: {
     carried: 'type level',
     refused: {
-      user: 'would change how the node keeps pods apart: leave it out',
-      role: 'would change how the node keeps pods apart: leave it out',
+      user: 'would weaken SELinux isolation between pods: remove it',
+      role: 'would weaken SELinux isolation between pods: remove it',
     },
   },
   WindowsSecurityContextOptions: {
     carried: 'gmsaCredentialSpec runAsUserName',
     refused: {
       gmsaCredentialSpecName: IDENTITY,
-      hostProcess: 'would make the container a process of the node: leave it out',
+      hostProcess: 'would run the container as a process on the node: remove it',
     },
   },
 

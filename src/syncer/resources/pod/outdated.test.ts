@@ -19,12 +19,12 @@ test('OutdatedPods warns once per pod and counts it while it runs', () => {
       defaultRules,
     )
   assert.equal(look({}), undefined)
-  assert.match(look({ podSecurity: 'baseline' })!, /^it runs on, and would be refused today: .*hostNetwork/)
+  assert.match(look({ podSecurity: 'baseline' })!, /^the pod keeps running, but would be rejected today: .*hostNetwork/)
   assert.equal(look({ podSecurity: 'baseline' }), undefined)
   assert.equal(pods.size, 1)
   assert.equal(look({ podSecurity: 'baseline' }, { ...pod({}), status: { phase: 'Succeeded' } }), undefined)
   assert.equal(pods.size, 0)
-  assert.match(look({ runtimeClass: 'gvisor' })!, /not in the runtime class gvisor/)
+  assert.match(look({ runtimeClass: 'gvisor' })!, /do not use the runtime class gvisor/)
   assert.equal(look({ runtimeClass: 'gvisor' }, pod({ runtimeClassName: 'gvisor' })), undefined)
   assert.match(look({ nodeSelector: { pool: 'a' } })!, /nodes with the label pool=a/)
   pods.forget(pod({}))
@@ -34,7 +34,10 @@ test('OutdatedPods warns once per pod and counts it while it runs', () => {
   const offering = (...runtimeClasses: string[]) =>
     pods.look(named, there, { podSecurity: 'baseline' }, { ...defaultRules, runtimeClasses })
   assert.equal(offering('kata'), undefined)
-  assert.match(offering('gvisor')!, /its runtime class on the host is kata, which the host's operator does not offer/)
+  assert.match(
+    offering('gvisor')!,
+    /its runtime class on the host is kata, which the host administrator does not allow/,
+  )
 })
 
 test('checkClaimLimits warns about a claim above a new maximum', () => {

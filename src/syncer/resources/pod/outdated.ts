@@ -20,7 +20,7 @@ export class OutdatedPods {
     if (why === undefined) this.#keys.delete(key)
     if (why === undefined || this.#keys.has(key)) return undefined
     this.#keys.add(key)
-    return `it runs on, and would be refused today: ${why}`
+    return `the pod keeps running, but would be rejected today: ${why}`
   }
 
   forget(pod: KubeObject): void {
@@ -46,9 +46,9 @@ function outdated(pod: Pod, host: Pod, isolation: Walls, rules: HostRules): stri
   const { runtimeClassName, nodeSelector = {} } = host.spec
   const asked = pod.spec.runtimeClassName !== undefined && runtimeClassName !== undefined
   if (asked && !matches(rules.runtimeClasses, runtimeClassName))
-    return `its runtime class on the host is ${runtimeClassName}, which the host's operator does not offer`
+    return `its runtime class on the host is ${runtimeClassName}, which the host administrator does not allow`
   if (isolation.runtimeClass !== undefined && runtimeClassName === undefined)
-    return `its containers are not in the runtime class ${isolation.runtimeClass}`
+    return `its containers do not use the runtime class ${isolation.runtimeClass}`
   const [missing] = Object.entries(isolation.nodeSelector ?? {}).filter(([key, value]) => nodeSelector[key] !== value)
-  return missing && `it was not sent to nodes with the label ${missing.join('=')}`
+  return missing && `it is not restricted to nodes with the label ${missing.join('=')}`
 }

@@ -54,7 +54,7 @@ export const pods: Descriptor = {
     const node = chosen === undefined ? undefined : view.hostNode(chosen)
     if (chosen !== undefined && node === undefined)
       return {
-        refused: `spec.nodeName is ${chosen}, which is no node of the host: leave it out, or take one of the host`,
+        refused: `spec.nodeName is ${chosen}, which is not a node of the host cluster: remove the field, or name a host node`,
       }
     const spec = copyJson(tenantSpec)
     // Ephemeral containers can only be added to an existing pod.
@@ -185,8 +185,8 @@ function rank(spec: PodSpec, { priorityClassName, priority = 0, ...own }: PodSpe
   const found = hostPriority({ ...own, priority, priorityClassName }, view.priorities())
   if (found !== undefined) spec.priorityClassName = found.name
   if (found !== undefined || priority <= 0) return []
-  const what = `spec.priorityClassName ${priorityClassName ?? 'of the default class'} means nothing on the host`
-  return [`${what}: its operator offers no priority class that is not above it`]
+  const what = `spec.priorityClassName ${priorityClassName ?? 'of the default class'} has no effect on the host`
+  return [`${what}: the host administrator allows no priority class at or below its value (rule priorityClasses)`]
 }
 
 /**

@@ -53,6 +53,6 @@ test('toHost sets the host priority class, or warns that none fits', () => {
   const left = pods.toHost(pod, tenantView()) as { object: KubeObject; told: string[] }
   assert.equal(left.object['spec'].priorityClassName, undefined)
   assert.deepEqual(left.told, [
-    'spec.priorityClassName urgent means nothing on the host: its operator offers no priority class that is not above it',
+    'spec.priorityClassName urgent has no effect on the host: the host administrator allows no priority class at or below its value (rule priorityClasses)',
   ])
 })

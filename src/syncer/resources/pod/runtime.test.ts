@@ -27,7 +27,10 @@ test('checkRuntimeClass names a handler that is not allowed', () => {
   assert.equal(runtimeOf(of('plain'), view), undefined)
   assert.equal(
     runtimeRefusal(of('plain'), view),
-    "spec.runtimeClassName is plain with the handler runc, which the host's operator does not offer; offered: gvisor (runsc), kata (kata-qemu)",
+    'spec.runtimeClassName is plain with the handler runc, which the host administrator does not allow; allowed: gvisor (runsc), kata (kata-qemu)',
   )
-  assert.match(runtimeRefusal(of('gone'), tenantView())!, /is gone, which the host's operator does not offer; none is$/)
+  assert.match(
+    runtimeRefusal(of('gone'), tenantView())!,
+    /is gone, which the host administrator does not allow; none is allowed$/,
+  )
 })

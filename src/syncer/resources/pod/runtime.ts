@@ -32,6 +32,6 @@ export function runtimeRefusal(pod: KubeObject, view: Seen): string | undefined 
   const handler = view.class('RuntimeClass', name)?.['handler'] as string | undefined
   const asked = handler === undefined ? '' : ` with the handler ${handler}`
   const offered = view.runtimes().map((one) => `${one.name} (${one.handler})`)
-  const all = offered.length === 0 ? 'none is' : `offered: ${offered.join(', ')}`
-  return `spec.runtimeClassName is ${name}${asked}, which the host's operator does not offer; ${all}`
+  const all = offered.length === 0 ? 'none is allowed' : `allowed: ${offered.join(', ')}`
+  return `spec.runtimeClassName is ${name}${asked}, which the host administrator does not allow; ${all}`
 }

@@ -38,12 +38,16 @@ export function hostTolerations(
       const kept = taints.filter((key) => matches(reserved, key) && !automatic(key))
       tolerations.push(...open.map((key) => ({ ...one, key })))
       if (kept.length > 0)
-        warnings.push(`spec.tolerations do not reach nodes that the host's operator keeps: ${kept.join(', ')}`)
+        warnings.push(
+          `spec.tolerations do not apply to taints that the host administrator reserves (rule reservedTaints): ${kept.join(', ')}`,
+        )
     } else if (!matches(reserved, one.key!)) tolerations.push(one)
     // Every DaemonSet pod has the automatic tolerations, so they get no warning. The host scheduler reports the taint
     // if it matters.
     else if (!automatic(one.key!))
-      warnings.push(`the toleration of ${one.key} is not carried: the host's operator keeps such nodes`)
+      warnings.push(
+        `the toleration of ${one.key} is not synced: the host administrator reserves this taint (rule reservedTaints)`,
+      )
   }
   return { tolerations, warnings: warnings.length > 1 ? [...new Set(warnings)] : warnings }
 }

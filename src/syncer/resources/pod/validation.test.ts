@@ -9,12 +9,12 @@ test('pod validation names the rule that would allow a rejected volume', () => {
   assert.equal(undriven(pod, { ...defaultRules, csiDrivers: ['secrets.example'] }), undefined)
   assert.equal(
     undriven(pod, { ...defaultRules, csiDrivers: ['other.example'] }),
-    "spec.volumes[0] is an inline volume of the CSI driver secrets.example, which the host's operator does not offer (rule csiDrivers); offered: other.example",
+    'spec.volumes[0] is an inline volume of the CSI driver secrets.example, which the host administrator does not allow (rule csiDrivers); allowed: other.example',
   )
 })
 
 test('pod validation allows resource claims only when device classes are allowed', () => {
   const pod = tenantPod({ resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] })
   assert.equal(unoffered(pod, { ...defaultRules, deviceClasses: ['gpu'] }), undefined)
-  assert.match(unoffered(pod, defaultRules)!, /^spec\.resourceClaims would claim devices/)
+  assert.match(unoffered(pod, defaultRules)!, /^spec\.resourceClaims requests devices/)
 })

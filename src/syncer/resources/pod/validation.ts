@@ -55,11 +55,11 @@ const OFFERED_VOLUMES = POD_FIELDS['Volume']!.offered!.split(' ').filter((kind) 
 export function unoffered(pod: KubeObject, rules: HostRules): string | undefined {
   const { resourceClaims = [], volumes = [] } = (pod as Pod).spec
   if (resourceClaims.length > 0 && rules.deviceClasses.length === 0)
-    return "spec.resourceClaims would claim devices, of which the host's operator offers none (rule deviceClasses): ask for extended resources"
+    return 'spec.resourceClaims requests devices, but the host administrator allows no device class (rule deviceClasses): request extended resources instead'
   for (const [i, volume] of volumes.entries()) {
     const kind = OFFERED_VOLUMES.find((one) => volume[one] !== undefined)
     if (kind !== undefined && !rules.volumes.includes(kind))
-      return `spec.volumes[${i}].${kind} names storage outside, which the host's operator does not offer (rule volumes): use a claim; ${offered(rules.volumes)}`
+      return `spec.volumes[${i}].${kind} mounts external storage, which the host administrator does not allow (rule volumes): use a PersistentVolumeClaim; ${offered(rules.volumes)}`
   }
   return checkDaemonPod(pod, rules)
 }
@@ -72,11 +72,11 @@ export function undriven(pod: KubeObject, { csiDrivers }: HostRules): string | u
   const volumes = (pod as Pod).spec.volumes ?? []
   const at = volumes.findIndex(({ csi }) => csi !== undefined && !csiDrivers.includes(csi.driver))
   if (at < 0) return undefined
-  return `spec.volumes[${at}] is an inline volume of the CSI driver ${volumes[at]!.csi!.driver}, which the host's operator does not offer (rule csiDrivers); ${offered(csiDrivers)}`
+  return `spec.volumes[${at}] is an inline volume of the CSI driver ${volumes[at]!.csi!.driver}, which the host administrator does not allow (rule csiDrivers); ${offered(csiDrivers)}`
 }
 
 function offered(names: readonly string[]): string {
-  return names.length === 0 ? 'none is' : `offered: ${names.join(', ')}`
+  return names.length === 0 ? 'none is allowed' : `allowed: ${names.join(', ')}`
 }
 
 /** Removes the ephemeral containers that violate the isolation rules from a spec. Returns a warning for each. */

@@ -69,7 +69,10 @@ test('setVariables limits the size of Service variables', () => {
   const linked = Array.from({ length: 1000 }, (_, i) => ({ ...cache, name: `s${i}` }))
   const { names, told } = variablesOf({ mode: 'single', linked })
   assert.ok(names.length > 500 && names.length < 5000)
-  assert.match(told.join(), /^there are too many Services for variables of all; without are \d+, such as s\d+/)
+  assert.match(
+    told.join(),
+    /^the namespace has too many Services for environment variables; \d+ are omitted, such as s\d+/,
+  )
 })
 
 test('setVariables skips Services without a cluster IP or a valid variable name', () => {

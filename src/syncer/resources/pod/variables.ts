@@ -49,7 +49,9 @@ export function setVariables(spec: PodSpec, namespace: string, view: TenantView)
   }
   return left.length === 0
     ? []
-    : [`there are too many Services for variables of all; without are ${left.length}, such as ${left[0]}: use names`]
+    : [
+        `the namespace has too many Services for environment variables; ${left.length} are omitted, such as ${left[0]}: use DNS names instead`,
+      ]
 }
 
 /**

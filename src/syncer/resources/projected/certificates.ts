@@ -100,7 +100,7 @@ export class Certificates {
     if (outcome.type !== 'Issued') {
       // A denied or failed request is final, as it is for a kubelet.
       const why = `${outcome.type.toLowerCase()}: ${outcome.reason ?? ''} ${outcome.message ?? ''}`.trimEnd()
-      const what = `the certificate in volume ${use.volume} does not come, PodCertificateRequest ${pending.name} is ${why}`
+      const what = `the certificate in volume ${use.volume} was not issued: PodCertificateRequest ${pending.name} is ${why}`
       this.#complain(session, pod, 'NotSynced', what)
       return
     }
