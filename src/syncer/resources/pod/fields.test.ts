@@ -8,11 +8,11 @@ const view = tenantView({ namespaces: { one: { key: 'sample' }, two: { sample: '
 fieldsSuite({
   fields: POD_FIELDS,
   type: 'io.k8s.api.core.v1.PodSpec',
-  // Ephemeral containers are only added to an existing host pod.
+  // Ephemeral containers are only added to an existing host pod. It has a node, so its claim names are not checked.
   carry(spec) {
     const pod = tenantPod(spec)
     pod.metadata.labels = { sample: 'sample' }
-    const made = pods.toHost(pod, view, pod)
+    const made = pods.toHost(pod, view, { ...pod, spec: { ...pod['spec'], nodeName: 'node-0' } })
     return 'object' in made ? made.object['spec'] : made
   },
   samples: {
