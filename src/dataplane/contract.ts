@@ -1,25 +1,24 @@
 /**
- * Services where a pod's traffic does not pass the rules of its host. A node holds a small model of each tenant's Services
- * (model.ts), sees what has really changed (difference.ts), and brings that alone into the sandboxes of its pods: as nftables
- * into their network namespaces, as iptables into the kernels of guests.
- *
- * A tenant's rules are in its own sandboxes only: two tenants may have the same addresses.
+ * Service routing for pods whose traffic bypasses kube-proxy. The node agent keeps a small model of each tenant's
+ * Services (model.ts), computes what changed (diff.ts), and applies the change to the pod sandboxes: as nftables rules
+ * in network namespaces, and as iptables rules in Kata guest kernels.
+ * A tenant's rules exist only in its own sandboxes, so two tenants may use the same addresses.
  */
 
 export type Protocol = 'tcp' | 'udp' | 'sctp'
 
-/** What becomes of connections to one port of a Service at one of its addresses. */
+/** Routes connections to one port of one Service address. */
 export interface Rule {
   readonly address: string
   readonly protocol: Protocol
   readonly port: number
-  /** `address port`, sorted, each once. None: connections are refused. */
+  /** Sorted, unique `address port` strings. Connections are rejected if the list is empty. */
   readonly endpoints: readonly string[]
-  /** A client stays with one endpoint for as long as that is there. */
+  /** Session affinity: a client keeps its endpoint for as long as the endpoint exists. */
   readonly sticky: boolean
 }
 
-/** By {@link keyOf}. Never changed: a tenant whose Services change gets others. Rules that stay are the same objects. */
+/** Rules by {@link keyOf}. Immutable: a change creates a new map, in which unchanged rules keep their identity. */
 export type Rules = ReadonlyMap<string, Rule>
 
 export const keyOf = ({ protocol, address, port }: Pick<Rule, 'protocol' | 'address' | 'port'>): string =>
@@ -27,5 +26,8 @@ export const keyOf = ({ protocol, address, port }: Pick<Rule, 'protocol' | 'addr
 
 export const isIPv6 = (address: string): boolean => address.includes(':')
 
-/** Connections to it are refused as by a firewall where rules stand, and as by a closed port where there are none yet. */
+/**
+ * The probe target of the init container. Connecting fails with EHOSTUNREACH once the rules are applied, and with
+ * ECONNREFUSED before.
+ */
 export const GATE = { address: '127.84.78.84', port: 1 } as const

@@ -1,14 +1,14 @@
-/** What leads from the rules that a sandbox has to those that it should have. */
+/** The changes that turn a sandbox's current rules into the desired rules. */
 import type { Rule, Rules } from './contract.ts'
 
 export interface Difference {
   readonly added: readonly Rule[]
-  /** What leads elsewhere than before. */
+  /** Rules whose endpoints or session affinity changed. */
   readonly changed: readonly Rule[]
   readonly gone: readonly Rule[]
 }
 
-/** @returns undefined when nothing has to be done */
+/** @returns undefined if the rules are the same */
 export function difference(from: Rules, to: Rules): Difference | undefined {
   if (from === to) return undefined
   const added: Rule[] = []

@@ -1,6 +1,6 @@
 /**
- * Finds the sandboxes of pods among the processes of a node. Runtimes and kubelets differ in where they keep what, but all put
- * the processes of a pod into a control group with its uid.
+ * Finds pod sandboxes among the processes of a node. Runtimes and kubelets keep their files in different places, but
+ * all of them put a pod's processes in a cgroup whose name contains the pod's uid.
  */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { Guest, SOCKET } from './guest.ts'
@@ -11,14 +11,13 @@ import { parseJson } from '../machinery/codec/json.ts'
 
 const POD = /pod([0-9a-f]{8}[-_][0-9a-f]{4}[-_][0-9a-f]{4}[-_][0-9a-f]{4}[-_][0-9a-f]{12})/
 
-/** Where Kata's two runtimes have a directory for each sandbox. */
+/** Kata's two runtimes create one directory per sandbox under these paths. */
 const GUESTS = ['/run/vc/sbs', '/run/kata']
 
 /**
- * By uid of the pod. Whoever gets a place closes it.
- *
- * @param known ids of places that are not needed again
- * @param host root directory of the host
+ * Returns sandboxes by pod uid. The caller must close them.
+ * @param known ids of sandboxes to skip
+ * @param host the host's root directory
  */
 export function findPlaces(
   pods: ReadonlySet<string>,
@@ -38,7 +37,7 @@ export function findPlaces(
   const places = new Map<string, Place>()
   for (const [id, { directory, pod }] of guests) {
     if (pod === undefined || !pods.has(pod)) continue
-    // On the host there is only the outside of its machine.
+    // The host processes of a Kata pod belong to its virtual machine monitor, not to its containers.
     first.delete(pod)
     const place = known.has(id) ? undefined : attempt(() => new Guest(id, directory, pod))
     if (place !== undefined) places.set(pod, place)
@@ -85,7 +84,7 @@ interface Found {
   pod?: string
 }
 
-/** Sandboxes of Kata that take rules, by id. */
+/** Lists the Kata sandboxes that have a shim socket, by id. */
 function guestsOf(host: string): Map<string, Found> {
   const found = new Map<string, Found>()
   for (const all of GUESTS) {
@@ -93,7 +92,7 @@ function guestsOf(host: string): Map<string, Found> {
     try {
       ids = readdirSync(host + all)
     } catch {
-      // No such runtime.
+      // This runtime is not installed.
     }
     for (const id of ids) {
       const directory = `${host}${all}/${id}`
@@ -104,8 +103,8 @@ function guestsOf(host: string): Map<string, Found> {
 }
 
 /**
- * A shim is started with the id of its sandbox, in the directory that says whose that is. Whoever runs in a container may give
- * himself any name, but not the host's processes for company.
+ * Sets a guest's pod uid if the process is its shim. A shim has the sandbox id in its arguments and runs in the
+ * directory with the sandbox's config.json. A container can fake its command line, but not the host's PID namespace.
  */
 function nameGuest(process: string, guests: Map<string, Found>): void {
   const words = textOf(`/proc/${process}/cmdline`).split('\0')
@@ -115,7 +114,7 @@ function nameGuest(process: string, guests: Map<string, Found>): void {
     const { annotations } = parseJson(textOf(`/proc/${process}/cwd/config.json`)) as { annotations?: StringMap }
     guest.pod = annotations?.['io.kubernetes.cri.sandbox-uid'] ?? annotations?.['io.kubernetes.pod.uid'] ?? ''
   } catch {
-    // It is being started.
+    // The sandbox is still starting.
   }
 }
 
@@ -123,14 +122,14 @@ function podOf(process: string): string | undefined {
   return POD.exec(textOf(`/proc/${process}/cgroup`))?.[1]?.replaceAll('_', '-')
 }
 
-/** In ticks since the machine started. */
+/** Returns the start time of a process in clock ticks since boot. */
 function startOf(process: string): number {
   const stat = textOf(`/proc/${process}/stat`)
-  // The second field is a name, in which anything may be.
+  // The second field is the command name, which may contain spaces and parentheses.
   return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? Infinity)
 }
 
-/** Sandboxes end while they are looked at. */
+/** Returns undefined on failure, because a sandbox can exit during the scan. */
 function attempt(open: () => Place): Place | undefined {
   try {
     return open()
@@ -139,7 +138,7 @@ function attempt(open: () => Place): Place | undefined {
   }
 }
 
-/** Processes end while they are looked at. */
+/** Returns an empty string on failure, because a process can exit during the scan. */
 function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8')

@@ -1,4 +1,4 @@
-/** Services and slices as a host has them, for tests and benchmarks. */
+/** Builds host Services and EndpointSlices for tests and benchmarks. */
 import type { KubeObject } from '../machinery/object.ts'
 
 export const CLUSTER = 'tenantry/team-a'

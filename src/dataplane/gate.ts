@@ -1,17 +1,20 @@
-/** What a pod's first container waits for: it needs no rights, no files and no names, only what the rules do to a connection. */
+/**
+ * The init container's wait for Service routing. It only observes how a connection fails, so it needs no permissions,
+ * files or DNS.
+ */
 import { connect } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { GATE } from './contract.ts'
 
-/** Milliseconds between looks, and that one may take. */
+/** The interval between probes and the timeout of each probe. */
 const AGAIN = 20
 const LIMIT = 1000
 
-/** Resolves when the rules of this pod stand. @param waiting hears every ten seconds that they do not */
+/** Resolves when the pod's rules are applied. @param waiting called every ten seconds until then */
 export async function rulesStand(waiting: () => void): Promise<void> {
-  const told = setInterval(waiting, 10_000)
+  const reminder = setInterval(waiting, 10_000)
   while ((await refusal()) !== 'EHOSTUNREACH') await delay(AGAIN)
-  clearInterval(told)
+  clearInterval(reminder)
 }
 
 function refusal(): Promise<string | undefined> {

@@ -25,14 +25,14 @@ const able =
   process.platform === 'linux' &&
   ['iptables-save', 'ip6tables-save'].every((program) => spawnSync('unshare', ['--net', program]).status === 0)
 
-/** A network of its own, with a web server on each of two ports that tells which it is. */
+/** A network namespace with web servers on two ports, each of which identifies itself in its response. */
 const GUEST = `
 ip link set lo up; ip link add eth0 type veth peer name out; ip link set out up; ip link set eth0 up
 ip address add 10.0.0.1/24 dev eth0; ip route add default dev eth0
 ip -6 address add fd01::1/64 dev eth0 nodad; ip -6 route add default dev eth0
 exec "$0" -e 'let left = 2; for (const port of [8001, 8002]) require("node:http").createServer((_, answer) => answer.end(String(port))).listen(port, "::", () => --left || console.log("listening"))'`
 
-test('rules get into a guest of Kata by its shim', { skip: !able && 'needs root and iptables' }, async (t) => {
+test('KataGuest applies rules through the Kata shim', { skip: !able && 'needs root and iptables' }, async (t) => {
   const host = mkdtempSync('/tmp/kata-')
   const directory = join(host, 'run/vc/sbs', SANDBOX)
   const bundle = join(host, 'bundle')
@@ -85,12 +85,15 @@ test('rules get into a guest of Kata by its shim', { skip: !able && 'needs root 
   assert.equal(get('http://10.96.0.2/'), ' 7')
   assert.equal(get('http://[fd00::1]/'), '8001 0')
 
-  // What holds the pod's containers sees it from within.
+  // The init container detects the rules from inside the guest.
   const program = join(import.meta.dirname, '../../bin/tenantry.js')
   execFileSync('nsenter', ['--net', `--target=${guest.pid}`, process.execPath, program, 'node', '--wait'])
 
   await place.apply(rulesOf(rule('10.96.0.1', ['10.0.0.1 8002'])), first)
   assert.equal(get('http://10.96.0.1/'), '8002 0')
-  await assert.rejects(place.apply(rulesOf(rule('10.96.0.1', ['nowhere 80']))), /has not taken iptables: .*nowhere/s)
+  await assert.rejects(
+    place.apply(rulesOf(rule('10.96.0.1', ['nowhere 80']))),
+    /rejected the iptables rules: .*nowhere/s,
+  )
   assert.equal(get('http://10.96.0.1/'), '8002 0')
 })

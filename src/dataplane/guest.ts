@@ -1,7 +1,7 @@
 /**
- * The kernel of a guest that Kata Containers runs a pod in. Its traffic passes no rules of the host, and its own are written
- * through the shim: `PUT /iptables` and `/ip6tables` on a Unix socket, with a text for `iptables-restore`, which the agent in
- * the guest runs. The answer is 200 without a body, or 500 with the reason.
+ * The guest kernel of a Kata Containers pod. Its traffic bypasses the host's rules, so rules are written through the
+ * shim: `PUT /iptables` and `/ip6tables` on a Unix socket, with input for `iptables-restore`, which the Kata agent runs
+ * in the guest. The response is 200 without a body, or 500 with the reason.
  */
 import { closeSync, constants, openSync } from 'node:fs'
 import type { Client } from 'undici'
@@ -10,20 +10,20 @@ import { isIPv6, type Rules } from './contract.ts'
 import { iptables } from './iptables.ts'
 import type { Place } from './place.ts'
 
-/** In the directory of a sandbox. */
+/** The name of the shim's socket in the sandbox directory. */
 export const SOCKET = 'shim-monitor.sock'
 
-/** Milliseconds: the agent waits five seconds for the lock of iptables, and the shim for the agent. */
+/** The Kata agent waits up to five seconds for the iptables lock, and the shim waits for the agent. */
 const LIMIT = 15_000
 
 export class Guest implements Place {
   readonly id: string
   readonly #client: string
-  /** Of the directory: through it the socket's path is as short as such paths have to be. */
+  /** The open sandbox directory. A path through this descriptor stays within the length limit of Unix sockets. */
   readonly #descriptor: number
   readonly #shim: Client
 
-  /** @param directory of the sandbox. @param client what tells the pod from others */
+  /** @param directory the sandbox directory. @param client identifies the pod for session affinity */
   constructor(id: string, directory: string, client: string) {
     this.id = id
     this.#client = client
@@ -33,7 +33,7 @@ export class Guest implements Place {
   }
 
   async apply(rules: Rules, before?: Rules): Promise<void> {
-    // Guests without IPv6 have no ip6tables either. The gate is in the first family, and opens last.
+    // Guests without IPv6 have no ip6tables. IPv4 goes last because it has the rule that releases the init container.
     if (hasIPv6(rules) || (before !== undefined && hasIPv6(before))) await this.#put('/ip6tables', rules, 6)
     await this.#put('/iptables', rules, 4)
   }
@@ -44,10 +44,11 @@ export class Guest implements Place {
 
   async #put(path: string, rules: Rules, family: 4 | 6): Promise<void> {
     const body = iptables(rules, this.#client, family)
-    // It may be hours until the next.
+    // The connection is not kept alive, because the next request may be hours away.
     const { statusCode, body: answer } = await this.#shim.request({ method: 'PUT', path, body, reset: true })
-    const said = await answer.text()
-    if (statusCode !== 200) throw new Error(`the guest has not taken ${path.slice(1)}: ${said.slice(0, 500)}`)
+    const detail = await answer.text()
+    if (statusCode !== 200)
+      throw new Error(`the Kata guest rejected the ${path.slice(1)} rules: ${detail.slice(0, 500)}`)
   }
 }
 

@@ -1,8 +1,8 @@
-/** Rules as text for `iptables-restore` or `ip6tables-restore`, which replaces both tables whole. */
+/** Renders rules for `iptables-restore` or `ip6tables-restore`, which replaces the nat and filter tables. */
 import { GATE, isIPv6, type Rules } from './contract.ts'
 import { endpointsFor } from './sticky.ts'
 
-/** @param client see nftables.ts */
+/** @param client identifies the pod for session affinity */
 export function iptables(rules: Rules, client: string, family: 4 | 6): string {
   const [chains, jumps, targets, refused]: string[][] = [[], [], [], []]
   for (const rule of rules.values()) {
@@ -18,7 +18,7 @@ export function iptables(rules: Rules, client: string, family: 4 | 6): string {
     chains!.push(`:${chain} - [0:0]`)
     jumps!.push(`-A TENANTRY ${match} -j ${chain}`)
     for (const [index, endpoint] of endpoints.entries()) {
-      // Each takes its part of what those before it have left.
+      // Each endpoint takes an equal share of the connections that earlier rules did not match.
       const left = endpoints.length - index
       const chance = left === 1 ? '' : ` -m statistic --mode random --probability ${(1 / left).toFixed(10)}`
       const [host, at] = endpoint.split(' ')

@@ -19,7 +19,7 @@ function modelOf(services: readonly ReturnType<typeof hostService>[], slices: re
 const told = (rules: Rules): Record<string, string> =>
   Object.fromEntries([...rules].map(([key, { endpoints }]) => [key, endpoints.join(', ')]))
 
-test('each port at each address leads to the endpoints of its family and name', () => {
+test('ServiceModel routes each address and port to endpoints of the same IP family and port name', () => {
   const ports = [
     { name: 'web', port: 80 },
     { name: 'dns', port: 53, protocol: 'UDP' },
@@ -43,7 +43,7 @@ test('each port at each address leads to the endpoints of its family and name', 
   })
 })
 
-test('endpoints that drain are used while there is no other', () => {
+test('ServiceModel uses terminating endpoints only if no endpoint is ready', () => {
   const draining = { addresses: ['10.0.0.1'], conditions: { ready: false, serving: true, terminating: true } }
   const broken = { addresses: ['10.0.0.2'], conditions: { ready: false, serving: false } }
   const ready = { addresses: ['10.0.0.3'], conditions: { ready: true } }
@@ -53,7 +53,7 @@ test('endpoints that drain are used while there is no other', () => {
   assert.deepEqual(told(model.rules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.3 8080' })
 })
 
-test('a Service with internalTrafficPolicy Local leads to endpoints of this node only', () => {
+test('ServiceModel routes to local endpoints only with internalTrafficPolicy Local', () => {
   const endpoints = [
     { addresses: ['10.0.0.1'], nodeName: NODE },
     { addresses: ['10.0.0.2'], nodeName: 'other' },
@@ -65,7 +65,7 @@ test('a Service with internalTrafficPolicy Local leads to endpoints of this node
   assert.deepEqual(told(model.rules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.1 8080' })
 })
 
-test('headless Services and other names have no rules', () => {
+test('ServiceModel has no rules for headless and ExternalName Services', () => {
   const model = modelOf(
     [hostService('a', ['None']), hostService('b', ['10.96.0.1'], { type: 'ExternalName', externalName: 'x' })],
     [hostSlice('a', 's', [{ addresses: ['10.0.0.1'] }])],
@@ -73,7 +73,7 @@ test('headless Services and other names have no rules', () => {
   assert.deepEqual(told(model.rules(CLUSTER)), {})
 })
 
-test('two tenants may have the same addresses', () => {
+test('ServiceModel lets two tenants use the same addresses', () => {
   const model = modelOf(
     [hostService('a', ['10.96.0.1']), hostService('b', ['10.96.0.1'], {}, 'tenantry/team-b')],
     [hostSlice('a', 'a', [{ addresses: ['10.0.0.1'] }]), hostSlice('b', 'b', [{ addresses: ['10.0.0.2'] }])],
@@ -82,7 +82,7 @@ test('two tenants may have the same addresses', () => {
   assert.deepEqual(told(model.rules('tenantry/team-b')), { 'tcp 10.96.0.1 80': '10.0.0.2 8080' })
 })
 
-test('what changes nothing for clients is no change', () => {
+test('ServiceModel returns the same rules after a change that does not affect routing', () => {
   const endpoints = [{ addresses: ['10.0.0.1'] }, { addresses: ['10.0.0.2'] }]
   const model = modelOf([hostService('a', ['10.96.0.1'])], [hostSlice('a', 's', endpoints)])
   const before = model.rules(CLUSTER)
@@ -113,7 +113,7 @@ const steps = fc.array(
   { maxLength: 20 },
 )
 
-test('whatever happens in which order, rules are those of the objects that are there, and differences lead to them', () => {
+test('ServiceModel and its diffs converge on the current objects for any order of events', () => {
   fc.assert(
     fc.property(steps, (all) => {
       const model = new ServiceModel()

@@ -1,17 +1,17 @@
-/** The Services of all tenants, as one node sees them. */
+/** One node's model of the Services of all tenants. */
 import { equalJson } from '../machinery/equality.ts'
 import { isIPv6, keyOf, type Rule, type Rules } from './contract.ts'
 import type { Endpoint, Service, Slice } from './objects.ts'
 
 const NONE: Rules = new Map()
 
-/** Services and slices have the names that they have on the host: `namespace/name`. */
+/** Services and EndpointSlices are keyed by their `namespace/name` on the host. */
 export class ServiceModel {
   readonly #services = new Map<string, Service>()
   readonly #slices = new Map<string, Slice>()
-  /** Names of slices, by Service. */
+  /** EndpointSlice names by Service. */
   readonly #slicesOf = new Map<string, Set<string>>()
-  /** By tenant, then by Service. */
+  /** Rules by tenant, then by Service. */
   readonly #rules = new Map<string, Map<string, readonly Rule[]>>()
   readonly #whole = new Map<string, Rules>()
   readonly #touched = new Set<string>()
@@ -42,12 +42,12 @@ export class ServiceModel {
     }
   }
 
-  /** Names of the Services, or slices, that are known. */
+  /** Returns the names of the known Services or EndpointSlices. */
   known(kind: 'service' | 'slice'): Iterable<string> {
     return (kind === 'service' ? this.#services : this.#slices).keys()
   }
 
-  /** What is in force for the pods of a tenant. The same object for as long as nothing of it changes. */
+  /** Returns the rules for a tenant's pods. The result keeps its identity until a rule changes. */
   rules(tenant: string): Rules {
     for (const name of this.#touched) {
       const service = this.#services.get(name)
@@ -64,7 +64,7 @@ export class ServiceModel {
     return whole
   }
 
-  /** Rules that say the same stay the same objects. */
+  /** Stores a Service's rules. Unchanged rules keep their identity. */
   #keep(tenant: string, name: string, rules: readonly Rule[]): void {
     const services = this.#rules.get(tenant) ?? new Map<string, readonly Rule[]>()
     const before = services.get(name) ?? []

@@ -33,7 +33,7 @@ async function sandbox(t: TestContext): Promise<Sandbox> {
   }
 }
 
-test('what is written in one moment gets into all, also where one cannot take it', { skip }, async (t) => {
+test('NetworkNamespace applies a batch to all namespaces even if one of them fails', { skip }, async (t) => {
   const all = await Promise.all(Array.from({ length: 3 }, () => sandbox(t)))
   await Promise.all(all.map(({ place }) => place.apply(first)))
   for (const { nft } of all) assert.match(nft('list', 'ruleset'), /10\.0\.0\.1 \. 80/)
@@ -44,12 +44,12 @@ test('what is written in one moment gets into all, also where one cannot take it
     results.map(({ status }) => status),
     ['fulfilled', 'rejected', 'fulfilled'],
   )
-  assert.match(String((results[1] as PromiseRejectedResult).reason), /nft ended with 1: .*nowhere/s)
+  assert.match(String((results[1] as PromiseRejectedResult).reason), /nft exited with 1: .*nowhere/s)
   const now = all.map(({ nft }) => /10\.0\.0\.\d/.exec(nft('list', 'ruleset'))![0])
   assert.deepEqual(now, ['10.0.0.2', '10.0.0.1', '10.0.0.2'])
 })
 
-test('rules that somebody has taken away are made anew with the next change', { skip }, async (t) => {
+test('NetworkNamespace recreates deleted rules with the next change', { skip }, async (t) => {
   const { place, nft } = await sandbox(t)
   await place.apply(first)
   nft('flush', 'ruleset')

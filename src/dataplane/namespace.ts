@@ -1,4 +1,4 @@
-/** The network namespace of a pod, held by a descriptor: numbers of processes are used again. */
+/** A pod's network namespace. It is held by a file descriptor because process ids are reused. */
 import { closeSync, openSync, readlinkSync } from 'node:fs'
 import type { Rules } from './contract.ts'
 import { difference } from './difference.ts'
@@ -13,7 +13,7 @@ export class NetworkNamespace implements Place {
   #writing = false
   #closed = false
 
-  /** @param client what tells the pod from others */
+  /** @param client identifies the pod for session affinity */
   constructor(path: string, client: string) {
     this.#client = client
     this.#descriptor = openSync(path, 'r')
@@ -30,7 +30,7 @@ export class NetworkNamespace implements Place {
     }
   }
 
-  /** Not while something is written: the descriptor's number could be another pod's by then. */
+  /** Closing waits for a write in flight, which could otherwise use a descriptor number reassigned to another pod. */
   close(): void {
     this.#closed = true
     if (!this.#writing) closeSync(this.#descriptor)
@@ -43,7 +43,7 @@ export class NetworkNamespace implements Place {
       try {
         return await nft(this.#descriptor, nftablesChange(change, this.#client))
       } catch {
-        // Somebody in the pod may have changed what was there: then all is made anew.
+        // A process in the pod may have changed the table, so the whole table is recreated.
       }
     await nft(this.#descriptor, nftables(rules, this.#client))
   }

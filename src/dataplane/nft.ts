@@ -1,29 +1,29 @@
 /**
- * Runs `nft` in network namespaces. Starting a program holds this process up for longer the more memory it has, so that for
- * all that comes in one moment it starts a small one, which starts the others.
+ * Runs `nft` in network namespaces. Spawning blocks this process for a time that grows with its memory, so all requests
+ * of one event-loop tick go to a single `xargs` process, which spawns the rest.
  */
 import { spawn, type StdioOptions } from 'node:child_process'
 import { text } from 'node:stream/consumers'
 
 interface Work {
-  /** An open descriptor of the namespace. */
+  /** An open file descriptor of the network namespace. */
   readonly namespace: number
   readonly rules: string
   readonly done: PromiseWithResolvers<void>
 }
 
-/** Milliseconds that a program may take. */
+/** The timeout of a child process. */
 const LIMIT = 10_000
-/** Characters that may stand on a command line, which has 128 KiB. */
+/** The longest ruleset that is passed as an argument. Linux limits an argument to 128 KiB. */
 const SHORT = 32_768
-/** Programs at a time. */
+/** The number of `nft` processes that `xargs` runs concurrently. */
 const AT_ONCE = 8
-/** Descriptors that every program has. */
+/** Standard input, output and error come before the namespace descriptors. */
 const STANDARD = 3
 
 let waiting: Work[] = []
 
-/** All of the text is in force when it resolves, or nothing of it when it rejects. The descriptor stays open meanwhile. */
+/** Applies a ruleset atomically. The descriptor must stay open until the promise settles. */
 export function nft(namespace: number, rules: string): Promise<void> {
   if (rules.length > SHORT) return alone(namespace, rules)
   const done = Promise.withResolvers<void>()
@@ -35,7 +35,8 @@ async function flush(): Promise<void> {
   const all = waiting
   waiting = []
   const written = all.length > 1 && (await together(all).then(() => true, () => false)) // prettier-ignore
-  // Who was not the one that failed does not mind: it fails now, or has the same again.
+  // After a failed batch, each request is retried alone. One that had succeeded either fails now or has the same
+  // result.
   for (const { namespace, rules, done } of all)
     if (written) done.resolve()
     else alone(namespace, rules).then(done.resolve, done.reject)
@@ -58,8 +59,8 @@ async function run(program: string, args: readonly string[], input: string, open
     child.once('error', reject)
     child.once('close', (code, signal) => resolve(code ?? signal))
   })
-  // Who has ended tells why by itself.
+  // A write error means that the child exited. Its exit code and standard error report why.
   child.stdin!.on('error', () => undefined).end(input)
-  const [code, said] = await Promise.all([ended, text(child.stderr!)])
-  if (code !== 0) throw new Error(`nft ended with ${code}: ${said.trim().slice(0, 500)}`)
+  const [code, errorOutput] = await Promise.all([ended, text(child.stderr!)])
+  if (code !== 0) throw new Error(`nft exited with ${code}: ${errorOutput.trim().slice(0, 500)}`)
 }

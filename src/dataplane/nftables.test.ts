@@ -16,7 +16,7 @@ const rule = (address: string, endpoints: readonly string[], more: Partial<Rule>
 })
 const rulesOf = (...rules: Rule[]): Rules => new Map(rules.map((one) => [keyOf(one), one]))
 
-test('a port of a Service is an element and a chain', () => {
+test('renderNftables emits a map element and a chain for each Service port', () => {
   const rules = rulesOf(
     rule('10.96.0.1', ['10.0.0.1 8080', '10.0.0.2 8080']),
     rule('fd00::1', ['fd01::1 53'], { protocol: 'udp', port: 53 }),
@@ -41,7 +41,7 @@ add element inet tenantry services6 { fd00::1 . udp . 53 : goto udp_fd00__1_53 }
   )
 })
 
-test('a change is as small as what has changed', () => {
+test('renderNftablesDiff touches only the rules that changed', () => {
   const stays = rule('10.96.0.1', ['10.0.0.1 8080'])
   const from = rulesOf(stays, rule('10.96.0.2', ['10.0.0.2 80']), rule('10.96.0.3', []))
   const to = rulesOf(stays, rule('10.96.0.2', []), rule('10.96.0.4', []))
@@ -58,7 +58,7 @@ delete chain inet tenantry tcp_10.96.0.3_80
   )
 })
 
-test('clients of a Service with session affinity spread, and stay when others go', () => {
+test('session affinity spreads clients and keeps them in place when other endpoints go away', () => {
   const endpoints = ['10.0.0.1 80', '10.0.0.2 80', '10.0.0.3 80']
   const chosen = (of: readonly string[], client: string): string =>
     /0 : (\S+)/.exec(nftables(rulesOf(rule('10.96.0.1', of, { sticky: true })), client))![1]!
@@ -72,7 +72,7 @@ test('clients of a Service with session affinity spread, and stay when others go
   }
 })
 
-/** What the kernel has after each text, in any order, without numbers of its own. */
+/** Returns the kernel's ruleset after applying the inputs, normalized for order and kernel-assigned numbers. */
 function inKernel(texts: readonly string[]): string[] {
   const script = texts.map((text) => `nft -f - <<'END' || exit\n${text}END\nnft -j list ruleset\n`).join('')
   const { status, stdout, stderr } = spawnSync('unshare', ['--net', 'sh', '-c', script], { encoding: 'utf8' })
@@ -112,17 +112,21 @@ const some = fc
     ),
   )
 
-test('the kernel has the same after changes as after the whole', { skip: !able && 'needs root and nft' }, () => {
-  fc.assert(
-    fc.property(some, some, (from, to) => {
-      const change = difference(from, to)
-      const [, changed, whole] = inKernel([
-        nftables(from, 'pod'),
-        change === undefined ? '' : nftablesChange(change, 'pod'),
-        nftables(to, 'pod'),
-      ])
-      assert.equal(changed, whole)
-    }),
-    { numRuns: 25 },
-  )
-})
+test(
+  'applying diffs leaves the same ruleset in the kernel as applying the full table',
+  { skip: !able && 'needs root and nft' },
+  () => {
+    fc.assert(
+      fc.property(some, some, (from, to) => {
+        const change = difference(from, to)
+        const [, changed, whole] = inKernel([
+          nftables(from, 'pod'),
+          change === undefined ? '' : nftablesChange(change, 'pod'),
+          nftables(to, 'pod'),
+        ])
+        assert.equal(changed, whole)
+      }),
+      { numRuns: 25 },
+    )
+  },
+)

@@ -1,6 +1,6 @@
 /**
- * Rules as text for `nft -f -`. A port of a Service is an element of a map and a chain of its own, so that a change is as small
- * as what has changed. Each text is taken whole or not at all.
+ * Renders rules for `nft -f -`. Each Service port is one map element and one chain, so an update touches only what
+ * changed. `nft` applies each input atomically.
  */
 import { GATE, isIPv6, type Rule, type Rules } from './contract.ts'
 import type { Difference } from './difference.ts'
@@ -8,7 +8,7 @@ import { endpointsFor } from './sticky.ts'
 
 const TABLE = 'inet tenantry'
 
-/** Everything anew, whatever was there. @param client tells pods apart, for Services that keep clients together */
+/** Renders the full table, replacing any existing one. @param client identifies the pod for session affinity */
 export function nftables(rules: Rules, client: string): string {
   const all = [...rules.values()]
   return `add table ${TABLE}
@@ -40,7 +40,7 @@ ${all.map((rule) => `	chain ${chainOf(rule)} {\n		${verdict(rule, client)}\n	}\n
 ${elements('add', all)}`
 }
 
-/** What leads from rules that a sandbox has to others. */
+/** Renders the commands that apply a diff to an existing table. */
 export function nftablesChange({ added, changed, gone }: Difference, client: string): string {
   const lines = [
     ...changed.map((rule) => `flush chain ${TABLE} ${chainOf(rule)}\n`),

@@ -1,6 +1,6 @@
 /**
- * Keeps the rules in the sandboxes of a node's pods as the tenants' Services are. One watch for each kind of object, whatever
- * the number of tenants; a sandbox hears of what has changed for its own tenant, once it has changed.
+ * The node agent: keeps the rules in a node's pod sandboxes in sync with the tenants' Services. The number of watches
+ * does not depend on the number of tenants, and a sandbox is written only when its own tenant's rules change.
  */
 import type { Client, Resource } from '../client/contract.ts'
 import type { Clock } from '../client/clock.ts'
@@ -16,34 +16,34 @@ import { ServiceModel } from './model.ts'
 import { serviceOf, sliceOf } from './objects.ts'
 import type { Place } from './place.ts'
 
-/** Milliseconds in which changes gather: of one deployment many objects speak. */
+/** Changes are batched for this long, because one rollout updates many objects. */
 const GATHER = 10
-/** Sandboxes that are written to at a time. */
+/** The number of sandboxes that are written concurrently. */
 const AT_ONCE = 32
-/** First and greatest pause before another look or another try, in milliseconds. */
+/** The initial and maximum delays between sandbox scans, and between retries of a failed write. */
 const LOOKS = [25, 5000] as const
 const TRIES = [100, 30_000] as const
 
 export interface NodeServicesOptions {
   readonly client: Pick<Client, 'list' | 'watch'>
-  /** Name of the node. */
+  /** The name of this node. */
   readonly node: string
   readonly clock: Clock
   readonly log: Log
-  /** Finds sandboxes of pods by their uids, without those whose ids are known. */
+  /** Finds sandboxes by pod uid, skipping those whose ids are in `known`. */
   readonly find: (pods: ReadonlySet<string>, known: ReadonlySet<string>) => Map<string, Place>
 }
 
 interface Pod {
   readonly tenant: string
-  /** For people. */
+  /** `namespace/name`, for log messages. */
   readonly name: string
-  /** Whether its sandbox stays what it is: its containers wait for nothing. */
+  /** Whether the pod is past its wait for Service routing, so that its sandbox is no longer expected to change. */
   settled: boolean
   place?: Place
-  /** What is in force there. */
+  /** The rules currently applied in the sandbox. */
   applied?: Rules | undefined
-  /** It is written to, or waits until it is tried again. */
+  /** Whether a write is in flight or waiting to be retried. */
   busy: boolean
   failures: number
 }
@@ -51,10 +51,10 @@ interface Pod {
 export class NodeServices {
   readonly #options: NodeServicesOptions
   readonly #model = new ServiceModel()
-  /** By uid. */
+  /** Pods by uid. */
   readonly #pods = new Map<string, Pod>()
   readonly #stopped = new AbortController()
-  /** Watches that have not told their first state yet. */
+  /** The number of watches that have not delivered their initial list. */
   #missing = 0
   #writing = 0
   #gathering = false
@@ -150,7 +150,7 @@ export class NodeServices {
     pod?.place?.close()
   }
 
-  /** Looks for sandboxes until each pod has the one that it stays in. */
+  /** Scans for sandboxes, with backoff, until every pod has its final one. */
   #look(): void {
     this.#cancelLook?.()
     this.#cancelLook = undefined
@@ -163,8 +163,8 @@ export class NodeServices {
       pod.place = place
       pod.applied = undefined
     }
-    const [least, most] = LOOKS
-    this.#cancelLook = this.#options.clock.after(Math.min(most, least * 1.5 ** this.#looks++), () => this.#look())
+    const [initialMs, maxMs] = LOOKS
+    this.#cancelLook = this.#options.clock.after(Math.min(maxMs, initialMs * 1.5 ** this.#looks++), () => this.#look())
     this.#turn()
   }
 
@@ -198,11 +198,14 @@ export class NodeServices {
       if (pod.place === place) pod.applied = rules
     } catch (error) {
       if (pod.place === place) pod.applied = undefined
-      // Of a pod that has ended meanwhile nothing is to be told.
+      // A failure is not logged if the pod was deleted in the meantime.
       if (pod.failures === 0 && [...this.#pods.values()].includes(pod))
-        log.warn('cannot lead a pod to its Services; trying again', { pod: pod.name, error: (error as Error).message })
-      const [least, most] = TRIES
-      clock.after(Math.min(most, least * 2 ** pod.failures++), () => {
+        log.warn('cannot apply Service routing rules to the pod; retrying', {
+          pod: pod.name,
+          error: (error as Error).message,
+        })
+      const [initialMs, maxMs] = TRIES
+      clock.after(Math.min(maxMs, initialMs * 2 ** pod.failures++), () => {
         pod.busy = false
         this.#turn()
       })

@@ -1,4 +1,4 @@
-/** What of the host's Services and EndpointSlices is worth keeping on each node. */
+/** Reduces the host's Services and EndpointSlices to the fields that the node agent needs. */
 import type { KubeObject } from '../machinery/object.ts'
 import { annotations } from '../syncer/identity.ts'
 import type { Protocol } from './contract.ts'
@@ -12,29 +12,29 @@ interface Port {
 export interface Service {
   /** Namespace and name of the VirtualCluster. */
   readonly tenant: string
-  /** None: it is headless, or only another name. */
+  /** Empty for headless and ExternalName Services. */
   readonly addresses: readonly string[]
   readonly ports: readonly Port[]
   readonly sticky: boolean
-  /** Whether it leads to endpoints on the client's node only. */
+  /** Whether traffic goes only to endpoints on the client's node. */
   readonly local: boolean
 }
 
 export interface Endpoint {
   readonly address: string
-  /** Draining endpoints are used while there is no other. */
+  /** Terminating but still serving. Such endpoints are used only if no endpoint is ready. */
   readonly draining: boolean
   readonly local: boolean
 }
 
 export interface Slice {
-  /** Namespace and name on the host. */
+  /** The `namespace/name` of the Service on the host. */
   readonly service: string
   readonly ports: readonly Port[]
   readonly endpoints: readonly Endpoint[]
 }
 
-/** @returns undefined for what is no virtual cluster's */
+/** @returns undefined if the Service does not belong to a virtual cluster */
 export function serviceOf({ metadata, spec }: KubeObject): Service | undefined {
   const tenant = metadata.annotations?.[annotations.cluster]
   if (tenant === undefined) return undefined
@@ -48,7 +48,7 @@ export function serviceOf({ metadata, spec }: KubeObject): Service | undefined {
   }
 }
 
-/** @param node whose endpoints are local */
+/** @param node the node whose endpoints count as local */
 export function sliceOf(object: KubeObject, node: string): Slice | undefined {
   const { metadata, addressType } = object
   const service = metadata.labels?.['kubernetes.io/service-name']
@@ -57,7 +57,7 @@ export function sliceOf(object: KubeObject, node: string): Slice | undefined {
   for (const { addresses, conditions, nodeName } of (object['endpoints'] ?? []) as readonly KubeObject[]) {
     const ready = conditions?.ready ?? true
     if (!ready && !(conditions.serving === true && conditions.terminating === true)) continue
-    // All addresses of an endpoint are the same one's.
+    // All addresses of an endpoint are interchangeable, so the first is enough.
     endpoints.push({ address: addresses[0], draining: !ready, local: nodeName === node })
   }
   return { service: `${metadata.namespace!}/${service}`, ports: portsOf(object['ports'] ?? []), endpoints }

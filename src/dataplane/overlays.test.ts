@@ -11,11 +11,11 @@ const able =
   process.platform === 'linux' &&
   spawnSync('unshare', ['--net', 'ip', 'link', 'add', 'vx', 'type', 'vxlan', 'id', '1', 'dstport', '4789']).status === 0
 
-/** Tells whose it is. */
+/** A server that responds with the name of its tenant. */
 const SERVER = 'require("node:http").createServer((_, answer) => answer.end(process.argv[1])).listen(8080, () => console.log("listening"))' // prettier-ignore
 
 test(
-  'two tenants with the same addresses, of pods and of Services, each in an overlay of its own over two nodes',
+  'two tenants on separate overlays across two nodes can use the same pod and Service addresses',
   { skip: !able && 'needs root and VXLAN' },
   async (t) => {
     const started: ChildProcess[] = []
@@ -39,7 +39,7 @@ test(
       run(node, `ip address add 192.0.2.${index + 1}/24 dev under${index}`)
       run(node, `ip link set under${index} up`)
     }
-    /** Interfaces of pods end in the overlay: what leaves them passes no rules of a node. */
+    /** Pod interfaces attach to the overlay, so their traffic bypasses the node's rules. */
     const pods = async (overlay: number): Promise<readonly [number, number]> => {
       const both = [await network(), await network()] as const
       for (const [index, pod] of both.entries()) {

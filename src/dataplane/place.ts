@@ -1,13 +1,12 @@
-/** Where the rules of a pod go. */
+/** A pod sandbox to which rules can be applied. */
 import type { Rules } from './contract.ts'
 
 export interface Place {
-  /** Tells places apart: a pod whose sandbox was made anew has another one. */
+  /** Identifies the sandbox. A recreated sandbox has a new id. */
   readonly id: string
   /**
-   * Brings rules into force, all or none.
-   *
-   * @param before what is in force there, if that is known
+   * Applies the rules atomically.
+   * @param before the rules currently applied, if known
    */
   apply(rules: Rules, before?: Rules): Promise<void>
   close(): void

@@ -1,20 +1,20 @@
 /**
- * How much each cluster may ask, pure. Time runs in short windows; in each of them all have a number of answers, and
- * who wants more than its part of them waits for the next. Who asks little never notices.
+ * A per-cluster rate limiter without I/O. Time is divided into short windows, each with a fixed budget of responses. A
+ * cluster that exceeds its share of the budget waits for the next window; other clusters are unaffected.
  */
 
 export interface AllowanceOptions {
-  /** Answers a second that clusters get which want more than their part. @default 25 000 */
+  /** Responses per second, shared by the clusters that hit the limit. @default 25 000 */
   readonly rate?: number
-  /** Milliseconds of a window. @default 50 */
+  /** The window length in milliseconds. @default 50 */
   readonly window?: number
 }
 
-/** What a cluster has had in its latest window. */
+/** A cluster's usage in its most recent window. */
 export interface Use {
   window: number
   used: number
-  /** Wanted more. */
+  /** Whether the cluster hit the limit in that window. */
   greedy: boolean
 }
 
@@ -24,7 +24,7 @@ export class Allowance {
   readonly window: number
   readonly #most: number
   #now = 0
-  /** Clusters that wanted more in this window, and in the one before. */
+  /** The number of clusters that hit the limit in the current window and in the previous one. */
   #greedy = 0
   #before = 0
 
@@ -34,9 +34,8 @@ export class Allowance {
   }
 
   /**
-   * Counts an answer, or several. False: nothing is left in this window.
-   *
-   * @param now monotonic milliseconds
+   * Charges `cost` responses. Returns false if the cluster has used up its share of this window.
+   * @param now monotonic time in milliseconds
    */
   take(use: Use, now: number, cost = 1): boolean {
     const window = Math.floor(now / this.window)
@@ -50,7 +49,7 @@ export class Allowance {
       use.used = 0
       use.greedy = false
     }
-    // The last one may take more than is left.
+    // The last admitted request may overdraw the budget.
     const isLeft = use.used < this.#most / Math.max(1, this.#before)
     use.used += cost
     if (!isLeft && !use.greedy) {

@@ -1,4 +1,4 @@
-/** Answers for one cluster: from its own state, else from other servers, else from what was answered before. */
+/** Answers one cluster's queries from the cache, the cluster's own objects, or upstream resolvers. */
 import type { HttpLog } from '../apiserver/http/contract.ts'
 import { unused, type Allowance } from './allowance.ts'
 import type { Kept, ReplyCache, Share } from './cache.ts'
@@ -13,25 +13,25 @@ import { FLAG } from './wire.ts'
 import type { Withheld } from './withheld.ts'
 import { Zone, type Answer } from './zone.ts'
 
-/** What all clusters of a process have in common. */
+/** State shared by all clusters in the process. */
 export interface Common {
   readonly forwarder: Forwarder
-  /** Questions to other servers. */
+  /** Limits queries to upstream resolvers. */
   readonly outside: Allowance
   readonly cache: ReplyCache
   readonly withheld: Withheld
   readonly log: Pick<HttpLog, 'warn'>
-  /** Monotonic milliseconds. */
+  /** Returns monotonic time in milliseconds. */
   clock(): number
-  /** Milliseconds since the epoch. */
+  /** Returns milliseconds since the epoch. */
   now(): number
 }
 
-const LOOP = 'a name server that this process asks asks it in turn: its address must not be among the resolvers'
-/** Milliseconds that a question waits for the state of a cluster in another process. */
+const LOOP = 'DNS forwarding loop: an upstream resolver forwards back to this server; remove it from the resolvers'
+/** How long a query waits for the informers of a cluster that runs in another process. */
 const MAX_WAIT = 4000
 
-/** `undefined`: nothing, because the cluster asks too much of other servers. Whoever gets nothing asks again, later. */
+/** `undefined` drops the query because the cluster exceeded its upstream rate limit. The client retries later. */
 type Given = Kept | undefined
 
 export class Answerer {
@@ -39,13 +39,13 @@ export class Answerer {
   readonly #common: Common
   readonly #zone: Zone
   readonly #kept: Share
-  /** Questions that wait for somebody, each asked once. */
+  /** Pending queries by cache key, so that duplicates share one lookup. */
   readonly #under = new Map<string, Promise<Given>>()
   readonly #outside = unused()
   #view: ClusterView | undefined
   #used = 0
   #closed = false
-  /** Bytes of answers that were made because nothing was kept. */
+  /** The total bytes of replies built after cache misses. */
   made = 0
 
   constructor(source: ZoneSource, common: Common) {
@@ -56,39 +56,38 @@ export class Answerer {
   }
 
   /**
-   * Never fails: what goes wrong is SERVFAIL.
-   *
-   * @param source who asks
+   * Never rejects: a failure becomes SERVFAIL.
+   * @param source the client's IP address
    */
   answer(query: Query, now: number, source: string): Given | Promise<Given> {
     this.#used = now
-    const given = this.#answer(query, now)
-    return given instanceof Promise
-      ? given.then((later) => this.#orSelf(later, query, source))
-      : this.#orSelf(given, query, source)
+    const result = this.#answer(query, now)
+    return result instanceof Promise
+      ? result.then((later) => this.#orSelf(later, query, source))
+      : this.#orSelf(result, query, source)
   }
 
-  /** What all are answered, but for pods that ask for themselves. */
-  #orSelf(given: Given, query: Query, source: string): Given | Promise<Given> {
+  /** Replaces NXDOMAIN with the pod's own address if a pod queries its own name. */
+  #orSelf(result: Given, query: Query, source: string): Given | Promise<Given> {
     const view = this.#view
-    if (given === undefined || view === undefined || codeOf(given.reply) !== CODE.NO_NAME) return given
+    if (result === undefined || view === undefined || codeOf(result.reply) !== CODE.NO_NAME) return result
     try {
       const answer = this.#zone.answerSelf(query, source, view)
-      return answer === undefined ? given : { reply: encode(query, answer) }
+      return answer === undefined ? result : { reply: encode(query, answer) }
     } catch (error) {
       if (!(error instanceof NotYet)) return this.#fail(query, error)
-      const again = () => this.#orSelf(given, query, source)
+      const again = () => this.#orSelf(result, query, source)
       return this.#ready(error.ready).then(again, (late) => this.#fail(query, late))
     }
   }
 
   #answer(query: Query, now: number): Given | Promise<Given> {
     const key = query.name + String.fromCharCode(query.type)
-    const kept = this.#kept.get(key)
-    if (kept !== undefined && this.#isFresh(kept, now)) return kept
+    const cached = this.#kept.get(key)
+    if (cached !== undefined && this.#isFresh(cached, now)) return cached
     if (!this.#zone.concerns(query)) return this.#forward(query, now)
     try {
-      if (this.#closed) throw new Error('the name server is closed')
+      if (this.#closed) throw new Error('the DNS server is closed')
       const view = (this.#view ??= new ClusterView(this.#source.open(), this.#common.now, this.#source.hostNameOf))
       const { revision } = view
       const answer = this.#zone.answer(query, view)
@@ -101,14 +100,14 @@ export class Answerer {
     }
   }
 
-  /** Gives back what questions need, if none came since then. @returns whether nothing is held any more */
+  /** Releases the cache and informers if no query has arrived after `since`. @returns whether they were released */
   rest(since: number): boolean {
     if (this.#used > since || this.#under.size > 0) return false
     this.#release()
     return true
   }
 
-  /** What is still under way gets an error. */
+  /** Closes the answerer. Queries still in flight get an error. */
   close(): void {
     this.#closed = true
     this.#release()
@@ -124,20 +123,20 @@ export class Answerer {
     return (revision === undefined || revision === this.#view?.revision) && (until === undefined || now < until)
   }
 
-  #keep(key: string, kept: Kept): Kept {
-    if (!this.#closed) this.#kept.set(key, kept)
-    this.made += kept.reply.bytes.length
-    return kept
+  #keep(key: string, cached: Kept): Kept {
+    if (!this.#closed) this.#kept.set(key, cached)
+    this.made += cached.reply.bytes.length
+    return cached
   }
 
-  /** Whoever asks the same meanwhile gets the same answer. */
+  /** Deduplicates concurrent lookups with the same key. */
   #once(key: string, make: () => Promise<Given>): Promise<Given> {
-    let under = this.#under.get(key)
-    if (under === undefined) {
-      under = make().finally(() => this.#under.delete(key))
-      this.#under.set(key, under)
+    let pending = this.#under.get(key)
+    if (pending === undefined) {
+      pending = make().finally(() => this.#under.delete(key))
+      this.#under.set(key, pending)
     }
-    return under
+    return pending
   }
 
   #forward(query: Query, now: number): Given | Promise<Given> {
@@ -148,13 +147,13 @@ export class Answerer {
       forwarder.warn(LOOP)
       return { reply: encode(query, { code: CODE.REFUSED, answers: [] }, 0) }
     }
-    // Other servers answer by these, too.
-    const wishes = (query.bits & 0x0130) | (query.edns === undefined ? 0 : query.edns.dnssec ? 3 : 1)
-    const key = query.name + String.fromCharCode(query.type, wishes)
-    const kept = this.#kept.get(key)
-    if (kept !== undefined && this.#isFresh(kept, now)) return kept
+    // The RD, AD and CD flags and EDNS affect the upstream response, so they are part of the cache key.
+    const flags = (query.bits & 0x0130) | (query.edns === undefined ? 0 : query.edns.dnssec ? 3 : 1)
+    const key = query.name + String.fromCharCode(query.type, flags)
+    const cached = this.#kept.get(key)
+    if (cached !== undefined && this.#isFresh(cached, now)) return cached
     if (!this.#under.has(key) && !outside.take(this.#outside, now)) {
-      forwarder.warn('a virtual cluster asks other name servers for more than its part', { cluster: this.#source.id })
+      forwarder.warn('virtual cluster exceeded its rate limit for upstream DNS queries', { cluster: this.#source.id })
       return undefined
     }
     return this.#once(key, async () => {
@@ -165,14 +164,14 @@ export class Answerer {
     })
   }
 
-  /** Adds the records of an alias's last target, which another server has. */
+  /** Appends the upstream records of the external name at the end of a CNAME chain. */
   async #complete(query: Query, { answers, rest }: Answer, revision: number): Promise<Given> {
     const bits = query.bits | FLAG.RECURSION_DESIRED
     const end = await this.#forward({ ...query, name: rest!, bits }, this.#common.clock())
     if (end === undefined) return undefined
     const { reply, since, until } = end
     const code = codeOf(reply)
-    // The alias exists, whatever becomes of its target.
+    // The CNAME exists even if its target does not, so an upstream NXDOMAIN is not passed on.
     if (code !== CODE.OK && code !== CODE.NO_NAME) return { reply: encode(query, { code: CODE.FAILURE, answers: [] }) }
     const whole = encode(query, { code: CODE.OK, answers: [...answers, ...answersOf(reply)] })
     const answer = {
@@ -186,7 +185,7 @@ export class Answerer {
 
   async #ready(ready: Promise<unknown>): Promise<void> {
     const late = Promise.withResolvers<never>()
-    const timer = setTimeout(() => late.reject(new Error('the cluster does not tell its state')), MAX_WAIT)
+    const timer = setTimeout(() => late.reject(new Error('timed out waiting for informers to sync')), MAX_WAIT)
     try {
       await Promise.race([ready, late.promise])
     } finally {
@@ -205,7 +204,7 @@ export class Answerer {
   }
 
   #fail(query: Query, error: unknown): Kept {
-    this.#common.log.warn('a question for a name cannot be answered', {
+    this.#common.log.warn('cannot answer a DNS query', {
       cluster: this.#source.id,
       error: String(error),
     })

@@ -1,4 +1,4 @@
-/** One question to another name server: over UDP from a port of its own that nobody can guess, or over TCP. */
+/** Sends one query to an upstream resolver, over UDP from a fresh, unpredictable port or over TCP. */
 import { createSocket } from 'node:dgram'
 import { connect, isIPv6 } from 'node:net'
 import type { Resolver } from './contract.ts'
@@ -6,18 +6,18 @@ import type { Resolver } from './contract.ts'
 export interface Asking {
   readonly resolver: Resolver
   readonly message: Buffer
-  /** Whether this is the answer; others are passed over. */
+  /** Returns whether a message is the response to this query. Other UDP messages are ignored. */
   accept(bytes: Buffer): boolean
-  /** Milliseconds. */
+  /** The timeout in milliseconds. */
   readonly timeout: number
 }
 
-/** @throws Error when nobody listens there, or nothing comes in time */
+/** @throws Error if the resolver is unreachable or does not respond in time */
 export function askOverUdp({ resolver, message, accept, timeout }: Asking): Promise<Buffer> {
   const { address, port = 53 } = resolver
   return new Promise((resolve, reject) => {
     const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4')
-    const timer = setTimeout(() => end(new Error('no answer')), timeout)
+    const timer = setTimeout(() => end(new Error('the DNS query timed out')), timeout)
     const end = (result: Buffer | Error): void => {
       clearTimeout(timer)
       socket.removeAllListeners().on('error', () => undefined)
@@ -27,18 +27,18 @@ export function askOverUdp({ resolver, message, accept, timeout }: Asking): Prom
     }
     socket.on('error', end)
     socket.on('message', (bytes) => accept(bytes) && end(bytes))
-    // Connected, the kernel lets in only what comes from there.
+    // The kernel delivers only the resolver's datagrams to a connected socket.
     socket.on('connect', () => socket.send(message))
     socket.connect(port, address)
   })
 }
 
-/** @throws Error as {@link askOverUdp} */
+/** @throws Error in the same cases as {@link askOverUdp} */
 export function askOverTcp({ resolver, message, accept, timeout }: Asking): Promise<Buffer> {
   const { address, port = 53 } = resolver
   return new Promise((resolve, reject) => {
     const socket = connect({ host: address, port })
-    const timer = setTimeout(() => end(new Error('no answer')), timeout)
+    const timer = setTimeout(() => end(new Error('the DNS query timed out')), timeout)
     const end = (result: Buffer | Error): void => {
       clearTimeout(timer)
       socket.destroy()
@@ -53,7 +53,7 @@ export function askOverTcp({ resolver, message, accept, timeout }: Asking): Prom
       bytes = Buffer.concat([bytes, piece])
       if (bytes.length < 2 || bytes.length < 2 + bytes.readUInt16BE(0)) return
       const answer = bytes.subarray(2, 2 + bytes.readUInt16BE(0))
-      end(accept(answer) ? answer : new Error('the answer is to another question'))
+      end(accept(answer) ? answer : new Error('the DNS response does not match the query'))
     })
     socket.on('error', end)
     socket.on('close', () => end(new Error('the connection was closed')))

@@ -1,19 +1,19 @@
 /**
- * Answers that were given, each cluster's apart: what one has asked shows to no other, not even by being quick. Together
- * they have a bound; where it is reached, the one that keeps most gives up its oldest.
+ * The reply cache. Each cluster has its own partition, so a cluster cannot observe another's queries, even by timing.
+ * All partitions share one size limit; at the limit, the largest partition evicts its oldest entries.
  */
 import type { Reply } from './reply.ts'
 
 export interface Kept {
   readonly reply: Reply
-  /** The view's, for what was made of it. */
+  /** The view's revision, for a reply built from the cluster's objects. */
   readonly revision?: number
-  /** Monotonic milliseconds when the answer came, and when it ends; for those of other servers. */
+  /** When an upstream reply arrived and when it expires, in monotonic milliseconds. */
   readonly since?: number
   readonly until?: number
 }
 
-/** What an entry takes beside its bytes: objects, keys, places in maps. */
+/** The estimated memory of an entry besides its reply: objects, keys and map slots. */
 const OVERHEAD = 400
 
 export class ReplyCache {
@@ -21,16 +21,16 @@ export class ReplyCache {
   readonly #shares = new Set<Share>()
   #bytes = 0
 
-  /** @param most bytes of all answers. @default 16 MiB */
-  constructor(most = 16 << 20) {
-    this.#most = most
+  /** @param maxBytes the size limit of the whole cache in bytes. @default 16 MiB */
+  constructor(maxBytes = 16 << 20) {
+    this.#most = maxBytes
   }
 
   get bytes(): number {
     return this.#bytes
   }
 
-  /** A cluster's own part. */
+  /** Creates the partition for one cluster. */
   share(): Share {
     return new Share((share, change) => this.#changed(share, change))
   }
@@ -64,9 +64,9 @@ export class Share {
     return this.#kept.get(key)
   }
 
-  set(key: string, kept: Kept): void {
-    const change = sizeOf(key, kept) - this.#remove(key)
-    this.#kept.set(key, kept)
+  set(key: string, entry: Kept): void {
+    const change = sizeOf(key, entry) - this.#remove(key)
+    this.#kept.set(key, entry)
     this.#count(change)
   }
 
@@ -79,7 +79,7 @@ export class Share {
     this.#count(-this.#bytes)
   }
 
-  /** Forgets the oldest quarter. */
+  /** Evicts the oldest quarter of the partition, by size. */
   shrink(): void {
     let freed = 0
     for (const key of this.#kept.keys()) {

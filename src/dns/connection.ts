@@ -1,16 +1,16 @@
-/** One client over TCP: messages with their lengths in front, several at a time, answers as they come (RFC 7766). */
+/** A TCP client connection with length-prefixed, pipelined queries and out-of-order responses (RFC 7766). */
 import type { Socket } from 'node:net'
 
-/** Answers of a connection that may be on their way at a time; more wait in the client's socket. */
+/** The limit of queries in flight per connection. Further queries stay in the socket buffer. */
 const MAX_PENDING = 32
-/** Bytes of answers that the client has not taken yet, after which nothing more is read. */
+/** Reading pauses while more than this many response bytes are unsent. */
 const MAX_UNSENT = 256 << 10
 const MAX_QUERY = 4096
-/** Milliseconds without a byte, after which it is closed. */
+/** The connection is closed after this long without traffic. */
 const IDLE = 10_000
 
 export interface ConnectionOptions {
-  /** False: not now; the same question is asked again after {@link Connection.resume}. */
+  /** Handles a query. Returns false if it is rate-limited; {@link Connection.resume} then submits it again. */
   ask(message: Buffer, answer: (message: Buffer | undefined) => void): boolean
   close(): void
 }
@@ -40,7 +40,7 @@ export class Connection {
     socket.on('close', () => options.close())
   }
 
-  /** Goes on with what has been read. */
+  /** Processes the buffered queries. */
   resume(): void {
     while (this.#read.length >= 2 && !this.#socket.destroyed) {
       const end = 2 + this.#read.readUInt16BE(0)
@@ -78,7 +78,7 @@ export class Connection {
     this.#finish()
   }
 
-  /** A client that has said all may still wait for answers. */
+  /** A client that has half-closed the connection may still be waiting for responses. */
   #finish(): void {
     if (this.#ended && this.#pending === 0) this.#socket.end()
   }

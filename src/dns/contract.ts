@@ -1,20 +1,19 @@
 /**
- * DNS for virtual clusters, answered from what the process holds already (Kubernetes DNS-Based Service Discovery 1.1).
- *
+ * Cluster DNS for virtual clusters (Kubernetes DNS-Based Service Discovery 1.1), served from objects that the process
+ * already holds.
  * Guarantees:
- *  1. A cluster that nobody asks costs its two sockets: no watch, no index, no timer.
- *  2. Answers follow the cluster's state at the moment of the question.
- *  3. Nothing that one cluster asked or was answered is used for another.
- *
- * Informers exist while somebody asks; answers are kept as bytes until the state changes. Reading and writing messages
- * is our own (`wire.ts`, `encode.ts`): the usual package takes three times as long and repeats every name, so that a
- * third as many addresses have room. A cluster that floods is connected to itself for a moment: the kernel then drops
- * what others send, for a tenth of what looking at it costs.
+ * 1. A cluster without queries costs only its two sockets: no watch, index or timer.
+ * 2. Responses reflect the cluster's objects at the time of the query.
+ * 3. One cluster's queries and responses are never used for another cluster.
+ * Informers run only while queries arrive, and encoded replies are cached until the objects change. The codec is built
+ * in (`wire.ts`, `encode.ts`) because the usual package is three times slower and does not compress names, so only a
+ * third as many addresses fit in a message. During a flood, the cluster's UDP socket is briefly connected to itself:
+ * the kernel then drops incoming datagrams at a tenth of the cost of reading them.
  */
 import type { Client } from '../client/contract.ts'
 import type { KubeObject } from '../machinery/object.ts'
 
-/** The parts of a Service that are seen in DNS. */
+/** The Service fields that DNS uses. */
 export interface ZoneService extends KubeObject {
   readonly spec?: {
     readonly type?: string
@@ -31,63 +30,63 @@ export interface ZonePort {
   readonly protocol?: string
 }
 
-/** The parts of an EndpointSlice that are seen in DNS. */
+/** The EndpointSlice fields that DNS uses. */
 export interface ZoneSlice extends KubeObject {
   readonly ports?: readonly ZonePort[] | null
   readonly endpoints?:
     | readonly {
         readonly addresses?: readonly string[]
         readonly hostname?: string
-        /** Also true for what publishNotReadyAddresses lets in: who writes slices decides. */
+        /** The EndpointSlice's writer also sets `ready` for Services with publishNotReadyAddresses. */
         readonly conditions?: { readonly ready?: boolean }
       }[]
     | null
 }
 
-/** The parts of a Pod that are seen in DNS. */
+/** The Pod fields that DNS uses. */
 export interface ZonePod extends KubeObject {
   readonly spec?: { readonly hostname?: string; readonly subdomain?: string }
   readonly status?: { readonly phase?: string; readonly podIPs?: readonly { readonly ip?: string }[] }
 }
 
-/** The state is still on its way from a cluster of another process. */
+/** The informers of a cluster that runs in another process have not synced yet. */
 export class NotYet extends Error {
   readonly ready: Promise<unknown>
 
   constructor(ready: Promise<unknown>) {
-    super('the state of the cluster is not here yet')
+    super('informers have not synced yet')
     this.ready = ready
   }
 }
 
 /**
- * What an answer is made of, by look-up. Names are in lower case, addresses as `machinery/ip` formats them. Look-ups throw
- * {@link NotYet} until there is something to look at.
+ * The lookups from which answers are built. Names are lowercase, and addresses are formatted by `machinery/ip`. Lookups
+ * throw {@link NotYet} until the informers have synced.
  */
 export interface ZoneView {
-  /** Grows whenever an answer may have changed. */
+  /** Increases whenever an answer may have changed. */
   readonly revision: number
-  /** When that was, in seconds since the epoch: the zone's serial number. */
+  /** The time of the last change in seconds since the epoch, used as the SOA serial number. */
   readonly changed: number
   hasNamespace(name: string): boolean
   service(namespace: string, name: string): ZoneService | undefined
   /** Finds a Service by the `name.namespace` that its copy has on the host. */
   serviceByHostName(hostName: string): ZoneService | undefined
   slices(namespace: string, service: string): readonly ZoneSlice[]
-  /** Those with this address; finished and ending ones have none. */
+  /** Returns the pods with this address, except finished and terminating pods. */
   podsAt(address: string): readonly ZonePod[]
-  /** By cluster IP. */
+  /** Returns the Services with this cluster IP. */
   servicesAt(address: string): readonly ZoneService[]
-  /** Those with an endpoint of this address. */
+  /** Returns the EndpointSlices that have an endpoint with this address. */
   slicesAt(address: string): readonly ZoneSlice[]
 }
 
 export interface ZoneOptions {
   /** The cluster domain. @default 'cluster.local' */
   readonly domain?: string
-  /** Seconds that clients may keep a record. @default 5 */
+  /** The TTL of records in seconds. @default 5 */
   readonly ttl?: number
-  /** Where pods reach the name server, for who asks for its address. @default it has a name and no address */
+  /** The addresses at which pods reach this DNS server. @default none: its name has no address records */
   readonly addresses?: readonly string[]
   /** The host's cluster domains, under which host-side names of the cluster's Services resolve too. @default `domain` only */
   readonly hostDomains?: readonly string[]
@@ -95,13 +94,13 @@ export interface ZoneOptions {
   readonly ownsKubeDns?: boolean
 }
 
-/** A virtual cluster whose names are served. */
+/** A virtual cluster for which DNS is served. */
 export interface ZoneSource {
-  /** Its identity in this process: what it may use is counted by it. */
+  /** The cluster's id in this process. Limits are tracked per id. */
   readonly id: string
   /**
-   * A client for DNS alone, which reads Services, EndpointSlices, Pods and Namespaces. Called when a question needs it;
-   * closed when nobody has asked for some minutes.
+   * Opens a dedicated client that reads Services, EndpointSlices, Pods and Namespaces. It is called when a query needs
+   * these objects, and the client is closed after some minutes without queries.
    */
   open(): Client
   readonly zone?: ZoneOptions
@@ -109,7 +108,7 @@ export interface ZoneSource {
   readonly hostNameOf?: (namespace: string, service: string) => string
 }
 
-/** Another name server. */
+/** An upstream DNS server. */
 export interface Resolver {
   readonly address: string
   /** @default 53 */

@@ -1,4 +1,4 @@
-/** Messages from records. Names that stood before are pointers: that is a third of the room without. */
+/** Encodes DNS messages. Name compression reduces them to about a third of their uncompressed size. */
 import type { Name } from './name.ts'
 import type { Query } from './query.ts'
 import { TYPE, type DnsRecord } from './record.ts'
@@ -6,11 +6,11 @@ import { replyOf, writeEdns, type Reply } from './reply.ts'
 import { EDNS, FLAG, HEADER, INTERNET, MAX_MESSAGE } from './wire.ts'
 import type { Answer, Question } from './zone.ts'
 
-/** One record too many is written and taken back. */
+/** Larger than a message, because the record that exceeds the limit is written and then rolled back. */
 const scratch = Buffer.allocUnsafeSlow(2 * MAX_MESSAGE + 1024)
 
 class Writer {
-  /** Where names begin that others can point to. */
+  /** The offsets of names already written, for compression pointers. */
   readonly #names = new Map<Name, number>()
   at = HEADER
 
@@ -20,7 +20,7 @@ class Writer {
     this.word(INTERNET)
   }
 
-  /** Writes records as long as there is room. @returns how many */
+  /** Writes as many records as fit. @returns the number written */
   records(records: readonly DnsRecord[]): number {
     let count = 0
     for (const record of records) {
@@ -83,7 +83,7 @@ class Writer {
         this.word(0)
         this.word(record.weight)
         this.word(record.port)
-        // RFC 2782: never a pointer.
+        // RFC 2782 forbids compressing the SRV target.
         return this.name(record.target, false)
       case TYPE.TXT:
         scratch[this.at++] = record.text.length
@@ -100,7 +100,7 @@ class Writer {
   }
 }
 
-/** @param bits of the header beside those that the question decides */
+/** @param bits header flags in addition to those copied from the query */
 export function encode(question: Question, answer: Answer, bits: number = FLAG.AUTHORITATIVE): Reply {
   const { code, answers, authority = [], additional = [] } = answer
   const writer = new Writer()
@@ -113,7 +113,7 @@ export function encode(question: Question, answer: Answer, bits: number = FLAG.A
   return replyOf(scratch.subarray(0, writer.at))
 }
 
-/** A question for another server. */
+/** Encodes a query for an upstream resolver. */
 export function request(id: number, { name, type, bits, edns }: Query): Buffer {
   const end = HEADER + name.length + 4
   const out = Buffer.alloc(end + (edns === undefined ? 0 : EDNS))

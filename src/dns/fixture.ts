@@ -1,4 +1,4 @@
-/** What tests and the benchmark share: an API server's state in this process, without controllers, to be asked by DNS. */
+/** An in-process API server without controllers, which backs DNS in tests and the benchmark. */
 import { bootstrapEntries } from '../apiserver/bootstrap/entries.ts'
 import { InProcessClient } from '../apiserver/inprocess/client.ts'
 import { createApi } from '../apiserver/registry/api.ts'
@@ -8,10 +8,10 @@ import type { KubeObject } from '../machinery/object.ts'
 import { memoryStore } from '../store/memory.ts'
 
 export interface ZoneCluster extends AsyncDisposable {
-  /** A client of its own for each caller. */
+  /** Opens a new client. */
   open(): Client
   service(name: string, spec: object, namespace?: string): Promise<KubeObject>
-  /** Ready endpoints, but for those whose address ends with `!`. A host name stands before an equals sign. */
+  /** Creates an EndpointSlice from `[hostname=]address[!]` strings, where `!` marks an endpoint as not ready. */
   slice(
     service: string,
     endpoints: readonly string[],

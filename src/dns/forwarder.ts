@@ -1,6 +1,6 @@
 /**
- * Questions about other zones go to the name servers of this machine. Each cluster has lanes of its own, so that one
- * whose names nobody answers keeps no other waiting.
+ * Forwards queries for external names to upstream resolvers. Each cluster has its own concurrency limit, so one
+ * cluster's unanswered queries do not delay another's.
  */
 import { randomInt } from 'node:crypto'
 import { Lanes, type LaneOptions } from '../apiserver/dial/lanes.ts'
@@ -16,38 +16,38 @@ import { Resolvers, type ResolversOptions } from './resolvers.ts'
 import { FLAG, HEADER, readName } from './wire.ts'
 
 export interface ForwarderOptions extends ResolversOptions {
-  /** Milliseconds that one server has for a name before the next one is asked. @default 1500 */
+  /** Returns how many milliseconds to wait for a resolver before trying the next. @default 1500 */
   readonly timeout?: (resolver: Resolver, name: Name) => number
-  /** Questions under way, of each cluster and of all. @default 16 of its own, 256 each, 1024 shared, 256 waiting */
+  /** Limits on queries in flight. @default 16 reserved and at most 256 per cluster, 1024 shared, 256 queued */
   readonly lanes?: LaneOptions
   readonly log: Pick<HttpLog, 'warn'>
 }
 
 export interface Forwarded {
   readonly reply: Reply
-  /** How long it may be used again. */
+  /** How long the reply may be cached. */
   readonly seconds: number
 }
 
 const ATTEMPTS = 3
 const TIMEOUT = (): number => 1500
-/** Longest time that an answer is used, and one that there is nothing: names come into being. */
+/** The longest cache times for positive and negative replies. The latter is short because new names appear. */
 const MAX_SECONDS = 300
 const MAX_NEGATIVE = 30
-/** A failure is not asked for again at once (RFC 9520). */
+/** Failures are cached briefly (RFC 9520). */
 const FAILURE_SECONDS = 1
-/** Milliseconds between two lines of the log that say the same. */
+/** The minimum interval between identical log messages. */
 const QUIET = 60_000
 
 export class Forwarder {
   readonly #options: ForwarderOptions
   readonly #resolvers: Resolvers
   readonly #lanes: Lanes
-  /** Number, name and type of what is under way. */
+  /** The id, type and name of each upstream query in flight. */
   readonly #own = new Set<string>()
-  /** Servers that are asked whether they are there. */
+  /** Resolvers with a health probe in flight. */
   readonly #doubted = new Set<Asking['resolver']>()
-  /** When each message may be logged again. */
+  /** The time at which each message may be logged again. */
   readonly #quiet = new Map<string, number>()
 
   constructor(options: ForwarderOptions) {
@@ -56,27 +56,27 @@ export class Forwarder {
     this.#lanes = new Lanes({ own: 16, each: 256, shared: 1024, queue: 256, ...options.lanes })
   }
 
-  /** Never fails: what nobody answers is SERVFAIL. */
+  /** Never rejects: the reply is SERVFAIL if no resolver responds. */
   async ask(cluster: string, query: Query): Promise<Forwarded> {
-    const turn = Promise.withResolvers<void>()
-    const leave = this.#lanes.enter(cluster, turn.resolve)
+    const admitted = Promise.withResolvers<void>()
+    const leave = this.#lanes.enter(cluster, admitted.resolve)
     if (leave === undefined) return failure(query)
     try {
-      await turn.promise
+      await admitted.promise
       return await this.#ask(query)
     } finally {
       leave()
     }
   }
 
-  /** Whether a question is one that this process has asked: a server that it asks asks it in turn. */
+  /** Returns whether this process sent the query itself, which indicates a forwarding loop. */
   isOwn(query: Query): boolean {
     return this.#own.size > 0 && this.#own.has(keyOf(query.id, query))
   }
 
   async #ask(query: Query): Promise<Forwarded> {
     const resolvers = await this.#resolvers.list()
-    if (resolvers.length === 0) this.warn('no name servers are known that other names can be asked for')
+    if (resolvers.length === 0) this.warn('cannot resolve external names: no upstream DNS resolvers are configured')
     let last: Forwarded | undefined
     for (let i = 0; i < ATTEMPTS && resolvers.length > 0; i++) {
       const resolver = resolvers[i % resolvers.length]!
@@ -84,7 +84,7 @@ export class Forwarder {
         const answer = await this.#exchange(query, resolver)
         if (answer.code === CODE.OK || answer.code === CODE.NO_NAME) return answer
         last = answer
-        // It would say the same again.
+        // A resolver that returned an error would return it again, so each is tried only once.
         if (i + 1 >= resolvers.length) break
       } catch {
         void this.#doubt(resolver)
@@ -113,7 +113,10 @@ export class Forwarder {
     }
   }
 
-  /** Whoever has names that nobody answers for must not bring a server into disrepute: it is asked for one that all know. */
+  /**
+   * Probes a resolver with a root NS query after a timeout. Only a failed probe demotes the resolver, so that a tenant
+   * cannot demote it by querying names that never resolve.
+   */
   async #doubt(resolver: Asking['resolver']): Promise<void> {
     if (this.#doubted.has(resolver)) return
     this.#doubted.add(resolver)
@@ -133,7 +136,7 @@ export class Forwarder {
     }
   }
 
-  /** The same message once in a while. */
+  /** Logs a warning, at most once a minute per message. */
   warn(message: string, fields?: Record<string, unknown>): void {
     const now = this.#options.clock()
     if (now < (this.#quiet.get(message) ?? 0)) return
@@ -152,7 +155,7 @@ function failure(query: Query): Forwarded {
   }
 }
 
-/** Errors may come without the question. */
+/** Returns a matcher for responses to a query. Error responses may omit the question section. */
 function isAnswer(id: number, { name, type }: Query): (bytes: Buffer) => boolean {
   return (bytes) => {
     if (bytes.length < HEADER || bytes.readUInt16BE(0) !== id || (bytes[2]! & 0x80) === 0) return false
@@ -176,7 +179,7 @@ function readForwarded(bytes: Buffer, query: Query): Forwarded & { readonly code
   let negative = 0
   const counts = [0, 0, 0]
   for (const span of spansOf(bytes)) {
-    // EDNS is each side's own, and stands last.
+    // The OPT record is hop-by-hop and comes last.
     if (span.type === TYPE.OPT) break
     end = span.end
     counts[span.section]!++
@@ -189,8 +192,8 @@ function readForwarded(bytes: Buffer, query: Query): Forwarded & { readonly code
   else if (code === CODE.NO_NAME || counts[0] === 0) seconds = negative
   const own = Buffer.from(bytes.subarray(0, end))
   own.writeUInt16BE(0, 0)
-  const kept = FLAG.RESPONSE | FLAG.AUTHORITATIVE | FLAG.RECURSION_AVAILABLE | FLAG.AUTHENTIC | 15
-  own.writeUInt16BE(bytes.readUInt16BE(2) & kept, 2)
+  const copiedFlags = FLAG.RESPONSE | FLAG.AUTHORITATIVE | FLAG.RECURSION_AVAILABLE | FLAG.AUTHENTIC | 15
+  own.writeUInt16BE(bytes.readUInt16BE(2) & copiedFlags, 2)
   for (const [section, count] of counts.entries()) own.writeUInt16BE(count, 6 + 2 * section)
   return { reply: replyOf(own), seconds, code }
 }

@@ -1,4 +1,4 @@
-/** The sockets of one virtual cluster's name server: the same port over UDP and TCP. */
+/** One virtual cluster's DNS server, which listens on the same port for UDP and TCP. */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { createServer, isIPv6, type Server, type Socket as Stream } from 'node:net'
 import { unused, type Allowance } from './allowance.ts'
@@ -11,30 +11,30 @@ import { refusal, render } from './reply.ts'
 export interface Listening {
   /** @default '127.0.0.1' */
   readonly address?: string
-  /** 0: a free one. @default 0 */
+  /** 0 picks a free port. @default 0 */
   readonly port?: number
 }
 
 export interface NameServerOptions {
   readonly answerer: Answerer
   readonly allowance: Allowance
-  /** Monotonic milliseconds. */
+  /** Returns monotonic time in milliseconds. */
   clock(): number
-  /** Told of the first question after a rest. */
+  /** Called on the first query after an idle period. */
   onUse(server: NameServer): void
-  /** Told when more is asked than allowed: {@link NameServer.hear} is to be called when the window is over. */
+  /** Called when the rate limit is hit. The callee must call {@link NameServer.hear} when the window ends. */
   onGreed(server: NameServer): void
   onClose(server: NameServer): void
 }
 
-/** TCP connections of a cluster, and of one address in it, which may stand for a whole node. */
+/** TCP connection limits per cluster and per source address. One address may represent a whole node. */
 const MAX_CONNECTIONS = 512
 const MAX_OF_SOURCE = 128
-/** Questions that wait for the next window; with more, the server stops listening. */
+/** The limit of queries queued for the next window. At the limit, the server stops reading UDP. */
 const MAX_HELD = 512
-/** Questions that wait for other servers. */
+/** The limit of queries that wait for an asynchronous answer. */
 const MAX_WAITING = 4096
-/** Free ports that are tried until one is free for both. */
+/** How many free TCP ports are tried to find one that is also free for UDP. */
 const TRIES = 20
 
 export class NameServer {
@@ -44,9 +44,9 @@ export class NameServer {
   #tcp: Server | undefined
   #connections: Set<Connection> | undefined
   #sources: Map<string, number> | undefined
-  /** Questions over UDP for the next window; exists when the one that runs is used up. */
+  /** UDP queries queued for the next window. Defined only while the cluster is rate-limited. */
   #held: { readonly message: Buffer; readonly from: RemoteInfo }[] | undefined
-  /** Answers that became ready while nothing could be sent; exists while the server does not listen. */
+  /** Responses deferred until the socket can send again. Defined only while UDP is suspended. */
   #late: (() => void)[] | undefined
   #waiting = 0
   #turn = 0
@@ -56,13 +56,13 @@ export class NameServer {
     this.#options = options
   }
 
-  /** @returns the port. @throws Error when the address or the port is not to be had */
+  /** @returns the port. @throws Error if the address or port is unavailable */
   async listen({ address = '127.0.0.1', port = 0 }: Listening = {}): Promise<number> {
     for (let tries = 1; ; tries++) {
       const tcp = await listenTcp(address, port, (stream) => this.#connect(stream))
       const own = (tcp.address() as { readonly port: number }).port
       try {
-        // By its number: a port that the kernel has chosen is lost when the socket is disconnected.
+        // The port is bound explicitly, because disconnecting a socket releases a port that the kernel chose.
         this.#udp = await bindUdp(address, own)
       } catch (error) {
         tcp.close()
@@ -75,7 +75,7 @@ export class NameServer {
     }
   }
 
-  /** The window in which too much was asked is over. */
+  /** Resumes serving after a rate-limited window has ended. */
   hear(): void {
     const held = this.#held ?? []
     const late = this.#late
@@ -84,7 +84,7 @@ export class NameServer {
       try {
         this.#udp?.disconnect()
       } catch {
-        // Where it could not be connected, messages were dropped here.
+        // The socket never connected; `#receive` dropped the datagrams instead.
       }
       for (const send of late) send()
     }
@@ -92,7 +92,7 @@ export class NameServer {
     for (const connection of this.#connections ?? []) connection.resume()
   }
 
-  /** Gives back what questions need, if none came since then. */
+  /** Releases the cache and informers if no query has arrived after `since`. */
   rest(since: number): boolean {
     this.#resting = this.#options.answerer.rest(since)
     return this.#resting
@@ -110,13 +110,13 @@ export class NameServer {
   }
 
   #receive(message: Buffer, from: RemoteInfo): void {
-    const isAsked = this.#ask(message, from.address, false, (answer) => {
+    const accepted = this.#ask(message, from.address, false, (answer) => {
       if (answer === undefined) return
       const send = () => this.#udp?.send(answer, from.port, from.address)
       if (this.#late === undefined) send()
       else if (this.#late.length < MAX_WAITING) this.#late.push(send)
     })
-    if (isAsked || this.#late !== undefined) return
+    if (accepted || this.#late !== undefined) return
     this.#held!.push({ message, from })
     if (this.#held!.length >= MAX_HELD) this.#turnAway()
   }
@@ -143,7 +143,7 @@ export class NameServer {
     connections.add(connection)
   }
 
-  /** @returns false: nothing more is answered in this window */
+  /** @returns false if the cluster is rate-limited for the rest of this window */
   #ask(message: Buffer, source: string, tcp: boolean, answer: (message: Buffer | undefined) => void): boolean {
     if (this.#held !== undefined) return false
     const { allowance, answerer, clock } = this.#options
@@ -163,16 +163,16 @@ export class NameServer {
       this.#options.onUse(this)
     }
     const before = answerer.made
-    const kept = answerer.answer(query, now, source.replace(/^::ffff:/, ''))
-    // Long answers are dear to make.
+    const cached = answerer.answer(query, now, source.replace(/^::ffff:/, ''))
+    // Large replies are expensive to build, so they are charged by size.
     if (answerer.made - before > 127) allowance.take(this.#use, now, (answerer.made - before) >> 7)
-    if (!(kept instanceof Promise)) {
-      answer(kept && this.#render(kept, query, message, tcp, now))
+    if (!(cached instanceof Promise)) {
+      answer(cached && this.#render(cached, query, message, tcp, now))
     } else if (this.#waiting >= MAX_WAITING) {
       answer(undefined)
     } else {
       this.#waiting++
-      void kept.then((later) => {
+      void cached.then((later) => {
         this.#waiting--
         answer(later && this.#render(later, query, message, tcp, clock()))
       })
@@ -187,7 +187,7 @@ export class NameServer {
     return message
   }
 
-  /** Connected to itself, the socket gets nothing from others: the kernel drops it for a tenth of what a look costs. */
+  /** Connects the socket to itself, so the kernel drops incoming datagrams at a tenth of the cost of reading them. */
   #turnAway(): void {
     this.#late = []
     const udp = this.#udp
@@ -199,7 +199,7 @@ export class NameServer {
   }
 }
 
-/** Addresses need no look-up, and no turn of the loop for it. */
+/** A synchronous `lookup` for IP addresses, which saves an event-loop tick for each send. */
 const asItIs = (address: string, _: unknown, found: (error: null, address: string, family: number) => void): void =>
   found(null, address, isIPv6(address) ? 6 : 4)
 
@@ -209,7 +209,7 @@ function bindUdp(address: string, port: number): Promise<Socket> {
     socket.once('error', reject)
     socket.bind({ address, port, exclusive: true }, () => {
       socket.off('error', reject)
-      // An answer that cannot be sent is asked for again.
+      // Send errors are ignored, because the client retries.
       socket.on('error', () => undefined)
       resolve(socket)
     })

@@ -17,7 +17,7 @@ import { questionOf, tell, type AskOptions } from './told.ts'
 let cluster: ZoneCluster
 const http = { name: 'http', port: 80, protocol: 'TCP' }
 const WEB = 'web.default.svc.cluster.local'
-/** Milliseconds: longer than any machine is busy, and what is enough for who says nothing anyway. */
+/** Timeouts in milliseconds: one that outlasts any load on the machine, and one for servers that never respond. */
 const [EVER, SOON] = [600_000, 100]
 
 before(async () => {
@@ -34,7 +34,7 @@ before(async () => {
 })
 after(() => cluster[Symbol.asyncDispose]())
 
-/** Name servers with what they warned of. */
+/** Creates DNS servers and collects their warnings. */
 function servers(t: TestContext, options: Partial<NameServersOptions> = {}) {
   const warnings: string[] = []
   const all = new NameServers({
@@ -52,10 +52,9 @@ function servers(t: TestContext, options: Partial<NameServersOptions> = {}) {
 }
 
 /**
- * Answers to questions over UDP, in the order in which they come.
- *
- * @param milliseconds after which no more is waited for
- * @param most answers that are waited for
+ * Sends queries over UDP and returns the responses in order of arrival.
+ * @param milliseconds how long to wait
+ * @param most how many responses to wait for
  */
 async function ask(
   port: number,
@@ -85,7 +84,7 @@ async function told(port: number, name: string, type = 'A', options: AskOptions 
   return tell(answer).join('\n')
 }
 
-/** Messages over one TCP connection; ends its own side at once. */
+/** Sends messages over one TCP connection and half-closes it immediately. */
 async function askOverTcp(port: number, bytes: Buffer): Promise<string[]> {
   const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
   const pieces: Buffer[] = []
@@ -107,11 +106,11 @@ const hasIpv6 = (): boolean =>
 
 interface Upstream {
   readonly resolver: { readonly address: string; readonly port: number }
-  /** Each question with the transport that it came over. */
+  /** Each received query with its transport. */
   readonly asked: string[]
 }
 
-/** A name server that a test is asked by; `undefined` is silence. */
+/** Starts a fake upstream resolver. It does not respond if the handler returns `undefined`. */
 async function upstream(
   t: TestContext,
   answer: (query: DecodedPacket, name: string, tcp: boolean) => Partial<Packet> | undefined,
@@ -124,7 +123,7 @@ async function upstream(
     const said = answer(query, name, tcp)
     return said && encode({ type: 'response', id: query.id!, flags: 0x80, questions: query.questions!, ...said })
   }
-  // Free for both.
+  // The port is free for both UDP and TCP.
   const port = await freePort()
   const tcp = createServer((socket) => {
     socket.on('data', (bytes: Buffer) => {
@@ -148,7 +147,7 @@ async function upstream(
 
 const address = (name: string, data: string, ttl = 60): Answer => ({ type: 'A', name, ttl, data })
 
-test("Node's own resolver gets what it asks for, over TCP what is long", async (t) => {
+test("NameServer answers Node's resolver, over TCP for large responses", async (t) => {
   const client = new Client({ timeout: 5000, tries: 2 })
   client.setServers([`127.0.0.1:${await servers(t).start()}`])
   assert.deepEqual(await client.resolve4(WEB), ['10.96.3.4'])
@@ -158,7 +157,7 @@ test("Node's own resolver gets what it asks for, over TCP what is long", async (
   await assert.rejects(client.resolve6(WEB), { code: 'ENODATA' })
 })
 
-test('answers follow the state, and letters are kept', async (t) => {
+test('NameServer reflects object changes and preserves the case of the query name', async (t) => {
   const port = await servers(t).start()
   assert.match(await told(port, 'late.default.svc.cluster.local'), /^NXDOMAIN/)
   await cluster.service('late', { clusterIP: '10.96.3.9', ports: [http] })
@@ -172,7 +171,7 @@ test('answers follow the state, and letters are kept', async (t) => {
   assert.match(await told(port, 'late.default.svc.cluster.local'), /^NXDOMAIN/)
 })
 
-test('many questions come over one connection, in pieces, and the end of it waits for the answers', async (t) => {
+test('NameServer handles pipelined, fragmented TCP queries and responds after a half-close', async (t) => {
   const { resolver } = await upstream(t, (_, name) => ({ answers: [address(name, '192.0.2.1')] }))
   const port = await servers(t, { resolvers: [resolver] }).start()
   const names = Array.from({ length: 50 }, (_, i) => (i % 5 === 0 ? `n${i}.example.com` : WEB))
@@ -188,7 +187,7 @@ test('many questions come over one connection, in pieces, and the end of it wait
   assert.deepEqual(await askOverTcp(port, Buffer.from([0xff, 0xff, 1, 2])), [], 'too long: closed')
 })
 
-test('other names are asked of other servers, once in their time, for each cluster anew', async (t) => {
+test('NameServer forwards external names and caches them per cluster for their TTL', async (t) => {
   let now = 0
   const { resolver, asked } = await upstream(t, (_, name) =>
     name.startsWith('gone')
@@ -220,7 +219,7 @@ test('other names are asked of other servers, once in their time, for each clust
   assert.equal(asked.length, 5)
 })
 
-test('an alias brings the addresses of its target', async (t) => {
+test('NameServer resolves the external target of a CNAME', async (t) => {
   const { resolver } = await upstream(t, (_, name) =>
     name === 'gone.example.com'
       ? { flags: 0x83 }
@@ -245,7 +244,7 @@ cdn.example.net 3 A 192.0.2.7`
   assert.equal(await told(alone, name), 'SERVFAIL aa rd')
 })
 
-test('servers that are silent, wrong or short of room', async (t) => {
+test('Forwarder handles resolvers that time out, fail or truncate', async (t) => {
   const silent = await upstream(t, () => undefined)
   const wrong = await upstream(t, (query) => ({ id: query.id! ^ 1, answers: [address('x', '192.0.2.66')] }))
   const other = await upstream(t, () => ({
@@ -264,7 +263,7 @@ test('servers that are silent, wrong or short of room', async (t) => {
     const answer = await told(port, 'a.test', 'A', { size: 4096 })
     assert.match(answer, /^NOERROR tc rd ra\na\.test 60 A 192\.0\.2\.\d+\n/)
     assert.doesNotMatch(answer, /192\.0\.2\.66 /)
-    // Asked last as soon as it is known that it answers nobody; errors are answers.
+    // A resolver is tried last once its probe has failed. An error response counts as a response.
     let asked = 0
     for (let i = 0; bad.asked.length > asked && (bad !== broken || i < 3); i++) {
       asked = bad.asked.length
@@ -275,10 +274,10 @@ test('servers that are silent, wrong or short of room', async (t) => {
   assert.deepEqual(good.asked.slice(0, 2), ['udp a.test A', 'tcp a.test A'])
   const { start, warnings } = servers(t)
   assert.equal(await told(await start(), 'a.test'), 'SERVFAIL rd ra')
-  assert.match(warnings.join(), /no name servers are known/)
+  assert.match(warnings.join(), /no upstream DNS resolvers/)
 })
 
-test('names that nobody answers for bring no server into disrepute', async (t) => {
+test('Forwarder does not demote a resolver for names that never resolve', async (t) => {
   const first = await upstream(t, (_, name) =>
     name === 'void.test' ? undefined : { answers: name === '.' ? [] : [address(name, '192.0.2.1')] },
   )
@@ -291,7 +290,7 @@ test('names that nobody answers for bring no server into disrepute', async (t) =
   assert.deepEqual(first.asked, ['udp void.test A', 'udp . NS', 'udp www.test A'])
 })
 
-test('one that asks for other names without end is held back there, and only there', async (t) => {
+test('the upstream rate limit affects only the forwarded queries of the cluster that exceeds it', async (t) => {
   const { resolver, asked } = await upstream(t, (_, name) => ({ answers: [address(name, '192.0.2.1')] }))
   let now = 0
   const { start, warnings } = servers(t, { resolvers: [resolver], forwards: 50, clock: () => now })
@@ -301,12 +300,12 @@ test('one that asks for other names without end is held back there, and only the
   assert.match(await told(greedy, 'n0.test'), /^NOERROR/, 'known already')
   assert.match(await told(modest, 'n0.test'), /^NOERROR/)
   assert.equal(asked.length, 51)
-  assert.match(warnings.join(), /more than its part/)
+  assert.match(warnings.join(), /exceeded its rate limit/)
   now += 1000
   assert.match(await told(greedy, 'n119.test'), /^NOERROR/)
 })
 
-test('one port serves both families', { skip: !hasIpv6() && 'no IPv6 here' }, async (t) => {
+test('NameServer serves IPv4 and IPv6 on one port', { skip: !hasIpv6() && 'no IPv6 here' }, async (t) => {
   await cluster.service('both', { clusterIP: 'None', ports: [http] })
   await cluster.slice('both', ['10.1.2.7'], [http])
   await cluster.slice('both', ['web=fd00::7'], [http])
@@ -322,7 +321,7 @@ test('one port serves both families', { skip: !hasIpv6() && 'no IPv6 here' }, as
     assert.deepEqual(await client(server).resolve4(name), ['10.1.2.7'])
     assert.deepEqual(await client(server).resolve6(name), ['fd00::7'])
     assert.equal((await client(server).resolve4('many.default.svc.cluster.local')).length, 200, 'over TCP')
-    // Too much at once: it is heard again afterwards.
+    // The server resumes reading after a flood.
     await ask(
       port,
       Array.from({ length: 100 }, () => questionOf(WEB, 'A')),
@@ -332,7 +331,7 @@ test('one port serves both families', { skip: !hasIpv6() && 'no IPv6 here' }, as
   }
 })
 
-test("what private addresses are called on the host is nobody's business", async (t) => {
+test('NameServer does not forward reverse lookups of private addresses', async (t) => {
   const { resolver, asked } = await upstream(t, (_, name) => ({
     answers: [{ type: 'PTR', name, ttl: 1, data: 'neighbour' }],
   }))
@@ -344,28 +343,28 @@ test("what private addresses are called on the host is nobody's business", async
   assert.match(await told(port, '1.2.0.192.in-addr.arpa', 'PTR'), /PTR neighbour/)
 })
 
-test('servers that ask each other in a circle are found out', async (t) => {
+test('Forwarder detects a forwarding loop', async (t) => {
   const resolvers: { address: string; port: number }[] = []
   const { start, warnings } = servers(t, { resolvers })
   const port = await start()
   resolvers.push({ address: '127.0.0.1', port })
   assert.equal(await told(port, 'www.example.com'), 'REFUSED rd')
-  assert.match(warnings.join(), /asks it in turn/)
+  assert.match(warnings.join(), /forwarding loop/)
 })
 
-test('one that asks without end is held back, others are not', async (t) => {
+test('the rate limit throttles a flooding cluster and no other', async (t) => {
   let now = 0
   const { start } = servers(t, { rate: 2000, window: 200, clock: () => now })
   const [greedy, modest] = [await start('greedy'), await start('modest')]
   let answers = 0
-  // Several, for the kernel keeps some 250 answers for each.
+  // Several sockets are needed, because the kernel buffers only about 250 responses for each.
   const sockets = Array.from({ length: 10 }, () => createSocket('udp4').on('message', () => answers++))
   t.after(() => sockets.forEach((socket) => socket.close()))
   for (let round = 0; round < 100; round++) {
     for (const socket of sockets) socket.send(questionOf(WEB, 'A'), greedy, '127.0.0.1')
     assert.match(await told(modest, WEB), /^NOERROR/)
   }
-  // A window's share, and 512 that wait; nobody hears the rest.
+  // One window's budget and 512 queued queries are answered; the rest are dropped.
   for (const all of [400, 800, 912]) {
     for (let i = 0; i < 1000 && answers < all; i++) await pause(10)
     assert.equal(answers, all)
@@ -376,7 +375,7 @@ test('one that asks without end is held back, others are not', async (t) => {
   assert.deepEqual(await client.resolve4(WEB), ['10.96.3.4'])
 })
 
-test('a cluster that nobody asks holds nothing', async (t) => {
+test('NameServer holds no client while its cluster is idle', async (t) => {
   let [opened, closed] = [0, 0]
   const open = () => {
     opened++
@@ -404,16 +403,16 @@ test('a cluster that nobody asks holds nothing', async (t) => {
   }
 })
 
-test('a cluster whose state cannot be had is told of', async (t) => {
+test("NameServer logs a warning if it cannot read the cluster's objects", async (t) => {
   const { start, warnings } = servers(t)
   const port = await start('a', () => {
     throw new Error('it has ended')
   })
   assert.equal(await told(port, WEB), 'SERVFAIL aa rd')
-  assert.match(warnings.join(), /cannot be answered/)
+  assert.match(warnings.join(), /cannot answer a DNS query/)
 })
 
-test('a pod finds itself by its full name, without a Service and before it is ready; others do not', async (t) => {
+test('only a pod itself resolves its FQDN without a Service and before it is ready', async (t) => {
   await using own = await zoneCluster()
   const client = own.open()
   t.after(() => client.close())

@@ -1,4 +1,4 @@
-/** The name servers of all virtual clusters of a process, and what they share: resolvers, a cache, two timers. */
+/** The DNS servers of all virtual clusters in a process, which share resolvers, a cache and two timers. */
 import type { HttpLog } from '../apiserver/http/contract.ts'
 import { Allowance, type AllowanceOptions } from './allowance.ts'
 import { Answerer, type Common } from './answerer.ts'
@@ -9,20 +9,20 @@ import { NameServer } from './name-server.ts'
 import { Withheld } from './withheld.ts'
 
 export interface NameServersOptions extends AllowanceOptions, Pick<ForwarderOptions, 'timeout' | 'lanes'> {
-  /** Who is asked for other names. @default those of `/etc/resolv.conf`, as it is at the time */
+  /** The upstream resolvers. @default the current entries of `/etc/resolv.conf` */
   readonly resolvers?: readonly Resolver[]
-  /** Questions a second to them, of clusters that want more than their part. @default 2000 */
+  /** Upstream queries per second, shared by the clusters that hit the limit. @default 2000 */
   readonly forwards?: number
-  /** Zones beside those of private addresses that nobody else is asked for: the host's cluster domain. @default none */
+  /** More zones that are never forwarded, such as the host's cluster domain. @default private reverse zones only */
   readonly withheld?: readonly string[]
-  /** Bytes of answers that are kept. @default 16 MiB */
+  /** The cache size in bytes. @default 16 MiB */
   readonly cache?: number
-  /** Milliseconds without a question after which a cluster's state is looked at no more. @default 300 000 */
+  /** Milliseconds without a query after which a cluster's informers stop. @default 300 000 */
   readonly idle?: number
   readonly log: Pick<HttpLog, 'warn'>
-  /** Monotonic milliseconds. @default performance.now */
+  /** Returns monotonic time in milliseconds. @default performance.now */
   readonly clock?: () => number
-  /** Milliseconds since the epoch. @default Date.now */
+  /** Returns milliseconds since the epoch. @default Date.now */
   readonly now?: () => number
 }
 
@@ -30,7 +30,7 @@ export class NameServers {
   readonly #common: Common
   readonly #allowance: Allowance
   readonly #idle: number
-  /** Those that hold something for questions, and those that were asked too much. */
+  /** Servers that hold informers or cache entries, and servers that are rate-limited. */
   readonly #busy = new Set<NameServer>()
   readonly #greedy = new Set<NameServer>()
   readonly #watch: () => void
@@ -40,7 +40,7 @@ export class NameServers {
     const { clock = () => performance.now(), now = Date.now, log } = options
     this.#common = {
       forwarder: new Forwarder({ ...options, clock }),
-      // Programs look up many names at once when they start, and then none.
+      // The window is long because programs resolve many names in a burst at startup.
       outside: new Allowance({ rate: options.forwards ?? 2000, window: 1000 }),
       cache: new ReplyCache(options.cache),
       withheld: new Withheld(options.withheld),
@@ -54,7 +54,7 @@ export class NameServers {
     this.#listen = alarm(this.#allowance.window, () => this.#hear())
   }
 
-  /** A name server that does not listen yet. @throws Error when the cluster domain is no name */
+  /** Creates a server that is not listening yet. @throws Error if the cluster domain is invalid */
   add(source: ZoneSource): NameServer {
     return new NameServer({
       answerer: new Answerer(source, this.#common),
@@ -82,13 +82,13 @@ export class NameServers {
   }
 
   #hear(): void {
-    const greedy = [...this.#greedy]
+    const servers = [...this.#greedy]
     this.#greedy.clear()
-    for (const server of greedy) server.hear()
+    for (const server of servers) server.hear()
   }
 }
 
-/** Calls `then` so many milliseconds after it was set; setting it again until then does nothing. */
+/** Returns a function that schedules `then` after a delay. Calls have no effect while it is already scheduled. */
 function alarm(milliseconds: number, then: () => void): () => void {
   let isSet = false
   const ring = (): void => {

@@ -1,23 +1,23 @@
 /**
- * Domain names as they stand in messages: each label after its length, a zero byte at the end, one character for each
- * byte. So a suffix of the text is a parent's name, and what a label holds (dots, any byte) needs no escapes.
+ * Domain names in wire format, one character per byte: length-prefixed labels and a final zero byte. A parent's name is
+ * a suffix of the string, and labels need no escaping for dots or other bytes.
  */
 
-/** In lower case, for names are compared without regard to case. */
+/** Always lowercase, because names are compared case-insensitively. */
 export type Name = string
 
-/** Bytes of a name and of a label: RFC 1035, section 2.3.4. */
+/** The maximum bytes of a name and of a label (RFC 1035, section 2.3.4). */
 export const MAX_NAME = 255
 const MAX_LABEL = 63
 
 export const ROOT: Name = '\0'
 
-/** A label to stand in front of a name. */
+/** Encodes a label that can be prepended to a name. */
 export function labelOf(text: string): string {
   return String.fromCharCode(text.length) + text.toLowerCase()
 }
 
-/** `web.default.svc`, with or without the last dot. `undefined`: messages cannot hold it. */
+/** Parses a name such as `web.default.svc`, with or without the final dot. Returns `undefined` if it is invalid. */
 export function nameOf(text: string): Name | undefined {
   let name = ''
   const whole = text.endsWith('.') ? text.slice(0, -1) : text
@@ -29,7 +29,7 @@ export function nameOf(text: string): Name | undefined {
   return name.length < MAX_NAME ? name + ROOT : undefined
 }
 
-/** Its labels in front of a parent's name, or all. */
+/** Returns the labels of `name` that precede `parent`. */
 export function labelsOf(name: Name, parent: Name = ROOT): string[] {
   const labels: string[] = []
   for (let at = 0; at < name.length - parent.length; at += name.charCodeAt(at) + 1)
@@ -37,17 +37,17 @@ export function labelsOf(name: Name, parent: Name = ROOT): string[] {
   return labels
 }
 
-/** Whether a name is the parent's or below it. */
+/** Returns whether `name` is `parent` or one of its subdomains. */
 export function isWithin(name: Name, parent: Name): boolean {
   if (!name.endsWith(parent)) return false
-  // Bytes of a label may look like lengths: only a label's start counts.
+  // Bytes inside a label can look like length prefixes, so the suffix must start at a label boundary.
   const start = name.length - parent.length
   let at = 0
   while (at < start) at += name.charCodeAt(at) + 1
   return at === start
 }
 
-/** For people: other bytes than letters, digits, `-`, `_` and `*` as `\DDD`. */
+/** Formats a name for display. Bytes other than letters, digits, `-`, `_` and `*` are escaped as `\DDD`. */
 export function textOf(name: Name): string {
   const escaped = labelsOf(name).map((label) =>
     label.replace(/[^-_*0-9a-z]/g, (byte) => `\\${String(byte.charCodeAt(0)).padStart(3, '0')}`),

@@ -11,13 +11,13 @@ import { NotDns } from './wire.ts'
 const seed = 20_260_101
 const a = questionOf('Web.Default.svc.cluster.local', 'A')
 
-test('a question is read in lower case', () => {
+test('readQuery lowercases the name', () => {
   const { name, ...query } = readQuery(questionOf('Web.x', 'AAAA', { id: 7, size: 1400, dnssec: true })) as Query
   assert.equal(textOf(name), 'web.x.')
   assert.deepEqual(query, { id: 7, bits: 0x100, type: 28, end: 23, edns: { size: 1400, dnssec: true } })
 })
 
-/** What is said to a message, and nothing if it gets no answer. */
+/** Returns the outcome for a message, or undefined if the message is dropped. */
 function said(message: Buffer): string | undefined {
   const query = readQuery(message)
   if (query === undefined) return undefined
@@ -30,7 +30,7 @@ const changed = (change: (message: Buffer) => void, from = a): Buffer => {
   return message
 }
 
-test('other messages get the errors that other servers give', () => {
+test('readQuery rejects invalid messages with the same codes as other DNS servers', () => {
   const edns = questionOf('x', 'A', { size: 512 })
   assert.equal(said(a), 'answer')
   assert.equal(said(a.subarray(0, 11)), undefined)
@@ -55,7 +55,7 @@ test('other messages get the errors that other servers give', () => {
   assert.equal(said(twice), 'FORMERR rd', 'EDNS twice')
 })
 
-test('no message breaks the reader, and what is read can be answered', () => {
+test('readQuery never throws, and every parsed query can be answered', () => {
   const bytes = fc.uint8Array({ maxLength: 80 }).map((array) => Buffer.from(array))
   const mutated = fc
     .tuple(
@@ -84,7 +84,7 @@ test('no message breaks the reader, and what is read can be answered', () => {
   )
 })
 
-test('no message of another server breaks what looks into it', () => {
+test('reading an arbitrary upstream response throws only MalformedMessageError', () => {
   const query = readQuery(a) as Query
   const target = query.name
   const whole = encode(query, {

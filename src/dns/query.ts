@@ -1,41 +1,41 @@
-/** Questions as they come, from anybody: read, or refused as other servers do. */
+/** Parses untrusted queries, and rejects invalid ones as other DNS servers do. */
 import { CODE, TYPE } from './record.ts'
 import type { Question } from './zone.ts'
 import { FLAG, HEADER, INTERNET, NotDns, readName, skipName, spanAt } from './wire.ts'
 
 export interface Query extends Question {
   readonly id: number
-  /** The header's second word. */
+  /** The flags word of the header. */
   readonly bits: number
-  /** Where the question ends. */
+  /** The offset at which the question section ends. */
   readonly end: number
-  /** EDNS (RFC 6891), if the other side speaks it. */
+  /** Set if the client uses EDNS (RFC 6891). */
   readonly edns?: {
-    /** Bytes that it takes over UDP. */
+    /** The largest UDP payload that the client accepts, in bytes. */
     readonly size: number
-    /** Wants signatures. */
+    /** The DO bit: the client wants DNSSEC records. */
     readonly dnssec: boolean
   }
 }
 
-/** A question that gets an error at once. */
+/** A query that is rejected immediately. */
 export interface Refused {
   readonly code: number
-  /** Where the question ends, if it can be repeated. */
+  /** The offset at which the question section ends, or the header length if the question cannot be echoed. */
   readonly end: number
   readonly edns: boolean
 }
 
-/** Questions are short: this is much more than names, cookies and padding take. */
+/** Far more than a name, cookies and padding need. */
 const MAX_QUERY = 4096
 
-/** `undefined`: nothing that is answered, lest two servers talk to each other for ever. */
+/** Returns `undefined` for responses and truncated headers, which are dropped so that two servers cannot loop. */
 export function readQuery(bytes: Buffer): Query | Refused | undefined {
   if (bytes.length < HEADER) return undefined
   const bits = bytes.readUInt16BE(2)
   if ((bits & FLAG.RESPONSE) !== 0) return undefined
   if ((bits & 0x7800) !== 0) return refuse(CODE.NOT_IMPLEMENTED)
-  // One question; a record to start a transfer from; EDNS and a signature.
+  // A query has one question, at most one record (for IXFR), and at most OPT and a signature as additional records.
   const others = bytes.readUInt16BE(6) + bytes.readUInt16BE(8)
   const additional = bytes.readUInt16BE(10)
   if (bytes.readUInt16BE(4) !== 1 || others > 1 || additional > 2 || bytes.length > MAX_QUERY)
@@ -43,7 +43,7 @@ export function readQuery(bytes: Buffer): Query | Refused | undefined {
   try {
     const name = readName(bytes, HEADER)
     const end = skipName(bytes, HEADER) + 4
-    // A pointer would be one to the header.
+    // A compression pointer in the question could only point into the header.
     if (end !== HEADER + name.length + 4 || end > bytes.length) return refuse(CODE.FORMAT)
     const type = bytes.readUInt16BE(end - 4)
     const query = { id: bytes.readUInt16BE(0), bits, name, type, end }

@@ -1,4 +1,4 @@
-/** Records, and the numbers that stand for types and outcomes in messages. */
+/** DNS resource records, record types and response codes. */
 import type { Name } from './name.ts'
 
 export const TYPE = {
@@ -18,7 +18,7 @@ export const TYPE = {
 
 export const CODE = {
   OK: 0,
-  /** The message is not one. */
+  /** FORMERR: the message is malformed. */
   FORMAT: 1,
   FAILURE: 2,
   /** NXDOMAIN: neither the name nor one below it exists. */
@@ -30,7 +30,7 @@ export const CODE = {
 
 interface Owned {
   readonly name: Name
-  /** Seconds. */
+  /** The TTL in seconds. */
   readonly ttl: number
 }
 
@@ -62,11 +62,11 @@ export interface StartRecord extends Owned {
   readonly server: Name
   readonly mailbox: Name
   readonly serial: number
-  /** Seconds that a negative answer may be kept. */
+  /** How long a negative response may be cached, in seconds. */
   readonly minimum: number
 }
 
-/** Of a type that nothing here looks into, from another server. Names in it are whole. */
+/** An opaque record from an upstream resolver. Names in its data are uncompressed. */
 export interface OtherRecord extends Owned {
   readonly type: 'other'
   readonly code: number

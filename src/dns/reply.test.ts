@@ -24,12 +24,12 @@ function reply(count: number, options: AskOptions & Partial<Sending> = {}, addit
   return tell(render(answer, query, { asked, tcp: false, age: 0, turn: 0, ...options }))
 }
 
-test('names come back as they were written, records with the time that is left', () => {
+test("render preserves the case of the query name and reduces TTLs by the reply's age", () => {
   assert.deepEqual(reply(1, { age: 7 }), ['NOERROR aa rd', 'wEb.x 53 A 10.0.0.0'])
   assert.equal(reply(1, { age: 70 })[1], 'wEb.x 0 A 10.0.0.0')
 })
 
-test('addresses take turns at the front', () => {
+test('render rotates addresses round-robin', () => {
   const order = (turn: number): string =>
     reply(3, { turn })
       .slice(1)
@@ -38,11 +38,11 @@ test('addresses take turns at the front', () => {
   assert.deepEqual([0, 1, 2, 3].map(order), ['012', '120', '201', '012'])
 })
 
-test('what has no room is left out and told; over TCP there is room', () => {
+test('render truncates large replies over UDP but not over TCP', () => {
   assert.equal(reply(30).length, 31)
   const short = reply(40)
   assert.equal(short[0], 'NOERROR aa tc rd')
-  // 512 bytes less the header and the question, by 16.
+  // 512 bytes minus the header and question, divided by 16 bytes per record.
   assert.equal(short.length, 1 + 30)
   assert.equal(reply(40, { size: 600 })[0], 'NOERROR aa tc rd')
   const room = reply(40, { size: 4096, dnssec: true })
@@ -51,14 +51,14 @@ test('what has no room is left out and told; over TCP there is room', () => {
   assert.equal(reply(100, { tcp: true }).length, 101)
 })
 
-test('addresses that can be asked for are left out in silence', () => {
+test('render omits additional records without setting the TC flag', () => {
   const lines = reply(2, {}, 40)
   assert.equal(lines[0], 'NOERROR aa rd')
   assert.equal(lines.at(-1)!.startsWith('additional'), true)
   assert.ok(lines.length < 40)
 })
 
-test('no message is longer than any can be', () => {
+test('render never exceeds the maximum message size', () => {
   const lines = reply(4096, { tcp: true, size: 512 })
   assert.equal(lines[0], 'NOERROR aa tc rd')
   assert.equal(lines.length, 1 + Math.floor((65_535 - 23 - 11) / 16) + 1)

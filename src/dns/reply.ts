@@ -1,9 +1,12 @@
-/** Answers as bytes: made once, then given to everybody who asks the same, each with its own number, letter case and room. */
+/**
+ * Encoded replies. A reply is built once, then rendered for each client with that client's query id, letter case and
+ * size limit.
+ */
 import type { Query, Refused } from './query.ts'
 import { TYPE, type DnsRecord } from './record.ts'
 import { EDNS, FLAG, HEADER, MAX_MESSAGE, readName, readRecord, spanAt, type Span } from './wire.ts'
 
-/** Addresses of one name, which stand one behind the other and take the same room. */
+/** Consecutive address records with the same name and size. */
 interface Run {
   readonly start: number
   readonly size: number
@@ -11,25 +14,25 @@ interface Run {
 }
 
 export interface Reply {
-  /** Header, question and records, without EDNS. */
+  /** The header, question and records, without the OPT record. */
   readonly bytes: Buffer
-  /** Taken in turns from another one on, so that clients which take the first are spread. */
+  /** The records to rotate round-robin, which spreads clients that use the first address. */
   readonly run: Run | undefined
 }
 
-/** What is sent over UDP at most: more would be cut in pieces on some ways, and those get lost (RFC 9715). */
+/** The largest UDP response. Larger datagrams are fragmented on some paths, and fragments get lost (RFC 9715). */
 export const MAX_UDP = 1232
 const MIN_UDP = 512
 
-/** @param bytes a whole message without EDNS; a copy is kept. @throws NotDns */
+/** @param bytes a complete message without an OPT record, which is copied. @throws NotDns */
 export function replyOf(bytes: Buffer): Reply {
-  // Not from the shared pool: kept for long, it would keep its neighbours.
+  // A cached slice of Node's buffer pool would keep the whole pool in memory.
   const own = Buffer.allocUnsafeSlow(bytes.length)
   bytes.copy(own)
   return { bytes: own, run: runOf(own) }
 }
 
-/** Records of a message, after its one question. @throws NotDns */
+/** Yields the position of each record after a message's single question. @throws NotDns */
 export function* spansOf(bytes: Buffer): Generator<Span & { readonly section: 0 | 1 | 2 }> {
   let at = HEADER + readName(bytes, HEADER).length + 4
   for (const section of [0, 1, 2] as const) {
@@ -41,7 +44,7 @@ export function* spansOf(bytes: Buffer): Generator<Span & { readonly section: 0 
   }
 }
 
-/** The last addresses of the answer, if they are several with one name that stands in front of them all. */
+/** Finds the final address records of the answer section, if several share one compressed name. */
 function runOf(bytes: Buffer): Run | undefined {
   let run: (Run & { readonly owner: number }) | undefined
   for (const { start, fixed, type, end, section } of spansOf(bytes)) {
@@ -59,7 +62,7 @@ export function codeOf({ bytes }: Reply): number {
   return bytes[3]! & 15
 }
 
-/** Records of the answer, for another message. @throws NotDns */
+/** Returns the records of the answer section for use in another message. @throws NotDns */
 export function answersOf({ bytes }: Reply): DnsRecord[] {
   const records: DnsRecord[] = []
   for (const span of spansOf(bytes)) if (span.section === 0) records.push(readRecord(bytes, span))
@@ -67,21 +70,21 @@ export function answersOf({ bytes }: Reply): DnsRecord[] {
 }
 
 export interface Sending {
-  /** The question's message. */
+  /** The query message. */
   readonly asked: Buffer
-  /** Over TCP there is room for all. */
+  /** Whether the client uses TCP, where the UDP size limit does not apply. */
   readonly tcp: boolean
-  /** Seconds since the answer was true. */
+  /** The age of the reply in seconds. */
   readonly age: number
-  /** Grows with each answer. */
+  /** A counter that increases with each response and drives round-robin rotation. */
   readonly turn: number
 }
 
-/** The message for one client. */
+/** Renders a reply for one client. */
 export function render({ bytes, run }: Reply, query: Query, { asked, tcp, age, turn }: Sending): Buffer {
   const { edns, end } = query
   const extra = edns === undefined ? 0 : EDNS
-  const room = tcp ? MAX_MESSAGE : Math.min(MAX_UDP, Math.max(MIN_UDP, edns?.size ?? 0))
+  const maxBytes = tcp ? MAX_MESSAGE : Math.min(MAX_UDP, Math.max(MIN_UDP, edns?.size ?? 0))
   const out = Buffer.allocUnsafe(Math.max(bytes.length, HEADER) + extra)
   bytes.copy(out)
   if (run !== undefined) {
@@ -91,12 +94,12 @@ export function render({ bytes, run }: Reply, query: Query, { asked, tcp, age, t
     bytes.copy(out, start + count * size - first, start, start + first)
   }
   if (age > 0) grow(out.subarray(0, bytes.length), age)
-  // The name as this client wrote it: some check it against forgery.
+  // The name is echoed in its original case, which some clients check to detect spoofing.
   asked.copy(out, HEADER, HEADER, end)
   out.writeUInt16BE(query.id, 0)
   out[2]! |= (query.bits >> 8) & (FLAG.RECURSION_DESIRED >> 8)
   out[3]! |= query.bits & FLAG.CHECKING_DISABLED
-  const length = bytes.length + extra > room ? shorten(out, bytes.length, room - extra) : bytes.length
+  const length = bytes.length + extra > maxBytes ? shorten(out, bytes.length, maxBytes - extra) : bytes.length
   if (edns !== undefined) {
     out.writeUInt16BE(out.readUInt16BE(10) + 1, 10)
     writeEdns(out, length, 0, edns.dnssec)
@@ -104,14 +107,14 @@ export function render({ bytes, run }: Reply, query: Query, { asked, tcp, age, t
   return out.subarray(0, length + extra)
 }
 
-/** Takes away records at the end that have no room. @returns the new length */
-function shorten(out: Buffer, length: number, room: number): number {
+/** Drops the trailing records that do not fit. @returns the new length */
+function shorten(out: Buffer, length: number, maxBytes: number): number {
   const counts = [0, 0, 0]
   let end = 0
   let cut = false
   for (const span of spansOf(out.subarray(0, length))) {
-    if (span.end > room) {
-      // Addresses of what the answer names can be asked for.
+    if (span.end > maxBytes) {
+      // Dropping additional records does not set TC, because the client can query them separately.
       cut = span.section !== 2
       break
     }
@@ -124,27 +127,27 @@ function shorten(out: Buffer, length: number, room: number): number {
   return end
 }
 
-/** Records have less time left. */
+/** Subtracts `age` seconds from every TTL. */
 function grow(out: Buffer, age: number): void {
   for (const { fixed } of spansOf(out)) out.writeUInt32BE(Math.max(0, out.readUInt32BE(fixed + 4) - age), fixed + 4)
 }
 
-/** Where the message ends. @param code its upper bits stand there */
+/** Writes the OPT record at offset `at`. @param code the response code, whose upper bits the record holds */
 export function writeEdns(out: Buffer, at: number, code: number, dnssec: boolean): void {
   out[at] = 0
   out.writeUInt16BE(TYPE.OPT, at + 1)
   out.writeUInt16BE(MAX_UDP, at + 3)
-  // The upper bits of the outcome, the version, and whether signatures are wanted.
+  // The extended response code, the EDNS version and the DO bit.
   out.writeUInt32BE(((code >> 4) << 24) | (dnssec ? 0x8000 : 0), at + 5)
   out.writeUInt16BE(0, at + 9)
 }
 
-/** An error without any record. */
+/** Encodes an error response without records. */
 export function refusal(asked: Buffer, { code, end, edns }: Refused): Buffer {
   const out = Buffer.alloc(end + (edns ? EDNS : 0))
   asked.copy(out, 0, 0, end)
-  const kept = asked.readUInt16BE(2) & (0x7800 | FLAG.RECURSION_DESIRED | FLAG.CHECKING_DISABLED)
-  out.writeUInt16BE(FLAG.RESPONSE | kept | (code & 15), 2)
+  const copiedFlags = asked.readUInt16BE(2) & (0x7800 | FLAG.RECURSION_DESIRED | FLAG.CHECKING_DISABLED)
+  out.writeUInt16BE(FLAG.RESPONSE | copiedFlags | (code & 15), 2)
   out.writeUInt16BE(end > HEADER ? 1 : 0, 4)
   out.fill(0, 6, HEADER)
   if (edns) {

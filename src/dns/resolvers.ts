@@ -1,19 +1,19 @@
-/** The name servers of this machine: given, or those of its resolv.conf, which is read again when it changes. */
+/** The upstream resolvers: either configured, or read periodically from resolv.conf. */
 import { readFile } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import type { Resolver } from './contract.ts'
 
-/** Milliseconds after which the file is looked at again. */
+/** The file is read again after this long. */
 const FRESH = 10_000
-/** Milliseconds that one which did not answer is asked last. */
+/** An unresponsive resolver is tried last for this long. */
 const PENALTY = 10_000
 
 export interface ResolversOptions {
-  /** @default those that the file names */
+  /** @default the `nameserver` entries of `file` */
   readonly resolvers?: readonly Resolver[]
   /** @default '/etc/resolv.conf' */
   readonly file?: string
-  /** Monotonic milliseconds. */
+  /** Returns monotonic time in milliseconds. */
   clock(): number
 }
 
@@ -27,7 +27,7 @@ export class Resolvers {
     this.#options = options
   }
 
-  /** Those that answer first, else in their order. */
+  /** Returns the resolvers in their configured order, with unresponsive ones last. */
   async list(): Promise<readonly Resolver[]> {
     const { resolvers, clock } = this.#options
     const now = clock()
@@ -42,7 +42,7 @@ export class Resolvers {
     return [...all.filter((each) => !isSilent(each)), ...all.filter(isSilent)]
   }
 
-  /** It did not answer. */
+  /** Moves an unresponsive resolver to the end of the list for a while. */
   blame(resolver: Resolver): void {
     this.#silent.set(keyOf(resolver), this.#options.clock() + PENALTY)
   }

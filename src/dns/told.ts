@@ -1,9 +1,9 @@
-/** Messages for tests: questions made and answers shown by a codec that nobody here wrote. */
+/** Builds queries and formats responses for tests, using an independent third-party codec. */
 import { decode, encode, type Answer, type DecodedPacket, type RecordType } from 'dns-packet'
 
 export interface AskOptions {
   readonly id?: number
-  /** Room that the client has over UDP, told by EDNS. @default it speaks no EDNS */
+  /** The UDP payload size advertised with EDNS. @default EDNS is not used */
   readonly size?: number
   readonly dnssec?: boolean
 }
@@ -31,7 +31,7 @@ function dataOf(record: Answer): string {
 const line = (record: Answer): string =>
   `${record.name} ${'ttl' in record ? `${record.ttl} ` : ''}${record.type} ${dataOf(record)}`
 
-/** `NOERROR aa rd`, then each record after its section. */
+/** Formats a message as a status line such as `NOERROR aa rd`, followed by one line per record. */
 export function tell(message: Buffer): string[] {
   const packet = decode(message) as DecodedPacket & { readonly rcode: string }
   const flags = ['aa', 'tc', 'rd', 'ra', 'ad', 'cd'].filter(

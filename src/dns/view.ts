@@ -1,4 +1,4 @@
-/** A cluster's state as DNS looks at it, by informers that exist while somebody asks. */
+/** A ZoneView backed by informers, which run only while the cluster receives queries. */
 import type { Client, Informer } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
@@ -21,7 +21,7 @@ export class ClusterView implements ZoneView {
   revision = 0
   changed = 0
 
-  /** @param now milliseconds since the epoch. @throws StatusError when the client may not look */
+  /** @param now returns milliseconds since the epoch. @throws StatusError if the client may not read the objects */
   constructor(client: Client, now: () => number, hostNameOf?: ZoneSource['hostNameOf']) {
     this.#hostNameOf = hostNameOf
     this.#client = client
@@ -36,7 +36,7 @@ export class ClusterView implements ZoneView {
   }
 
   hasNamespace(name: string): boolean {
-    // Every name is asked for here first.
+    // Every lookup checks the namespace first, so this is where the other informers are checked too.
     for (const informer of [this.#services, this.#slices]) need(informer)
     return need(this.#namespaces).get('', name) !== undefined
   }
@@ -74,7 +74,7 @@ export class ClusterView implements ZoneView {
     return this.#slices.byIndex(ADDRESS, address)
   }
 
-  /** Ends the client and with it all that listens. */
+  /** Closes the client, which stops its informers. */
   close(): Promise<void> {
     return this.#client.close()
   }
@@ -83,7 +83,7 @@ export class ClusterView implements ZoneView {
     const pods = this.#client.informer<ZonePod>(resources.pods)
     pods.addIndex(ADDRESS, podAddresses)
     pods.onEvent((event) => {
-      // Most of what happens to pods shows in no name.
+      // Most pod updates do not affect DNS.
       if (event.type !== 'update' || podAddresses(event.object).join() !== podAddresses(event.old).join())
         this.#change()
     })
@@ -106,7 +106,7 @@ function addresses(texts: readonly (string | undefined)[]): string[] {
   return texts.map((text = '') => canonical(text)).filter((address) => address !== undefined)
 }
 
-/** Finished and ending pods have none that anybody should dial. */
+/** Returns no addresses for finished and terminating pods, which clients should not connect to. */
 function podAddresses({ metadata, status }: ZonePod): string[] {
   const over = ['Succeeded', 'Failed', 'Unknown'].includes(status?.phase ?? '')
   return over || metadata.deletionTimestamp !== undefined ? [] : addresses((status?.podIPs ?? []).map(({ ip }) => ip))

@@ -1,16 +1,16 @@
-/** What messages are made of (RFC 1035, section 4): names and records, read with every length checked. */
+/** Reads names and records in the DNS wire format (RFC 1035, section 4), with bounds checks on every length. */
 import { MAX_NAME, type Name } from './name.ts'
 import { TYPE, type OtherRecord } from './record.ts'
 
 export const HEADER = 12
-/** Bytes of a message over TCP. */
+/** The largest message over TCP. */
 export const MAX_MESSAGE = 65_535
-/** Bytes that EDNS takes without options. */
+/** The size of an OPT record without options. */
 export const EDNS = 11
-/** The one class that is in use. */
+/** Class IN, the only supported class. */
 export const INTERNET = 1
 
-/** Bits of the header's second word. */
+/** Bits of the header's flags word. */
 export const FLAG = {
   RESPONSE: 0x8000,
   AUTHORITATIVE: 0x0400,
@@ -21,26 +21,26 @@ export const FLAG = {
   CHECKING_DISABLED: 0x0010,
 } as const
 
-/** Bytes that are no message. */
+/** The bytes are not a valid DNS message. */
 export class NotDns extends Error {}
 
-/** A byte for each character, in lower case. */
+/** Holds the lowercased bytes of the name being read. */
 const scratch = Buffer.alloc(MAX_NAME)
 
-/** The name that begins at `at`; pointers lead backwards only. @throws NotDns */
+/** Reads the name at offset `at`. Compression pointers must point backwards. @throws NotDns */
 export function readName(bytes: Buffer, at: number): Name {
   let length = 0
   for (let before = at; ;) {
     const size = bytes[at]
-    if (size === undefined) throw new NotDns('a name goes on behind the end')
+    if (size === undefined) throw new NotDns('name extends past the end of the message')
     if (size >= 0xc0) {
       const target = ((size & 0x3f) << 8) | (bytes[at + 1] ?? 0)
-      if (target >= before) throw new NotDns('a name points forwards')
+      if (target >= before) throw new NotDns('compression pointer does not point backwards')
       at = before = target
       continue
     }
-    if (size > 63 || at + size >= bytes.length) throw new NotDns('a label of impossible length')
-    if (length + size + 1 > MAX_NAME) throw new NotDns('a name is too long')
+    if (size > 63 || at + size >= bytes.length) throw new NotDns('invalid label length')
+    if (length + size + 1 > MAX_NAME) throw new NotDns('name is too long')
     if (size === 0) break
     scratch[length++] = size
     for (const end = at + size; at < end;) {
@@ -53,21 +53,21 @@ export function readName(bytes: Buffer, at: number): Name {
   return scratch.toString('latin1', 0, length)
 }
 
-/** Where the name that begins at `at` ends. @throws NotDns */
+/** Returns the offset after the name at `at`. @throws NotDns */
 export function skipName(bytes: Buffer, at: number): number {
   for (;;) {
     const size = bytes[at]
-    if (size === undefined || (size > 63 && size < 0xc0)) throw new NotDns('a name goes on behind the end')
+    if (size === undefined || (size > 63 && size < 0xc0)) throw new NotDns('name extends past the end of the message')
     if (size === 0) return at + 1
     if (size >= 0xc0) return at + 2
     at += size + 1
   }
 }
 
-/** A record's place in a message. */
+/** A record's position in a message. */
 export interface Span {
   readonly start: number
-  /** Where its type stands. */
+  /** The offset of the fixed-size fields, starting with the type. */
   readonly fixed: number
   readonly type: number
   readonly end: number
@@ -76,13 +76,13 @@ export interface Span {
 /** @throws NotDns */
 export function spanAt(bytes: Buffer, start: number): Span {
   const fixed = skipName(bytes, start)
-  if (fixed + 10 > bytes.length) throw new NotDns('a record goes on behind the end')
+  if (fixed + 10 > bytes.length) throw new NotDns('record extends past the end of the message')
   const end = fixed + 10 + bytes.readUInt16BE(fixed + 8)
-  if (end > bytes.length) throw new NotDns('a record goes on behind the end')
+  if (end > bytes.length) throw new NotDns('record extends past the end of the message')
   return { start, fixed, type: bytes.readUInt16BE(fixed), end }
 }
 
-/** Bytes in front of names in the data of types whose names may be pointers (RFC 3597, section 4), and how many names. */
+/** For types whose data may hold compressed names (RFC 3597, section 4): the offset and the number of those names. */
 const NAMES: ReadonlyMap<number, readonly [before: number, names: number]> = new Map([
   [TYPE.NS, [0, 1]],
   [TYPE.CNAME, [0, 1]],
@@ -92,7 +92,7 @@ const NAMES: ReadonlyMap<number, readonly [before: number, names: number]> = new
   [TYPE.SRV, [6, 1]],
 ])
 
-/** A record that can stand in another message. @throws NotDns */
+/** Reads a record and decompresses its names, so that it can be copied to another message. @throws NotDns */
 export function readRecord(bytes: Buffer, { start, fixed, type, end }: Span): OtherRecord {
   const name = readName(bytes, start)
   const ttl = bytes.readUInt32BE(fixed + 4)
@@ -103,7 +103,7 @@ export function readRecord(bytes: Buffer, { start, fixed, type, end }: Span): Ot
     pieces.push(Buffer.from(readName(bytes, at), 'latin1'))
     at = skipName(bytes, at)
   }
-  if (at > end) throw new NotDns('a name goes on behind its record')
+  if (at > end) throw new NotDns('name extends past the end of its record')
   pieces.push(bytes.subarray(at, end))
   return { name, type: 'other', code: type, ttl, data: Buffer.concat(pieces) }
 }

@@ -52,7 +52,7 @@ const SOA = 'authority cluster.local 5 SOA ns.dns.cluster.local hostmaster.clust
 const NONE = `NXDOMAIN aa rd\n${SOA}`
 const EMPTY = `NOERROR aa rd\n${SOA}`
 
-test("the specification's examples", () => {
+test('Zone answers the examples of the Kubernetes DNS specification', () => {
   const examples: readonly (readonly [name: string, type: string, ...records: string[]])[] = [
     ['dns-version.cluster.local', 'TXT', 'dns-version.cluster.local 28800 TXT "1.1.0"'],
     ['kubernetes.default.svc.cluster.local', 'A', 'kubernetes.default.svc.cluster.local 5 A 10.96.0.1'],
@@ -103,7 +103,7 @@ test("the specification's examples", () => {
   )
 })
 
-test('names that are not there, and names without such a record', () => {
+test('Zone distinguishes NXDOMAIN from names without records of the queried type', () => {
   for (const name of ['cluster.local', 'svc.cluster.local', 'pod.cluster.local', 'default.svc.cluster.local'])
     assert.equal(ask(name, 'A'), EMPTY, name)
   for (const name of ['dns.cluster.local', 'default.pod.cluster.local', '_tcp.web.default.svc.cluster.local'])
@@ -131,13 +131,13 @@ test('names that are not there, and names without such a record', () => {
     for (const type of ['A', 'SRV', 'TXT', 'NS']) assert.equal(ask(name, type), NONE, `${name} ${type}`)
 })
 
-test("an unnamed port has no name, but its Service's", () => {
+test("Zone serves an unnamed port only under its Service's name", () => {
   const host = 'plain.default.svc.cluster.local'
   assert.equal(ask(`_tcp.${host}`, 'SRV'), NONE)
   assert.equal(ask(host, 'SRV'), `NOERROR aa rd\n${host} 5 SRV 0 100 80 ${host}\nadditional ${host} 5 A 10.96.3.5`)
 })
 
-test('aliases are followed as far as the zone goes', () => {
+test('Zone follows CNAMEs within the zone', () => {
   const name = 'second.default.svc.cluster.local'
   assert.equal(
     ask(name, 'A'),
@@ -154,7 +154,7 @@ web.default.svc.cluster.local 5 A 10.96.3.4`,
   )
 })
 
-test('pods are called by their addresses while they run', async () => {
+test('Zone resolves the dashed addresses of running pods', async () => {
   const name = '10-9-0-1.default.pod.cluster.local'
   assert.equal(ask(name, 'A'), NONE)
   const client = cluster.open()
@@ -180,7 +180,7 @@ test('pods are called by their addresses while they run', async () => {
   await client.close()
 })
 
-test('the zone itself', () => {
+test('Zone serves its own SOA, NS and server address records', () => {
   const options = { domain: 'Example.test.', ttl: 600, addresses: ['10.96.0.10', 'fd00::a'] }
   assert.equal(
     ask('example.test', 'NS', options),
@@ -195,10 +195,10 @@ additional ns.dns.example.test 600 AAAA fd00::a`,
     'NOERROR aa rd\nexample.test 300 SOA ns.dns.example.test hostmaster.example.test 1700000000 7200 1800 86400 600',
   )
   assert.equal(ask('cluster.local', 'A', options), 'forwarded')
-  assert.throws(() => new Zone({ domain: 'a..b' }), /the cluster domain "a..b" is no domain name/)
+  assert.throws(() => new Zone({ domain: 'a..b' }), /the cluster domain "a..b" is not a valid domain name/)
 })
 
-test('names are told apart by labels, not by what they end with', () => {
+test('Zone matches whole labels, not string suffixes', () => {
   assert.equal(ask('xcluster.local', 'A'), 'forwarded')
   const asked = questionOf('x', 'A')
   const label = Buffer.from('x\u0007cluster')

@@ -1,7 +1,7 @@
 /**
- * A cluster's zone, pure: a question and what there is give an answer. Names and records are those of the
- * specification (https://github.com/kubernetes/dns/blob/master/docs/specification.md), and where it leaves things open,
- * those of CoreDNS, which clients know.
+ * A cluster's DNS zone: computes an answer from a question and a view, without I/O. Names and records follow the
+ * specification (https://github.com/kubernetes/dns/blob/master/docs/specification.md), and follow CoreDNS where the
+ * specification is silent.
  */
 import { parseAddress } from '../machinery/ip.ts'
 import type { ZoneOptions, ZonePort, ZoneService, ZoneView } from './contract.ts'
@@ -26,29 +26,32 @@ export interface Answer {
   readonly code: number
   readonly answers: readonly DnsRecord[]
   readonly authority?: readonly DnsRecord[]
-  /** Left out where there is no room. */
+  /** Omitted from the response if they do not fit. */
   readonly additional?: readonly DnsRecord[]
-  /** A name of another zone: its records of the asked type belong behind the answers. */
+  /** An external CNAME target. Its records of the queried type must be appended to the answers. */
   readonly rest?: Name
 }
 
 const VERSION = '1.1.0'
 const VERSION_TTL = 28_800
-/** Aliases that are followed one after the other. */
+/** The longest CNAME chain that is followed. */
 const MAX_LINKS = 10
-/** Records that any message has room for. */
+/** No message can hold more records than this. */
 const MOST = 4096
 
-/** An address that a name stands for. */
+/** An address that a name resolves to. */
 interface Place {
   readonly address: string
-  /** The name of this address alone. */
+  /** Returns the name that resolves to this address alone. */
   host(): Name
-  /** Those that were asked for. */
+  /** The ports that match the query. */
   readonly ports: readonly ZonePort[]
 }
 
-/** Places; none when the name exists for others below it or for other records; another name; or nothing at all. */
+/**
+ * The result of a lookup: addresses, a CNAME target, or undefined if the name does not exist. The list is empty if the
+ * name exists only for its subdomains or for other record types.
+ */
 type Found = readonly Place[] | { readonly alias: string } | undefined
 
 const EMPTY: readonly Place[] = []
@@ -68,11 +71,11 @@ export class Zone {
   readonly #serviceZones: readonly Name[]
   readonly #ownsKubeDns: boolean
 
-  /** @throws Error when the domain is no name */
+  /** @throws Error if the domain is invalid */
   constructor(options: ZoneOptions = {}) {
     const { domain = 'cluster.local', ttl = 5, addresses = [], hostDomains = [], ownsKubeDns = false } = options
     const apex = nameOf(domain)
-    if (apex === undefined) throw new Error(`the cluster domain ${JSON.stringify(domain)} is no domain name`)
+    if (apex === undefined) throw new Error(`the cluster domain ${JSON.stringify(domain)} is not a valid domain name`)
     this.apex = apex
     this.#server = labelOf('ns') + labelOf('dns') + apex
     this.#mailbox = labelOf('hostmaster') + apex
@@ -82,12 +85,12 @@ export class Zone {
     this.#ownsKubeDns = ownsKubeDns
   }
 
-  /** Whether {@link answer} may know it. */
+  /** Returns whether {@link answer} might answer the question. */
   concerns({ name, type }: Question): boolean {
     return type === TYPE.PTR || isWithin(name, this.apex) || this.#serviceZones.some((zone) => isWithin(name, zone))
   }
 
-  /** `undefined`: another server's name. */
+  /** Returns `undefined` if the query must be forwarded. */
   answer({ name, type }: Question, view: ZoneView): Answer | undefined {
     if (!isWithin(name, this.apex) && this.#findByHostName(name, view) === undefined)
       return type === TYPE.PTR ? this.#reverse(name, view) : undefined
@@ -109,10 +112,9 @@ export class Zone {
   }
 
   /**
-   * The address of the pod that asks, by its own full name. It knows it from the start and whether or not there is a
-   * Service: in other clusters it stands in /etc/hosts, here that file has the host's name of the pod.
-   *
-   * @param source who asks
+   * Answers a pod's query for its own FQDN, which must resolve from startup, with or without a Service. In other
+   * clusters /etc/hosts provides that name; here the file has the pod's host-side name instead.
+   * @param source the client's IP address
    */
   answerSelf({ name, type }: Question, source: string, view: ZoneView): Answer | undefined {
     if ((type !== TYPE.A && type !== TYPE.AAAA) || !isWithin(name, this.apex)) return undefined
@@ -128,7 +130,7 @@ export class Zone {
     return answers.length === 0 ? this.#nothing(CODE.OK, view) : { code: CODE.OK, answers }
   }
 
-  /** No such name, or no such record: clients remember it as long as the zone's start says. */
+  /** Builds an NXDOMAIN or NODATA answer. The SOA record sets how long clients cache it. */
   #nothing(code: number, view: ZoneView): Answer {
     return { code, answers: [], authority: [this.#start(view)] }
   }
@@ -180,7 +182,7 @@ export class Zone {
     return [{ address, host, ports: [] }]
   }
 
-  /** @param below labels in front of the Service's: none, an endpoint's, or `_port._protocol` */
+  /** @param below the labels before the Service name: none, an endpoint's label, or `_port._protocol` */
   #service(namespace: string, name: string, below: readonly string[], view: ZoneView): Found {
     const service = this.#findService(namespace, name, view)
     if (service === undefined || below.length > 2) return undefined
@@ -196,7 +198,7 @@ export class Zone {
       return asked && addresses.map((address) => ({ address, host: () => own, ports: asked }))
     }
     const [endpoint = ''] = below.length === 1 ? below : []
-    // Between a port's name and the Service's.
+    // `_protocol.service` is an empty non-terminal between the SRV names and the Service name.
     if (endpoint.startsWith('_'))
       return select(ports, '', bare(endpoint))?.some((each) => each.name) ? EMPTY : undefined
     const places: Place[] = []
@@ -219,7 +221,7 @@ export class Zone {
     return labelOf(service) + labelOf(namespace) + labelOf('svc') + this.apex
   }
 
-  /** Addresses of a name, through the aliases that lead to them. */
+  /** Resolves a name to addresses, following CNAMEs. */
   #follow(asked: Name, type: AddressRecord['type'], view: ZoneView): Answer {
     const answers: DnsRecord[] = []
     for (let name = asked; answers.length <= MAX_LINKS;) {
@@ -232,7 +234,7 @@ export class Zone {
         return { code: CODE.OK, answers: answers.length === 0 ? records : [...answers, ...records] }
       }
       const target = nameOf(found.alias)
-      // An alias of itself, or one that messages cannot hold.
+      // The CNAME is self-referential or is not a valid name.
       if (target === undefined || isWithin(target, name)) break
       answers.push(this.#pointer(name, TYPE.CNAME, target))
       if (!isWithin(target, this.apex)) return { code: CODE.OK, answers, rest: target }
@@ -255,12 +257,12 @@ export class Zone {
 
   #address(name: Name, address: string): AddressRecord | undefined {
     const bytes = parseAddress(address)?.bytes
-    // Endpoints may be names (FQDN): nobody routes to them.
+    // FQDN endpoints are skipped, because nothing routes to them.
     if (bytes === undefined) return undefined
     return { name, type: bytes.length === 4 ? TYPE.A : TYPE.AAAA, ttl: this.#ttl, address: bytes }
   }
 
-  /** One record for each port of each host; all weigh the same. */
+  /** Builds one SRV record per host and port, all with the same weight. */
   #services(name: Name, places: readonly Place[]): Answer {
     const count = places.reduce((sum, { ports }) => sum + ports.length, 0)
     const weight = Math.max(1, Math.floor((100 / (count * 100)) * 100))
@@ -288,7 +290,7 @@ export class Zone {
     }
   }
 
-  /** What an address is called, if it is one of the cluster's: its Service, or the endpoint of each one that it stands behind. */
+  /** Builds the PTR records of a cluster address: its Service's name, or its endpoint name in each Service. */
   #reverse(name: Name, view: ZoneView): Answer | undefined {
     const address = addressOfReverse(name)
     if (address === undefined) return undefined
@@ -332,7 +334,10 @@ function clusterIps({ spec }: ZoneService): readonly string[] {
 
 const bare = (label: string): string => (label.startsWith('_') ? label.slice(1) : label)
 
-/** Ports of a name and protocol, any if empty. `undefined`: there are none like that; no ports at all are fine for who asks for none. */
+/**
+ * Selects ports by name and protocol; an empty string matches any. Returns `undefined` if a filter is given and no port
+ * matches.
+ */
 function select(ports: readonly ZonePort[], name: string, protocol: string): readonly ZonePort[] | undefined {
   if (name === '' && protocol === '') return ports
   const selected = ports.filter(
