@@ -1,8 +1,7 @@
 /**
- * A thousand custom resource definitions: how fast they are served, what discovery and OpenAPI cost after one more,
- * what they weigh, and what somebody else feels meanwhile. The embedded server beside a real kube-apiserver with etcd.
- *
- *   node bench/crds.ts [--count 1000] [--only memory,sqlite,real] [--prof DIR]
+ * Measures 1,000 CRDs on the embedded server and on kube-apiserver with etcd: time until they are served, the cost of
+ * discovery and OpenAPI after adding one more, memory, and the latency that other clients see meanwhile.
+ * Usage: node bench/crds.ts [--count 1000] [--only memory,sqlite,real] [--prof DIR]
  */
 import { parseArgs } from 'node:util'
 import { pause, percentile, report, rssOf } from './report.ts'

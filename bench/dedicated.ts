@@ -1,7 +1,7 @@
 /**
- * Virtual clusters in processes of their own, which run the program as it is published: how soon one serves, how much it takes.
- *
- *   node bench/dedicated.ts [ROUNDS]        durable SQLite
+ * Measures the startup time and memory of virtual clusters on the dedicated engine, with the published build and
+ * durable SQLite.
+ * Usage: node bench/dedicated.ts [ROUNDS]
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -1,8 +1,7 @@
 /**
- * Names of a virtual cluster: how many answers one core gives, ours beside CoreDNS with its `kubernetes` plug-in. Both
- * have processes of their own over the same state; what counts is their processor time.
- *
- *   node bench/dns.ts [ANSWERS]
+ * Compares cluster DNS with CoreDNS and its `kubernetes` plugin, in responses per CPU second. Each server runs in its
+ * own process and serves the same objects.
+ * Usage: node bench/dns.ts [ANSWERS]
  */
 import { spawn } from 'node:child_process'
 import { createSocket } from 'node:dgram'
@@ -19,7 +18,7 @@ const COUNT = Number(process.argv[2] ?? 100_000)
 /** Answers before: what there is gets known, and programs that compile themselves are done. */
 const WARM = 50_000
 const SOCKETS = 16
-/** Questions of each socket that are under way. */
+/** Queries in flight per socket. */
 const AT_ONCE = 8
 /** A question that was not answered for so many milliseconds is lost. */
 const LOST = 200
@@ -30,12 +29,12 @@ const questions = Array.from({ length: 1000 }, (_, i) => names(i))
   .flatMap((name) => ['A', 'AAAA'].map((type) => questionOf(name, type)))
 
 interface Load {
-  /** For each second of processor time. */
+  /** Per second of CPU time. */
   readonly answers: number
   readonly memory: number
 }
 
-/** Milliseconds of processor time that a process has had. */
+/** Returns a process's CPU time in milliseconds. */
 function cpuOf(pid: number): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/.*\) /s, '').split(' ')
   // Clock ticks, of which there are a hundred in a second.

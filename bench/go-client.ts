@@ -1,8 +1,7 @@
 /**
- * The embedded API server and a real kube-apiserver with etcd, as a client in Go sees them from a process of its own on the
- * same cores: the first pods of a fresh server, and what comes when it is warm. Controllers are off on both sides.
- *
- *   node bench/go-client.ts [PODS]        durable SQLite
+ * Compares the embedded API server (durable SQLite) with kube-apiserver and etcd, using a Go client in a separate
+ * process on the same cores. Measures pod creation on a cold and on a warm server. Controllers are off on both.
+ * Usage: node bench/go-client.ts [PODS]
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** Creates pods in a cluster as fast as it lets: COUNT of them, so many requests at once. The kubeconfig comes on standard input. */
+/** Creates COUNT pods as fast as possible at a given concurrency. Reads the kubeconfig from standard input. */
 import { text } from 'node:stream/consumers'
 import { HttpsClient } from '../src/client/https.ts'
 import { parseKubeconfig } from '../src/client/kubeconfig.ts'

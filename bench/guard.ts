@@ -1,10 +1,9 @@
 /**
- * Fails when a virtual cluster, a pod's way or a write has become more than a tenth dearer than `guard.json` says. Nothing
- * here is a time: writes, bytes of them, bytes that JavaScript allocated or kept, what a process at rest has resident, and
- * how far others come meanwhile are the same beside any other load.
- *
- *   node --expose-gc --no-opt bench/guard.ts             compares
- *   node --expose-gc --no-opt bench/guard.ts --accept    takes what it measures as the new measure
+ * Fails if a virtual cluster, a synced pod or a write costs over 10% more than `guard.json` records. It measures no
+ * durations, only figures that do not depend on machine load: writes and their bytes, JavaScript allocations and
+ * retained heap, idle resident memory, and the progress of other tenants.
+ * Compare with the baseline: node --expose-gc --no-opt bench/guard.ts
+ * Record a new baseline:     node --expose-gc --no-opt bench/guard.ts --accept
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -109,7 +108,7 @@ async function virtualClusters(host: HostCluster, costs: Costs): Promise<void> {
     await until<VirtualCluster>(host.client, resources.virtualclusters, count, ({ metadata, status }) =>
       metadata.name!.startsWith(prefix) ? status?.phase === 'Running' : false,
     )
-    // Each tells that it runs.
+    // Each cluster reports that it is running.
     await until(host.client, resources.events, count, (event) => event['involvedObject'].name.startsWith(prefix))
     made.push(...host.client.informer<VirtualCluster>(resources.virtualclusters).list())
   })
@@ -144,7 +143,7 @@ async function pods(host: HostCluster, costs: Costs): Promise<void> {
   })
 }
 
-/** Milliseconds after which a process that has begun is at rest. */
+/** Milliseconds after startup until a process is idle. */
 const RESTING = 5000
 
 async function dedicated(host: HostCluster, costs: Costs): Promise<void> {
@@ -176,7 +175,7 @@ async function writes(costs: Costs): Promise<void> {
 }
 
 const STORM = 400
-/** Requests under way at a time. */
+/** Concurrent requests. */
 const AT_ONCE = 64
 
 async function requests({ kubeconfig }: TestCluster): Promise<void> {

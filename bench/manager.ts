@@ -1,8 +1,7 @@
 /**
- * The manager by itself, as an installation has it, with its host in another process: what it needs for each virtual cluster,
- * pod and node, and what it asks of the host. docs/operations/sizing.md says what follows from that.
- *
- *   node bench/manager.ts [VIRTUAL CLUSTERS] [PODS IN EACH] [NODES]        durable SQLite
+ * Measures a standalone manager (durable SQLite) whose host runs in another process: its resource usage per virtual
+ * cluster, pod and node, and its requests to the host. docs/operations/sizing.md is derived from the results.
+ * Usage: node bench/manager.ts [VIRTUAL CLUSTERS] [PODS IN EACH] [NODES]
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -87,7 +86,7 @@ try {
   } finally {
     await Promise.all(tenants.map((tenant) => tenant.close()))
   }
-  // What is in use is told in the status of each, one after the other.
+  // The manager writes usage to each VirtualCluster's status in sequence.
   await pause(MINUTE)
   const busy = await taken()
 

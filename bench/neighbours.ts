@@ -1,10 +1,10 @@
 /**
- * Two packed tenants in one process: how long one's gets take alone, and while the other is loaded by 64 connections of
- * mixed requests with lists of 10 MB. Server and load have processes of their own; rounds of both states take turns.
- * Beside them, in the same rounds: round trips to a third process that is only busy as long as a get takes alone, which
- * is what sharing the processors with the load costs whoever answers; and gets of a tenant with a process of its own.
- *
- *   node bench/neighbours.ts [ROUNDS] [SECONDS]        durable SQLite
+ * Measures noisy-neighbour latency between two packed tenants (durable SQLite): one tenant's GET latency alone, and
+ * while the other serves 64 connections of mixed requests with 10 MB lists. The server and the load generator are
+ * separate processes, and idle and loaded rounds alternate. Each round also measures two baselines: an echo process
+ * that is busy for as long as an unloaded GET, which shows the cost of sharing CPUs, and a tenant on the dedicated
+ * engine.
+ * Usage: node bench/neighbours.ts [ROUNDS] [SECONDS]
  */
 import { spawn, type ChildProcessByStdio } from 'node:child_process'
 import { join } from 'node:path'

@@ -1,8 +1,7 @@
 /**
- * Services inside of the networks of pods: how long 100 of them take into one sandbox, how soon a change is in force in all of a
- * node's, and what 10,000 endpoints of one tenant cost there. Needs root and nft.
- *
- *   node bench/node-services.ts [SANDBOXES]
+ * Measures the node agent: the time to apply 100 Services to one sandbox, the time for a change to reach all sandboxes
+ * of a node, and the cost of 10,000 endpoints in one tenant. Needs root and nft.
+ * Usage: node bench/node-services.ts [SANDBOXES]
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

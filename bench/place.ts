@@ -1,4 +1,4 @@
-/** Where benchmarks make pods: a host, or a virtual cluster. */
+/** The target in which a benchmark creates pods: a host or a virtual cluster. */
 import type { Client } from '../src/client/contract.ts'
 import { resources } from '../src/client/resources.ts'
 import type { KubeObject } from '../src/machinery/object.ts'
@@ -24,13 +24,13 @@ export async function deploy(client: Client, replicas: number): Promise<void> {
 export interface PlaceOptions {
   /** What pods are but for their names. @default a small one, as users write it */
   readonly like?: KubeObject
-  /** Tells them from others of their namespace. @default there are none */
+  /** Distinguishes these pods from others in the namespace. @default the namespace has no other pods */
   readonly labelSelector?: string
   /** See WriteQuery. @default false */
   readonly unmanaged?: boolean
 }
 
-/** Creates pods somewhere and tells when each is seen Running there. */
+/** Creates pods in a cluster and records when each is observed Running. */
 export class Place {
   readonly #client: Client
   readonly #like: KubeObject

@@ -1,8 +1,7 @@
 /**
- * Pods through virtual clusters beside the same pods made straight on the same host, in the same run: added latency at a
- * steady rate, bursts, and one greedy tenant beside nine others.
- *
- *   node bench/pods.ts [steady|burst|greedy …]        durable SQLite
+ * Compares pods created through virtual clusters (durable SQLite) with the same pods created directly on the host:
+ * added latency at a steady rate, bursts, and one greedy tenant among ten.
+ * Usage: node bench/pods.ts [steady|burst|greedy …]
  */
 import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'

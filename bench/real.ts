@@ -1,12 +1,10 @@
 /**
- * Pods through virtual clusters on a real control plane, beside the same pods made straight on it: etcd, kube-apiserver,
- * kube-controller-manager and kube-scheduler, with simulated nodes that have joined. The manager is a process of its own, so
- * that its processor time is ours alone. The control plane has half of the processors for itself, both times: as in the
- * field, where a manager is not on its machines, and nobody takes from it what it needs.
- *
- * The floor of a burst are the pods that the syncer would make, made straight on the host: no syncer can be faster than that.
- *
- *   node bench/real.ts [PODS/TENANTS …]        as 500/1 2000/1 10000/100; durable SQLite
+ * Compares pods created through virtual clusters (durable SQLite) with the same pods created directly on a real control
+ * plane: etcd, kube-apiserver, kube-controller-manager and kube-scheduler with simulated nodes. The manager runs in its
+ * own process so that its CPU time can be measured. In both cases the control plane has half of the CPUs to itself,
+ * because in production the manager does not run on its machines.
+ * The baseline of a burst creates the already translated pods directly on the host. No syncer can be faster.
+ * Usage: node bench/real.ts [PODS/TENANTS …], for example 500/1 2000/1 10000/100
  */
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -26,10 +24,10 @@ import { Place, takesPods, type PlaceOptions } from './place.ts'
 import { mean, pause, percentile, report } from './report.ts'
 
 const NODES = 100
-/** Creates under way at a time. */
+/** Concurrent create requests. */
 const AT_ONCE = 64
 const ALONE = 30
-/** Pods of the largest burst that gets its floor: each takes minutes. */
+/** The largest burst, in pods, for which the baseline is measured. Each run takes minutes. */
 const FLOORED = 2000
 const at = { namespace: 'tenantry' }
 const given = process.argv.slice(2)
@@ -63,7 +61,7 @@ try {
   await end(nodes, 'SIGTERM')
 }
 
-/** Puts the control plane on the first half of the processors, and all others on the second. */
+/** Pins the control plane to the first half of the CPUs, and everything else to the second half. */
 function apart(): void {
   const count = availableParallelism()
   if (count < 2) return
@@ -186,7 +184,7 @@ interface Made {
   readonly rate: number
   /** Milliseconds. */
   readonly p99: number
-  /** Milliseconds of the control plane's processor time for each. */
+  /** The control plane's CPU time per pod, in milliseconds. */
   readonly plane: number
 }
 

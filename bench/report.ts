@@ -1,4 +1,4 @@
-/** What the benchmarks share: percentiles, waiting, and results as lines that `all.ts` collects. */
+/** Shared benchmark helpers: percentiles, waiting, and the result lines that `all.ts` collects. */
 import { readFileSync } from 'node:fs'
 
 export interface Result {
@@ -44,7 +44,10 @@ export function mean(values: readonly number[]): number {
 export const pause = (milliseconds: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, milliseconds))
 
-/** Resident MiB of this process after a full collection, as a manager at rest does it (src/cluster/runtime/idle-gc.ts). Needs --expose-gc. */
+/**
+ * Resident MiB of this process after a full collection, as in an idle manager (src/cluster/runtime/idle-gc.ts). Needs
+ * --expose-gc.
+ */
 export async function settledRss(): Promise<number> {
   for (let i = 0; i < 4; i++) {
     // Others leave pages with V8, which gives them back after some seconds.
@@ -59,7 +62,7 @@ export function rssOf(pid: number): number {
   return Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
 }
 
-/** Milliseconds of processor time of this process since `since`. */
+/** Returns this process's CPU time since `since`, in milliseconds. */
 export function cpuSince(since: NodeJS.CpuUsage): number {
   const { user, system } = process.cpuUsage(since)
   return (user + system) / 1000

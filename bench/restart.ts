@@ -1,7 +1,6 @@
 /**
- * What a manager has to do for all that is there: a full scan of pods, and the time until pods run again after a restart.
- *
- *   node --expose-gc bench/restart.ts [TENANTS] [PODS IN EACH] [IDLE VIRTUAL CLUSTERS]        durable SQLite
+ * Measures a full resync of pods, and the time until pods run again after a manager restart, on durable SQLite.
+ * Usage: node --expose-gc bench/restart.ts [TENANTS] [PODS IN EACH] [IDLE VIRTUAL CLUSTERS]
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,8 +1,7 @@
 /**
- * The embedded API server beside a real kube-apiserver with etcd, in one run: 16 concurrent requests over TLS and
- * HTTP/2 from one client, then memory and rest. Controllers are off on all sides.
- *
- *   node bench/server.ts [--scale 1] [--rounds 1] [--only sqlite,memory,real] [--idle SECONDS] [--prof DIR]
+ * Compares the embedded API server with kube-apiserver and etcd: 16 concurrent requests from one client over TLS and
+ * HTTP/2, then memory and idle usage. Controllers are off on all servers.
+ * Usage: node bench/server.ts [--scale 1] [--rounds 1] [--only sqlite,memory,real] [--idle SECONDS] [--prof DIR]
  */
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
@@ -29,7 +28,7 @@ interface Measured extends Figures {
   readonly idle: number
 }
 
-/** Seconds of processor time of processes so far. */
+/** Returns the total CPU time of the processes in seconds. */
 function cpuOf(pids: readonly number[]): number {
   let ticks = 0
   for (const pid of pids) {

@@ -1,5 +1,6 @@
-// How the ranges of a process should lie on disk, and what the chosen store then does. Numbers go to standard output;
-// docs/development/store.md describes the resulting design. Usage: node bench/store-layout.ts [directory]
+// Compares on-disk layouts for the keyspaces of a process, and measures the chosen store. docs/development/store.md
+// describes the resulting design.
+// Usage: node bench/store-layout.ts [directory]
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, openSync, closeSync, fdatasyncSync, rmSync, writeSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,7 +1,6 @@
 /**
- * Virtual clusters: how soon one serves, how many a second, what an idle one costs.
- *
- *   node --expose-gc bench/tenants.ts [COUNT]        durable SQLite
+ * Measures the startup time, creation rate and idle cost of virtual clusters on durable SQLite.
+ * Usage: node --expose-gc bench/tenants.ts [COUNT]
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -102,7 +101,7 @@ async function many(before: number): Promise<void> {
       goal: { sign: '<=', value: most },
       beside: `${now.toFixed(1)} MiB, ${before.toFixed(1)} MiB before`,
     })
-  // What is kept with a bound fills up: memory for large commits, ids of deleted states, what events have told.
+  // Bounded caches fill up first: buffers for large commits, ids of deleted states, and recorded events.
   growth(
     'memory in use after deleting all and creating them again, against the first time',
     [times[1]!, times[0]!],
@@ -125,7 +124,7 @@ async function many(before: number): Promise<void> {
  * decoded forms of what is stored. Resident memory has pages besides that the allocator keeps for the next time.
  */
 async function inUse(): Promise<number> {
-  // Events are written a moment after what they tell of.
+  // Events are written shortly after the change that they report.
   await pause(1000)
   for (const range of lasting.values()) range.compact(range.revision)
   restDecoded(0)
@@ -190,7 +189,7 @@ async function deleteAll(on: HostCluster): Promise<void> {
     value: names.length / ((performance.now() - started) / 1000),
     unit: '/s',
   })
-  // The host keeps what was told of them for an hour.
+  // The host keeps the clusters' events for an hour.
   await on.client.deleteCollection(resources.events, { namespace: 'tenantry' })
 }
 

@@ -1,10 +1,8 @@
 /**
- * What it costs to keep a tenant's pods behind each wall, on a real node: until a pod is ready, its memory, and system calls in
- * it. Places take turns, so that whatever else the machine does is in all of them.
- *
- *   node bench/walls.ts
- *
- * Needs what a real node needs (CONTRIBUTING.md), and gVisor.
+ * Measures the cost of each isolation profile on a real node: time until a pod is ready, its memory, and its system
+ * calls. The profiles alternate, so that background load affects all of them equally. Needs the prerequisites of a real
+ * node (CONTRIBUTING.md) and gVisor.
+ * Usage: node bench/walls.ts
  */
 import type { Client } from '../src/client/contract.ts'
 import { HttpsClient } from '../src/client/https.ts'
@@ -21,7 +19,7 @@ import { findTool } from '../test/support/node/requirements.ts'
 import { Place, takesPods } from './place.ts'
 import { cpuSince, pause, percentile, report } from './report.ts'
 
-/** How often each place has its turn. The first turns warm up and are not counted. */
+/** The number of rounds per profile. The first rounds are warm-up and are not counted. */
 const ROUNDS = 8
 const WARM = 2
 /** Pods of each place whose memory is measured. */
@@ -106,8 +104,8 @@ async function memory(host: Client, node: RealNode, tenant: string): Promise<num
 }
 
 /**
- * Milliseconds of processor time for each pod's way, behind `shared` and without a wall, batch by batch. Nodes are simulated: what
- * containers take would hide it.
+ * CPU milliseconds per synced pod, for each batch, with the `shared` profile and without isolation. Nodes are
+ * simulated, because the cost of containers would hide the difference.
  */
 async function ways(): Promise<Record<'shared' | 'trusted', number[]>> {
   await using cluster = await createCluster({ nodes: 2 })

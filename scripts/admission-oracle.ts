@@ -1,8 +1,7 @@
 /**
- * Records what a real kube-apiserver answers to the scenarios in `test/server/admission/scenarios`, which the test
- * beside them compares the embedded server with.
- *
- *     node scripts/admission-oracle.ts
+ * Records kube-apiserver's responses to the scenarios in `test/server/admission/scenarios`. The admission test compares
+ * the embedded server with them.
+ * Usage: node scripts/admission-oracle.ts
  */
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** Fills in test/server/apply/answers.json: what a real kube-apiserver answers. Run scripts/kubernetes.ts first. */
+/** Records kube-apiserver's responses in test/server/apply/answers.json. Run scripts/kubernetes.ts first. */
 import { writeFileSync } from 'node:fs'
 import { answersFile, runStory } from '../test/server/apply/story.ts'
 import { startControlPlane } from '../test/support/control-plane.ts'

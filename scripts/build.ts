@@ -1,6 +1,4 @@
-/**
- * Builds what is published (Node does not strip types under node_modules): `dist/` with the program and declarations.
- */
+/** Builds `dist/` with the program and type declarations, because Node does not strip types under node_modules. */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,8 +1,7 @@
 /**
- * Records what Kubernetes' own CEL says to the expressions in `src/machinery/cel/testdata/expressions.txt`, which the
- * tests compare with. Needs Go; `CEL_ORACLE` names a binary that is built already.
- *
- *     node scripts/cel-oracle.ts
+ * Records the results of Kubernetes' CEL implementation for `src/machinery/cel/testdata/expressions.txt`, which the
+ * tests compare with. Needs Go, unless `CEL_ORACLE` names a prebuilt binary.
+ * Usage: node scripts/cel-oracle.ts
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,9 +1,8 @@
 /**
- * Records what another version of this project keeps on disk, for test/compatibility: a data directory with four virtual
- * clusters at work, once after a clean end and once after a kill.
- *
- *     git worktree add ../then COMMIT && npm --prefix ../then ci
- *     node bin/run.js scripts/compatibility.ts ../then
+ * Records the on-disk data of another version for test/compatibility: a data directory with four active virtual
+ * clusters, once after a clean shutdown and once after a kill.
+ * Prepare: git worktree add ../then COMMIT && npm --prefix ../then ci
+ * Usage:   node bin/run.js scripts/compatibility.ts ../then
  */
 import { execFileSync, spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -59,7 +58,7 @@ async function record(name: string, signal: NodeJS.Signals): Promise<void> {
       clients[name] = new HttpsClient(parseKubeconfig(kubeconfigs[name]))
       await fill(clients[name])
     }
-    // Nothing is on its way any more: both sides say the same twice.
+    // Syncing has settled when two consecutive reads of both sides are equal.
     let before = ''
     const picture = await eventually('all is quiet', async () => {
       await new Promise((resolve) => setTimeout(resolve, 2000))

@@ -1,8 +1,7 @@
 /**
- * Records what a real kube-apiserver answers to the cases and scenarios in `src/apiserver/crd/testdata`, which the
- * tests of custom resources compare with.
- *
- *     node scripts/crd-oracle.ts
+ * Records kube-apiserver's responses to the cases and scenarios in `src/apiserver/crd/testdata`, which the custom
+ * resource tests compare with.
+ * Usage: node scripts/crd-oracle.ts
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { request } from 'node:https'

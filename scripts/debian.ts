@@ -1,8 +1,7 @@
 /**
- * Pins the newest packages of Debian that an image has files of (tools/image/debian.json), with the corrections of its
- * security team.
- *
- *   node scripts/debian.ts
+ * Pins the latest versions, including security updates, of the Debian packages that the image uses
+ * (tools/image/debian.json).
+ * Usage: node scripts/debian.ts
  */
 import { writeFileSync } from 'node:fs'
 import { ARCHITECTURES, download, MIRROR, PINS, pins, unxz, type PinnedFile, type Pins } from './image/debian.ts'

@@ -1,6 +1,6 @@
 /**
- * Writes src/machinery/types/generated from the Go modules that tools/generate pins.
- * Needs Go; the output is committed, so only a change of the pinned version asks for a run.
+ * Writes src/machinery/types/generated from the Go modules that tools/generate pins. Needs Go; the output is committed,
+ * so only a change of the pinned version requires a run.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'

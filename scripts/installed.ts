@@ -1,2 +1,2 @@
-/** Says what runs; being able to say it means that packages are installed and Node is new enough. */
+/** Prints version information. Success shows that the packages are installed and that Node is new enough. */
 process.stdout.write(`Node ${process.version}\n`)

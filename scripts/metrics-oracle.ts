@@ -1,6 +1,6 @@
 /**
- * Writes test/server/metrics/*.txt: the metrics of a real kube-apiserver, and what it counts of known requests. What
- * two runs do not have in common is left out. Needs scripts/kubernetes.ts to have run; about two minutes.
+ * Records kube-apiserver's metrics, and its counts for a known set of requests, in test/server/metrics/*.txt. Values
+ * that differ between two runs are omitted. Run scripts/kubernetes.ts first. Takes about two minutes.
  */
 import { startControlPlane } from '../test/support/control-plane.ts'
 import { kubernetesDir } from '../test/support/kubernetes.ts'

@@ -78,7 +78,7 @@ async function up(): Promise<number> {
   return status()
 }
 
-/** The process in the background: has a node until it is told to end. */
+/** The background process, which runs the node until it is stopped. */
 async function hold(): Promise<number> {
   const told = new Promise((resolve) => {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, resolve)

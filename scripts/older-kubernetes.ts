@@ -1,11 +1,9 @@
 /**
- * Fetches control planes of older versions of Kubernetes, for tests on hosts that are behind, into the cache beside what
- * scripts/kubernetes.ts builds. Their etcd is the built one.
- *
- *   node scripts/older-kubernetes.ts [VERSION …]      those that tests need when none is named
- *
- * They come from conda-forge and need micromamba on PATH: a minute, where building them takes a quarter of an hour each.
- * Without it nothing is fetched and the exit code is 0 (tests say what they skip), with CI=true it is 1.
+ * Downloads older Kubernetes control planes for version-skew tests into the cache of scripts/kubernetes.ts, whose etcd
+ * they use. They come from conda-forge, which takes a minute instead of a 15-minute build each.
+ * Needs micromamba on PATH. Without it, nothing is fetched and the exit code is 0 (tests report what they skip), or 1
+ * with CI=true.
+ * Usage: node scripts/older-kubernetes.ts [VERSION …] (default: the versions that the tests need)
  */
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'

@@ -1,6 +1,6 @@
 /**
- * Fills in the answers of `src/machinery/**\/*.oracle.json`: what the published Kubernetes libraries say to each case.
- * Needs Go; `node scripts/oracle.ts [FILE …]`. The tests only read the committed answers.
+ * Fills in `src/machinery/**\/*.oracle.json` with the results of the published Kubernetes libraries. Needs Go; `node
+ * scripts/oracle.ts [FILE …]`. The tests only read the committed results.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,30 +1,30 @@
 /**
- * Asks a real kube-apiserver and the embedded server the same and tells where their answers differ: status code, reason,
+ * Sends the same requests to kube-apiserver and the embedded server, and reports differences: status code, reason,
  * causes and their fields, headers that clients read, messages, and the whole object after uids, times and versions were
  * replaced. Fails when something differs that test/parity/harmless.yaml does not hold.
  *
  *   node scripts/parity.ts [--kind NAME …] [--group NAME …] [--case TEXT] [--class NAME …] [--show] [--raw] [--most N]
  *                          [--cached] [--open] [--sample N] [--gate] [--write-open] [--by-group]
  *
- *   --kind      kinds (`Pod`, `apps/v1/Deployment`); the others are not asked
+ *   --kind      kinds (`Pod`, `apps/v1/Deployment`); the others are skipped
  *   --group     API groups (`core`, `apps`, `batch`)
  *   --case      cases whose id has this text
  *   --class     differences of these classes only (code, reason, field, object, header, message)
- *   --show      tells differences, those with one cause together; without it the table alone
- *   --raw       tells the requests and both whole answers of the selected cases that differ
+ *   --show      prints differences, grouped by cause; without it the table alone
+ *   --raw       prints the requests and both full responses of the selected cases that differ
  *   --most      kinds of differences that are shown                                        (default 60)
- *   --cached    takes the real server's answers of an earlier run, and starts it only when some are missing
+ *   --cached    reuses kube-apiserver's responses from an earlier run, and starts it only when some are missing
  *   --open      cases of test/parity/open.txt only
- *   --sample    so many of the generated cases, always the same ones, and the whole corpus
+ *   --sample    this many of the generated cases, always the same ones, and the whole corpus
  *   --gate      fails only for cases that differ and are not in test/parity/open.txt, the list of what is left to do
- *   --write-open writes that list anew (after a whole run; it must get shorter)
+ *   --write-open rewrites that list (after a whole run; it must get shorter)
  *   --by-group  one line for each API group in the table
  *
  * To work on a kind: `node scripts/parity.ts --cached --kind Ingress --show`, a few seconds a round.
  *
  * Where cases come from: test/parity/seeds/*.yaml hold a minimal and a full object of each kind (and others, as merge
  * patches of the minimal one); test/parity/generate makes requests of them by the type table; test/parity/corpus/*.yaml
- * holds what needs a hand. `{name}` in a seed is the object's name. A case changes nothing that another one reads: it
+ * holds handwritten cases. `{name}` in a seed is the object's name. A case changes nothing that another one reads: it
  * has names of its own, or it is a dry run.
  */
 import { parseArgs } from 'node:util'

@@ -1,6 +1,6 @@
 /**
- * The program that tests start as `tenantry`: as it is published, without declarations and library. It begins in a fifth of the
- * time that its sources take.
+ * Builds the `tenantry` program that tests run: the published bundle without declarations and library. It starts five
+ * times faster than the sources.
  */
 import { copyFileSync, cpSync, globSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** The Services of a middling cluster, and the names that its pods ask for. */
+/** The Services of a medium-sized cluster, and the names that its pods query. */
 import { resources, type Client } from '../../src/index.ts'
 
 const SERVICES = 1000

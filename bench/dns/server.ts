@@ -1,4 +1,4 @@
-/** A name server over the state of an API server in the same process, as the manager has them. Prints its port. */
+/** Runs a DNS server and its API server in one process, as the manager does, and prints the DNS port. */
 import { zoneCluster } from '../../src/dns/fixture.ts'
 import { NameServers } from '../../src/dns/name-servers.ts'
 import { fill } from './cluster.ts'

@@ -1,4 +1,4 @@
-/** One connection to a cluster, HTTP/2 or HTTP/1.1, as bare as a benchmark's client should be. */
+/** A minimal HTTP/2 or HTTP/1.1 client connection for benchmarks. */
 import { connect } from 'node:http2'
 import { Agent, request } from 'node:https'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'

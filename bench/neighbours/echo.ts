@@ -1,6 +1,6 @@
 /**
- * Answers each line after having been busy for as many milliseconds as it says: what a request costs where only the
- * machine is shared. Prints its port; ends with its input.
+ * An echo server that spins for the number of milliseconds in each line before it responds. Prints its port, and exits
+ * when standard input closes.
  */
 import { createServer, type AddressInfo } from 'node:net'
 

@@ -1,6 +1,6 @@
 /**
- * Round trips to a process that does nothing but be busy as long as a get takes alone: what the machine, with all that
- * runs on it, makes a client wait at least.
+ * The latency baseline: round trips to a process that spins for as long as an unloaded GET takes. This is the least
+ * latency that the loaded machine allows.
  */
 import { once } from 'node:events'
 import { connect } from 'node:net'

@@ -1,7 +1,7 @@
 /**
- * Loads one cluster by 64 connections, each with one mixed request after the other. `start` and `stop` on standard input
- * begin and end it; each `stop` is answered with a line of counts. The kubeconfig is the first line, answered with `idle` or
- * `nice`: how it gives way to others on the same processors.
+ * Sends mixed requests to one cluster over 64 connections. The first line of standard input is the kubeconfig, and the
+ * reply (`idle` or `nice`) is the CPU scheduling policy in use. The lines `start` and `stop` control the load, and each
+ * `stop` prints a line of counts.
  */
 import { spawnSync } from 'node:child_process'
 import { setPriority } from 'node:os'
@@ -44,8 +44,8 @@ for await (const line of { [Symbol.asyncIterator]: () => lines }) {
 for (const connection of connections) connection.close()
 
 /**
- * In the field the clients are other machines: they do not take the processor from the server. One that is only nice
- * keeps it for the rest of its slice, some milliseconds, when the server wakes.
+ * In production, clients run on other machines and take no CPU from the server. A process that is merely niced keeps
+ * the CPU for the rest of its time slice, several milliseconds, when the server wakes.
  */
 function giveWay(): 'idle' | 'nice' {
   const { status } = spawnSync('chrt', ['--all-tasks', '--idle', '--pid', '0', String(process.pid)])

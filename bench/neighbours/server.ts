@@ -1,4 +1,7 @@
-/** A host cluster over durable SQLite with two packed tenants, and one with a process of its own. Prints their kubeconfigs as one line of JSON; ends with its input. */
+/**
+ * Runs a host cluster on durable SQLite with two packed tenants and one on the dedicated engine. Prints their
+ * kubeconfigs as one line of JSON, and exits when standard input closes.
+ */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

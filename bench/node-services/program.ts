@@ -1,7 +1,7 @@
 /**
- * What `tenantry node` runs, with the network namespaces of given processes for pods. Prints a line when one has its rules.
- *
- *   node program.ts KUBECONFIG PID …
+ * Runs the node agent with the network namespaces of the given processes as pod sandboxes. Prints a line when a
+ * sandbox's rules are applied.
+ * Usage: node program.ts KUBECONFIG PID …
  */
 import { systemClock } from '../../src/client/clock.ts'
 import { openHost } from '../../src/cli/host.ts'

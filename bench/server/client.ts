@@ -1,6 +1,6 @@
 /**
- * A client that leaves the processors to the server, with which it shares them: many requests on one HTTP/2 connection over
- * TLS, as client-go has it, but for a third of what Node's own client takes.
+ * A lightweight client that leaves the shared CPUs to the server. Like client-go, it multiplexes requests over one
+ * HTTP/2 connection with TLS. It uses a third of the CPU time of Node's client.
  */
 import { connect, type TLSSocket } from 'node:tls'
 import {
@@ -17,11 +17,11 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import type { Answer, Send } from '../../test/support/session.ts'
 
 const NOTHING = Buffer.alloc(0)
-/** Bytes that the server may send without being told to go on. */
+/** The HTTP/2 flow-control window in bytes. */
 const WINDOW = 0x7fffffff
-/** Requests under way at a time; kube-apiserver takes no more. Others wait here. */
+/** The limit of concurrent streams that kube-apiserver allows. Further requests are queued here. */
 const STREAMS = 100
-/** Bytes of an answer after which it is told so. */
+/** The number of response bytes after which a window update is sent. */
 const READ = 64 << 20
 
 interface Stream {

@@ -1,4 +1,4 @@
-/** The servers that benchmarks compare, as processes of their own without controllers. */
+/** Starts the servers that benchmarks compare, as separate processes without controllers. */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,9 +1,9 @@
-/** What the benchmark does to a server: the same requests, whoever answers. */
+/** The benchmark's workload, which is the same for every server. */
 import { mean, pause, percentile } from '../report.ts'
 import type { Send } from '../../test/support/session.ts'
 import { Client } from './client.ts'
 
-/** Requests under way at a time. */
+/** Concurrent requests. */
 const CONCURRENCY = 16
 const WATCHERS = 50
 /** Writes each second while watchers listen. */
@@ -114,7 +114,7 @@ export interface Figures {
   /** Milliseconds from the sending of a write until a watcher has its event. */
   readonly watchP50: number
   readonly watchP99: number
-  /** Microseconds of the server's processor time that a request of a kind took. */
+  /** The server's CPU time per request of each kind, in microseconds. */
   readonly cost: Readonly<Record<string, number>>
 }
 
@@ -182,9 +182,8 @@ const NOTHING = Buffer.alloc(0)
 const MARK = Buffer.from('"bench/sent":"')
 
 /**
- * The whole course over one server.
- *
- * @param cpu seconds of processor time that the server's processes have used so far
+ * Runs the whole workload against one server.
+ * @param cpu returns the CPU time of the server's processes in seconds
  */
 export async function measure(kubeconfig: string, scale: number, cpu: () => number): Promise<Figures> {
   const session = new Client(kubeconfig)

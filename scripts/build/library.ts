@@ -1,4 +1,4 @@
-/** The library as tests load it: one small file for any Node from 20 on, as a module and for `require`. */
+/** Bundles the library into one small file for Node 20 and later, as an ES module and for `require`. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build, type BuildOptions } from 'esbuild'

@@ -1,4 +1,4 @@
-/** The page of `tenantry ui`: `page/` becomes three files. */
+/** Bundles `page/` into the three files that `tenantry ui` serves. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'

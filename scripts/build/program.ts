@@ -1,9 +1,8 @@
 /**
- * The published program: a few large files of JavaScript, since Node takes longer to find and read hundreds of small
- * ones than to run them.
- *
- * What a file of the program looks for beside itself it finds by `machinery/own-file.ts`. Nothing that the first answer
- * does not need is loaded before it; the database's thread comes up meanwhile.
+ * Bundles the program into a few large JavaScript files, because Node takes longer to find and read hundreds of small
+ * files than to run them.
+ * Bundled code locates sibling files through `machinery/own-file.ts`. Code that the first response does not need is
+ * loaded after it, and the database thread starts in parallel.
  */
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -26,7 +25,7 @@ const ascii: Plugin = {
   },
 }
 
-/** What esbuild is told. `root` is the repository. */
+/** The esbuild options. `root` is the repository root. */
 export function programs(root: string, outdir = 'dist'): BuildOptions[] {
   const common: BuildOptions = {
     absWorkingDir: root,

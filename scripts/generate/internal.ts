@@ -1,6 +1,6 @@
 /**
- * Upstream's internal types as far as its error texts show values of them: the names of their fields in Go, in order, and
- * the JSON names of the same fields in the published types.
+ * Generates the parts of upstream's internal types that appear in error messages: Go field names in order, and the JSON
+ * names of the same fields in the published types.
  */
 import { join } from 'node:path'
 import { type GoDeclaration, type GoField, type GoPackage, type GoType, parsePackage } from './golang.ts'

@@ -84,7 +84,9 @@ export function kindsSource(types: readonly TypeFacts[]): string {
   return `${out.join('\n')}\n`
 }
 
-/** Last part of the name; of two that share it, core and meta keep it and the other gets its group in front. */
+/**
+ * The last part of the name. On a collision, core and meta types keep it and the other type gets its group as a prefix.
+ */
 function shortNames(all: readonly string[]): Map<string, string> {
   const taken = new Map<string, string>()
   const rank = (name: string): number => (name.startsWith(CORE) ? 0 : name.startsWith(META) ? 1 : 2)

@@ -1,4 +1,4 @@
-/** Debian's packages that an image has files of, with the hashes that tools/image/debian.json pins. */
+/** Downloads the Debian packages that the image uses, and verifies the hashes in tools/image/debian.json. */
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import xz from 'xz-decompress'

@@ -1,4 +1,4 @@
-/** What the dynamic loader wants to know of a program or library of 64 bits, little end first. */
+/** Reads the dynamic-linking information of a 64-bit little-endian ELF file. */
 
 export interface Dynamic {
   /** The loader itself; libraries name none. */

@@ -1,6 +1,6 @@
 /**
- * What was fetched or made once, outside of the tree. A file's name ends with the hash of its content: one that was damaged
- * is not found.
+ * A cache of downloads and build outputs outside the source tree. Each file name ends with the content's hash, so a
+ * corrupted file is a cache miss.
  */
 import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'

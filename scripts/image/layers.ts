@@ -1,4 +1,4 @@
-/** What is in an image, in layers: what changes least comes first, so that a new version of the program is a small download. */
+/** Builds the image's layers. The most stable layers come first, so that a new version is a small download. */
 import { readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { build } from 'esbuild'
@@ -10,7 +10,7 @@ import type { Entry } from './tar.ts'
 
 const root = join(import.meta.dirname, '../..')
 
-/** Of the user that it runs as unless told so. Any other works as well. */
+/** The id of the default user. Any other user also works. */
 export const USER = 65_532
 /** Where volumes are expected, and all that a user without a home writes. */
 export const DATA = '/data'

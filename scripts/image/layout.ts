@@ -1,4 +1,4 @@
-/** An image as one file that registries' tools, containerd and Docker take: an OCI layout with Docker's manifest beside it. */
+/** Writes an image as one archive for registry tools, containerd and Docker: an OCI layout plus a Docker manifest. */
 import { gzip } from 'pako'
 import pako from 'pako/package.json' with { type: 'json' }
 import { find, keep, sha256 } from './kept.ts'
@@ -77,7 +77,7 @@ export function layout(layers: readonly Layer[], options: ImageOptions): Image {
   }
 }
 
-/** By a compressor in JavaScript: what zlib makes depends on its version and on the processor. */
+/** Uses a JavaScript compressor, because zlib's output depends on its version and on the CPU. */
 function compressed(archive: Buffer): Uint8Array {
   if (archive.length < LARGE) return gzip(archive)
   const name = `${sha256(archive)}.pako-${pako.version}`

@@ -1,9 +1,9 @@
-/** The shared libraries that a program needs, out of packages: what `ldd` would find, for a machine of any kind. */
+/** Resolves a program's shared libraries from packages, like `ldd` but for any architecture. */
 import { posix } from 'node:path'
 import { readElf } from './elf.ts'
 import type { Entry } from './tar.ts'
 
-/** With the loader, and the links that lead to the files. @throws Error for a library that no package has */
+/** Includes the loader and the symlinks to the files. @throws Error if no package provides a library */
 export function librariesOf(programs: readonly Uint8Array[], files: readonly Entry[]): Entry[] {
   const byPath = new Map(files.map((entry) => [entry.path, entry]))
   const byName = new Map(

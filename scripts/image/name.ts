@@ -1,4 +1,4 @@
-/** Names of images, as Docker's tools complete them. */
+/** Expands image names as Docker does. */
 
 export interface Name {
   /** With registry and tag: by which containerd knows it. */

@@ -1,4 +1,4 @@
-/** Packages of npm as their authors published them, with the versions and hashes of package-lock.json. */
+/** Fetches npm packages as published, with the versions and hashes of package-lock.json. */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'

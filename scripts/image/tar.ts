@@ -1,4 +1,4 @@
-/** Tar archives. What is written depends on nothing but names, modes and contents: all is root's, and of 1970. */
+/** Reads and writes tar archives. Output depends only on names, modes and contents: owner and mtime are always 0. */
 import { posix } from 'node:path'
 
 /** With a target it is a symbolic link, with content a file, with neither a directory. */
@@ -17,7 +17,7 @@ const HARD_LINK = '1'
 const SYMBOLIC_LINK = '2'
 const DIRECTORY = '5'
 
-/** Sorted by path, with the directories that entries stand in. @throws Error for a path that the format cannot hold */
+/** Entries are sorted by path and include their parent directories. @throws Error if a path does not fit the format */
 export function writeTar(entries: readonly Entry[]): Buffer {
   return Buffer.concat([...tarPieces(entries)])
 }
@@ -99,7 +99,7 @@ export function readTar(archive: Buffer): Entry[] {
   return [...entries.values()]
 }
 
-/** Names that do not fit a header stand in an entry of their own before it: GNU's way, and that of POSIX. */
+/** In both GNU and POSIX archives, a name that is too long for the header is stored in a preceding entry. */
 function longNames(type: string, content: Buffer): { path?: string; target?: string } {
   const text = content.toString('utf8')
   if (type === 'L') return { path: text.replace(/\0.*$/s, '') }

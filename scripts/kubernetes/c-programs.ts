@@ -1,4 +1,4 @@
-/** The programs written in C that images of a real node need. */
+/** Builds the C programs that the images of a real node need. */
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** Bounds that people meet, with the numbers of the code that holds them. */
+/** The rows of the limits reference page. The numbers come from the code that enforces them. */
 import { LANES } from '../../src/apiserver/dial/lanes.ts'
 import { MEMORY } from '../../src/apiserver/dial/meter.ts'
 import { DEFAULTS } from '../../src/apiserver/fairshare/fairshare.ts'
@@ -19,51 +19,55 @@ import { WINDOW } from '../../src/syncer/tenant/view.ts'
 const number = (value: number): string => value.toLocaleString('en-US')
 const mebibytes = (value: number): string => `${number(value / 2 ** 20)} MiB`
 
-/** What is bounded, how much, and what happens beyond. */
-export const limits: readonly (readonly [what: string, most: string, beyond: string])[] = [
-  ['name of a virtual cluster', `${number(MAX_NAME)} characters`, 'refused'],
+/** Each row has the subject, its limit, and the behaviour past the limit. */
+export const limits: readonly (readonly [subject: string, limit: string, pastLimit: string])[] = [
+  ['Length of a virtual cluster name', `${number(MAX_NAME)} characters`, 'Rejected as invalid'],
   [
-    'virtual clusters with pods, for each manager',
+    'Virtual clusters with pods, per manager',
     `${number(DEFAULT_DNS_PORT_RANGE.last - DEFAULT_DNS_PORT_RANGE.first + 1)}, the size of \`--dns-port-range\``,
-    'pods of the next cluster wait; an event names the flag',
+    'Pods of further clusters stay Pending, and an event names the flag',
   ],
   [
-    'data of a virtual cluster',
+    'Stored data of a virtual cluster',
     `\`spec.storeLimit\`, by default ${DEFAULT_STORE_LIMIT}`,
     '403 for writes that add data',
   ],
-  ['events of a virtual cluster', `${number(EVENT_SHARE * 100)} % of its store limit`, 'the oldest are deleted'],
+  ['Events of a virtual cluster', `${number(EVENT_SHARE * 100)} % of its store limit`, 'The oldest events are deleted'],
   [
-    'data of all virtual clusters',
+    'Stored data of all virtual clusters',
     `${number(BUDGET_SHARE * 100)} % of the manager's memory limit above ${mebibytes(MANAGER_BYTES)}`,
     '403 for writes that add data, except in small virtual clusters',
   ],
-  ['body of a request', mebibytes(MAX_BODY), '413'],
-  ['requests that wait', number(DEFAULTS.queue), '429, with a time to come again'],
-  ['time that a request waits', `${number(DEFAULTS.maxWait / 1000)} s`, '429, with a time to come again'],
-  ['open watches and other long requests', number(DEFAULTS.longRunning), '429, with a time to come again'],
+  ['Request body size', mebibytes(MAX_BODY), '413 Request Entity Too Large'],
+  ['Queued requests', number(DEFAULTS.queue), '429 with `Retry-After`'],
+  ['Time that a request is queued', `${number(DEFAULTS.maxWait / 1000)} s`, '429 with `Retry-After`'],
+  ['Open watches and other long-running requests', number(DEFAULTS.longRunning), '429 with `Retry-After`'],
   [
-    'events that a watch can go back to',
+    'Watch history',
     `${number(defaultLimits.events)}, ${mebibytes(defaultLimits.bytes)}, ${number(HISTORY / 60_000)} minutes`,
-    '410: the client lists again',
+    '410 Gone; the client relists',
   ],
   [
-    'calls of webhooks, aggregated servers and issuers at a time',
-    `${number(LANES.own)} always, ${number(LANES.each)} while there is room`,
-    `${number(LANES.queue)} wait, the next fails`,
+    'Concurrent calls to webhooks, aggregated API servers and OIDC issuers',
+    `${number(LANES.own)} guaranteed, up to ${number(LANES.each)} if shared capacity is free`,
+    `Up to ${number(LANES.queue)} calls are queued; further calls fail`,
   ],
   [
-    'memory for what these calls send and answer',
-    `${mebibytes(MEMORY.own)} always, ${mebibytes(MEMORY.each)} while there is room`,
-    'the call fails',
+    'Memory for the requests and responses of these calls',
+    `${mebibytes(MEMORY.own)} guaranteed, up to ${mebibytes(MEMORY.each)} if shared capacity is free`,
+    'The call fails',
   ],
-  ['pattern in a CustomResourceDefinition', `${number(MAX_LENGTH)} characters`, 'refused'],
-  ['new pods that wait for the scheduler of the host', number(WINDOW), 'the next go there when these are placed'],
+  ['Length of a `pattern` in a CustomResourceDefinition', `${number(MAX_LENGTH)} characters`, 'Rejected as invalid'],
+  ['New pods waiting for the host scheduler', number(WINDOW), 'Further pods are synced as earlier ones are scheduled'],
   [
-    'host namespaces that one network policy names',
+    'Host namespaces that one NetworkPolicy selects',
     number(MAX_NAMES),
-    'the rule lets nothing through; an event says so',
+    'The rule allows no traffic, and an event reports it',
   ],
-  ['addresses outside of the cluster in own endpoints', number(MOST_OUTSIDE), 'left out; an event says so'],
-  ['connections of one `tenantry connect`', number(MAX_CONNECTIONS), 'closed as soon as they come'],
+  [
+    'External addresses in manually managed endpoints',
+    number(MOST_OUTSIDE),
+    'Further addresses are omitted, and an event reports it',
+  ],
+  ['Connections through one `tenantry connect`', number(MAX_CONNECTIONS), 'New connections are closed immediately'],
 ]

@@ -1,4 +1,4 @@
-/** Names of metrics with what they say: of what registers them, and of what a cluster shows that is read off its state. */
+/** Collects metric names and help strings from the registries and from the metrics derived from a cluster's objects. */
 import assert from 'node:assert/strict'
 import { AccessMetrics } from '../../src/apiserver/metrics/access.ts'
 import { AccountMetrics } from '../../src/apiserver/metrics/accounts.ts'

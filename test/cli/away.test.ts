@@ -1,4 +1,4 @@
-/** The command line, and what stands between it and the host: requests and answers get lost, watches are cut. */
+/** The CLI over an unreliable connection to the host, which loses requests and responses and drops watches. */
 import assert from 'node:assert/strict'
 import { spawn, type ChildProcess } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -89,7 +89,7 @@ suite('a host that is not always there', () => {
     assert.equal((await cli.run(`delete mine --kubeconfig ${file}`)).code, 0)
   })
 
-  test('who breaks off is told what goes on', async () => {
+  test('an interrupted command reports what continues in the background', async () => {
     // No manager sees it.
     gateway.mishap = (request) =>
       request.startsWith('GET') && request.endsWith('/virtualclusters') ? { code: 503 } : undefined

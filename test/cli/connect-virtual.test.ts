@@ -1,4 +1,4 @@
-/** Connections into the pods of a virtual cluster: they are the host's pods, reached through the host's API server. */
+/** Streaming connections to a virtual cluster's pods, which are proxied through the host's API server. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { createServer } from 'node:net'
@@ -131,7 +131,7 @@ async function logs(engine: Engine): Promise<void> {
   assert.ok(shown.startsWith(`${there}/slow?follow=true\nxxx`))
   await eventually('the kubelet sees that nobody reads', async () => (await state()).open === 0)
 
-  // A reader that stands still holds the container's log up, and holds no more than what is on the way.
+  // A stalled reader applies backpressure to the container's log, so only data in flight is buffered.
   const before = (await state()).written
   const reader = spawn(findKubectl()!, ['--kubeconfig', kubectl.kubeconfig, 'logs', 'web', '-c', 'flood', '-f'], {
     stdio: ['ignore', 'pipe', 'inherit'],

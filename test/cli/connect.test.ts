@@ -1,6 +1,6 @@
 /**
- * Connections into pods, Services and nodes with real kubectl and raw requests, in front of Kubernetes' own streaming
- * server. The same is asked of the real kube-apiserver: what it does not pass is a wrong test.
+ * Connections to pods, Services and nodes with kubectl and raw requests, backed by Kubernetes' streaming server. The
+ * same tests run against kube-apiserver to validate the tests themselves.
  */
 import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

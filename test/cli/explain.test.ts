@@ -1,4 +1,4 @@
-/** `tenantry explain` on a real host: it says what the manager does, by the rules of that manager. */
+/** `tenantry explain` on a real host predicts the manager's behaviour from that manager's rules. */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -173,7 +173,7 @@ suite('explain', () => {
     assert.match(other.stderr, /kind "role" is not synced to the host\nSynced kinds: pods, services/)
   })
 
-  test('of what runs pods, the pod that needs a look is explained', async () => {
+  test('explain on a workload picks the pod that needs attention', async () => {
     const deployment = (name: string, more: object) => {
       const template = { metadata: { labels: { name } }, spec: { containers: [{ name: 'c', image: 'i' }], ...more } }
       const spec = { replicas: 2, selector: { matchLabels: { name } }, template }

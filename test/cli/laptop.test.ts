@@ -1,4 +1,4 @@
-/** A machine that reaches nothing but the host's API server: what stands behind it is a port away. */
+/** The CLI on a machine that can reach only the host's API server, and port-forwards to everything else. */
 import assert from 'node:assert/strict'
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'

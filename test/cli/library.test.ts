@@ -292,7 +292,7 @@ suite('the library', () => {
     },
   )
 
-  test('what is wrong is told', async () => {
+  test('the library reports errors', async () => {
     await assert.rejects(
       createCluster({ crds: join(folder, 'kubeconfig') }),
       /kubeconfig has no CustomResourceDefinition/,

@@ -1,4 +1,4 @@
-/** `tenantry nodes` beside a cluster that simulates nodes itself: each looks after its own. */
+/** `tenantry nodes` on a cluster that also simulates nodes: each simulator manages only its own nodes. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** Connections to pods over the API server alone: to Kubernetes' own streaming server, over what load balancers do. */
+/** Port forwarding through the API server to Kubernetes' streaming server, with load balancer faults. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
@@ -17,7 +17,7 @@ import { goProgram } from '../support/programs.ts'
 const program = goProgram('streaming-kubelet')
 /** Nobody listens on it. */
 const CLOSED = 1
-/** However busy the machine is, nobody is told to wait, and nothing is given up. */
+/** No waiting notice or timeout occurs, however busy the machine is. */
 const PATIENT = { tell: 600_000, giveUp: 600_000 }
 
 async function listening(server: Server): Promise<number> {
@@ -153,7 +153,7 @@ suite('port-forward', { skip: skipWithout(program, 'test/clients/kubelet') }, ()
     assert.deepEqual(said, [])
   })
 
-  test('connections wait for a server that is away, and who waits is told', async (t) => {
+  test('connections wait for an unavailable server, and the wait is reported', async (t) => {
     const { port, said } = await listen(t, { times: { ...PATIENT, tell: 300 } })
     assert.equal(await told(connect(port, '127.0.0.1'), 'one'), 'one')
     said.length = 0
@@ -165,7 +165,7 @@ suite('port-forward', { skip: skipWithout(program, 'test/clients/kubelet') }, ()
     balancer.port = Number(new URL(/https:\S+\d/.exec(said[0]!)![0]).port)
     await balancer.start()
     assert.deepEqual(await waiting, ['two', 'three'])
-    // One may get through so much later than the other that it is told to wait once more.
+    // One connection may succeed so much later than the other that the wait is reported again.
     for (const [i, line] of said.entries())
       assert.match(line, i % 2 === 0 ? /^waiting for / : /^connections get through again$/)
     assert.equal(said.length % 2, 0)
@@ -200,7 +200,7 @@ suite('port-forward', { skip: skipWithout(program, 'test/clients/kubelet') }, ()
     assert.match(other.said.at(-1)!, /^a connection was given up: no pod/)
   })
 
-  test('the end of a listener ends what it carries', async (t) => {
+  test('closing a listener closes its connections', async (t) => {
     const { port, listener } = await listen(t)
     const socket = connect(port, '127.0.0.1').on('error', () => undefined)
     socket.write('x')

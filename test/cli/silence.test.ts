@@ -1,4 +1,4 @@
-/** What commands say on a host whose manager is gone. */
+/** CLI output when the host's manager is not running. */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** Hosts that are none: what people get who name the wrong address. */
+/** CLI errors when the kubeconfig points to a server that is not a Kubernetes API server. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** `tenantry ui` in a browser: what is there, what happens while somebody looks, and who is let in. */
+/** `tenantry ui` in a browser: page content, live updates and access control. */
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
@@ -69,7 +69,7 @@ test('the page', { skip }, async () => {
     const picture = process.env['TENANTRY_PICTURE']
     if (picture !== undefined) await page.screenshot({ path: picture })
 
-    // A pod that no node has room for is told of on the first screen.
+    // An unschedulable pod is reported on the first screen.
     await tenant.create(resources.pods, pod('big', { nodeSelector: { disk: 'none-has-it' } }), at)
     await row('big default')
       .getByText(/^Unschedulable: /)

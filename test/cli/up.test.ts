@@ -1,4 +1,4 @@
-/** Clusters on this machine that start and end, and how commands and kubeconfigs follow them. */
+/** Starting and stopping local clusters, and how commands and kubeconfigs follow them. */
 import assert from 'node:assert/strict'
 import { chmodSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

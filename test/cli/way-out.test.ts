@@ -1,7 +1,7 @@
 /**
- * What tenants install on an embedded host calls nobody outside of this machine. The test runs in a network namespace
- * without a way out, where a server of its own answers at every address that simulated pods can have; another one is a
- * machine beside it.
+ * The egress policy of an embedded host: objects that tenants install cannot trigger calls to other machines. The test
+ * runs in a network namespace without external routes. A test server listens on every simulated pod address, and a
+ * second namespace acts as another machine.
  */
 import '../support/sealed.ts'
 import assert from 'node:assert/strict'
@@ -28,7 +28,7 @@ const ip = (words: string): unknown => execFileSync('ip', words.split(' '), { st
 if (process.env[BESIDE] === undefined) tests()
 else await beFar()
 
-/** A server on another machine: says its port, authority, and each request. */
+/** A server on another machine that prints its port, its CA and each request. */
 async function beFar(): Promise<void> {
   const context = { after: () => undefined } as unknown as TestContext
   const tell = (what: object): unknown => process.stdout.write(`${JSON.stringify(what)}\n`)
@@ -73,7 +73,7 @@ const configurations: Resource = {
   namespaced: false,
 }
 
-/** What a client is told whose ConfigMap such a webhook looks at. */
+/** Returns the response to a client whose ConfigMap is sent to such a webhook. */
 async function told(client: Client, clientConfig: object): Promise<string> {
   const webhook = {
     name: 'hook.example.com',
@@ -172,7 +172,7 @@ function tests(): void {
       assert.equal(connections, 0)
     })
 
-    test('tenants call other machines only where the operator says so', async (t) => {
+    test('tenants call other machines only where the host administrator allows it', async (t) => {
       const far = await farMachine(t)
       const clientConfig = { url: far.url, caBundle: Buffer.from(far.ca).toString('base64') }
       await using host = await createCluster({ nodes: 1 })

@@ -1,4 +1,4 @@
-/** The Helm chart and `tenantry install` are one thing: helm 3 and helm 4 render what install makes of the same options. */
+/** Helm 3 and Helm 4 render the same objects from the chart as `tenantry install` does from the same options. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** Runs the Go programs of these folders: one line for each check, and a word to have the server restarted. */
+/** Runs the Go test programs in these folders. They print one line per check, and can request a server restart. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'

@@ -1,6 +1,6 @@
 /**
- * Everything that controllers use of client-go, against the embedded server: test/clients/client-go says what. The real
- * kube-apiserver is the control: what it does not pass is not Kubernetes.
+ * Runs the client-go checks of test/clients/client-go against the embedded server. The same checks run against
+ * kube-apiserver to validate the checks themselves.
  */
 import { test } from 'node:test'
 import { findControlPlane, skipControl, skipWithout } from '../support/kubernetes.ts'

@@ -136,7 +136,7 @@ test('a Cluster from its template to its end', { skip, timeout: 1_800_000 }, asy
       ])
       return lists.flatMap(({ items }) => items.map(({ metadata }) => metadata.name!)).sort()
     }
-    // What was there before: the class of the other one, with its templates, and the way to the host.
+    // The existing objects: the other cluster's class and templates, and the connection to the host.
     await eventually('nothing else is left', async () => (await left()).join() === 'host,tenantry,tenantry' || Promise.reject(new Error((await left()).join()))) // prettier-ignore
   })
 })

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { complaints } from './component-log.ts'
 
-test('complaints about the server are found, usual lines are not', () => {
+test('the log scanner finds server errors and ignores routine lines', () => {
   const bad = [
     'W1129 16:20:09.533187    5636 reflector.go:569] "Failed to watch" err="unable to decode an event"',
     'I1129 16:20:09.533187    5636 x.go:1] pods is forbidden: User "a" cannot list resource "pods"',

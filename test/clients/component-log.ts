@@ -1,6 +1,6 @@
-/** What a Kubernetes component's log (klog's text) says about the server that it works with. */
+/** Finds errors about the API server in a Kubernetes component's klog output. */
 
-/** Lines that also stand in the logs of components on a kube-apiserver. */
+/** Lines that components also log when they run against kube-apiserver. */
 const USUAL: readonly RegExp[] = [
   // Loops that are ahead of their caches, or behind, meet what others have done meanwhile. They run again.
   /is not as new as written version|the object has been modified/,
@@ -16,11 +16,11 @@ const USUAL: readonly RegExp[] = [
   /The manifest file is empty, ignoring/,
 ]
 
-/** Words that make a line a complaint whatever its level. */
+/** Words that mark a line as an error at any log level. */
 const WORDS =
   /unable to decode|failed to (list|watch)|Failed to watch|is forbidden|no kind "|unexpected (object|EOF)|the server could not find the requested resource|cannot unmarshal|couldn't get/i
 
-/** Errors, and lines of any level with a complaint about the server. */
+/** Returns error lines, and lines of any level that report a problem with the server. */
 export function complaints(log: string): string[] {
   return log
     .split('\n')

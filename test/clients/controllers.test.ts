@@ -1,6 +1,6 @@
 /**
- * The real kube-controller-manager and kube-scheduler on the embedded server, which runs no control loops of its own but
- * simulated nodes. The same on kube-apiserver is the control, also for what stands in their logs.
+ * Runs kube-controller-manager and kube-scheduler against the embedded server, with only its node simulator enabled. A
+ * run against kube-apiserver is the control, including for their logs.
  */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
@@ -233,7 +233,7 @@ function suite(start: () => Promise<Running>): void {
     await kubectl.run('delete storageclass made')
   })
 
-  it('their logs complain of nothing', () => {
+  it('their logs contain no errors', () => {
     running.processes.check()
     const found = running.logs.flatMap((name) => complaints(readFileSync(join(running.server.dir, name), 'utf8')))
     assert.deepEqual(found, [])

@@ -1,4 +1,4 @@
-/** helm 3 and helm 4, with a chart that uses what charts use, on the embedded cluster with simulated nodes. */
+/** Helm 3 and Helm 4 with a chart that uses common chart features, on the embedded cluster with simulated nodes. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -77,7 +77,7 @@ function suite(program: string, major: Major, start: () => Promise<Server>): voi
   const history = async () =>
     JSON.parse(await helm('history web --output json')) as { revision: number; status: string }[]
   const deployment = () => client.get(resources.deployments, 'web', at)
-  /** The Deployment once so many of its pods are ready: helm looks at them, not at what is told of them. */
+  /** Returns the Deployment once this many pods are ready. Helm checks the pods, not the Deployment's status. */
   const running = (pods: number) =>
     eventually(`${pods} run`, async () => {
       const now = await deployment()
@@ -203,7 +203,7 @@ function suite(program: string, major: Major, start: () => Promise<Server>): voi
     assert.equal((await statuses()).at(-1), '7 deployed')
   })
 
-  it('what the server refuses is told', async () => {
+  it("helm reports the server's validation errors", async () => {
     const refused = await attempt(`upgrade web ${CHART} --set replicas=0`)
     assert.notEqual(refused.code, 0)
     assert.match(

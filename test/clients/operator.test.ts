@@ -1,6 +1,6 @@
 /**
- * An operator of controller-runtime with definition, webhooks and conversion, that envtest puts into a running cluster:
- * test/clients/operator. The real control plane is the control.
+ * Installs a controller-runtime operator (test/clients/operator) with a CRD, webhooks and conversion into a running
+ * cluster through envtest. The real control plane is the control.
  */
 import { test } from 'node:test'
 import { findControlPlane, skipControl, skipWithout } from '../support/kubernetes.ts'

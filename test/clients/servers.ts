@@ -1,4 +1,4 @@
-/** The servers that clients are tried on: the embedded one in a process of its own, and the real one as the control. */
+/** The servers for client tests: the embedded server in its own process, and kube-apiserver as the control. */
 import type { ChildProcess } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

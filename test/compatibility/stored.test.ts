@@ -1,4 +1,4 @@
-/** Data directories that earlier versions left: today's program goes on with them as if nothing had happened. */
+/** The current version opens and continues with data directories written by earlier versions. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { globSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** What the recorded data directories hold, and what must still be the same when it is opened again. */
+/** The contents of the recorded data directories, and the properties that must survive reopening them. */
 import type { Client, Resource } from '../../src/client/contract.ts'
 import { resources } from '../../src/client/resources.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'

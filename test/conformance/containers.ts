@@ -1,4 +1,4 @@
-/** Servers whose pods are containers: what stands on two real nodes. */
+/** Conformance targets that run real containers on two real nodes. */
 import { copyFileSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { eventually } from '../support/eventually.ts'
@@ -31,7 +31,7 @@ export function startOwn(dir: string): Promise<ServerOfContainers> {
 /** Upstream's suite makes RuntimeClasses with this handler. */
 const HANDLER = 'test-handler'
 
-/** What an operator has for tenants. */
+/** The objects that a host administrator provides for tenants. */
 const runtimeClass = {
   apiVersion: 'node.k8s.io/v1',
   kind: 'RuntimeClass',

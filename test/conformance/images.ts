@@ -1,6 +1,6 @@
 /**
- * The images of upstream's tests that a node does not start with anyway. They have what conformance tests use of the real
- * ones: where no test looks into it, a web server of agnhost stands for nginx.
+ * The images of upstream's tests that a node does not preload. They contain only what the conformance tests use, and
+ * agnhost's web server replaces nginx where no test depends on the difference.
  */
 import { createCa, issueCertificate } from '../../src/machinery/pki/certificate.ts'
 import { layer, type Image } from '../support/node/archive.ts'
@@ -16,7 +16,7 @@ export const conformanceImages: Recipe = {
     const shell = shellLayer()
     const agnhost = [shell, layer([program('agnhost')]), layer(besideAgnhost())]
     const entrypoint = ['/agnhost']
-    /** Pictures that a server tells which one it is. */
+    /** Image files by which a server identifies itself. */
     const picture = (name: string): Image => ({
       names: [`${E2E}/${name}:1.8`],
       layers: [

@@ -1,4 +1,4 @@
-/** Lists of test names, one a line, as files that are kept. */
+/** Reads and writes the committed lists of test names, one name per line. */
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -33,8 +33,8 @@ export const lists = {
 }
 
 /**
- * The names of a list. Empty lines and those that begin with `#` are none.
- * @throws Error when its first line tells another version of Kubernetes: names change between releases
+ * Returns the names in a list, ignoring empty lines and lines that start with `#`.
+ * @throws Error if the first line names another Kubernetes version, because test names change between releases
  */
 export function parseList(text: string, version = KUBERNETES_VERSION): string[] {
   const of = /^# Kubernetes (v[^\s:]+)/.exec(text)?.[1]

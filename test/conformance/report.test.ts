@@ -12,7 +12,7 @@ const spec = (name: string, state: string, more: object = {}) => ({
 })
 const report = (...specs: object[]) => JSON.stringify([{ SpecReports: specs }])
 
-test('a report tells what ran, and why it failed', () => {
+test('parseReport returns the tests that ran and their failure reasons', () => {
   const at = { FileName: '/go/pkg/mod/k8s.io/kubernetes@v1/test/e2e/x/y.go', LineNumber: 7 }
   const suite = { ...spec('', 'passed'), LeafNodeType: 'SynchronizedBeforeSuite' }
   const text = report(
@@ -58,7 +58,7 @@ x/y.go:2
 ------------------------------
 `
 
-test('a log tells the same of the tests that have finished', () => {
+test('parseLog returns the same results for finished tests', () => {
   assert.deepEqual(parseLog(log), [
     {
       name: '[sig-x] Thing [Privileged:ClusterAdmin] should work [Conformance]',
@@ -71,7 +71,7 @@ test('a log tells the same of the tests that have finished', () => {
   assert.deepEqual(parseLog('Running Suite\n'), [])
 })
 
-test('what is known to pass is told from what is not', () => {
+test('results are classified against the known-green list', () => {
   const of = (name: string, passed: boolean) => ({ name, passed, seconds: 1, failure: passed ? '' : 'no' })
   const results = [of('a', true), of('b', false), of('c', true), of('d', false)]
   assert.deepEqual(judge(results, ['a', 'b', 'c', 'd', 'e'], new Set(['a', 'b', 'e'])), {

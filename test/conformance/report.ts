@@ -1,4 +1,4 @@
-/** What ginkgo's JSON report says of the tests that ran. */
+/** Parses the results in ginkgo's JSON report. */
 
 export interface Result {
   readonly name: string
@@ -59,7 +59,7 @@ const LABELS = / \[[^\][]*, [^\][]*\]$/
 const NODE = / \[(?:It|BeforeEach|AfterEach|DeferCleanup \(Each\))\]/
 const MESSAGE = /^ {2}\[(?:FAILED|PANICKED|TIMEDOUT|INTERRUPTED)\] (?!in )(.*)/gm
 
-/** The tests that a log in the manner of `ginkgo -v` tells to have finished: what there is when no report was written. */
+/** Parses the finished tests from a `ginkgo -v` log. This is the fallback when no report was written. */
 export function parseLog(text: string): Result[] {
   const results: Result[] = []
   for (const part of text.split(RULE)) {

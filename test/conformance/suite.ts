@@ -40,8 +40,8 @@ const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 const GRACE = 60_000
 
 /**
- * Runs tests to their end, or to the end of their time: then the results are of those that have finished.
- * @throws Error when nothing was run; it tells the end of the log
+ * Runs tests until they finish or time out. After a timeout, only finished tests have results.
+ * @throws Error with the end of the log if no test ran
  */
 export async function runSuite(options: SuiteOptions): Promise<Result[]> {
   const { names, kubeconfig, dir, procs } = options

@@ -1,6 +1,6 @@
 /**
- * A cluster for upstream's tests of admission webhooks. Their webhook server is a pod, which has no container on simulated
- * nodes: it runs beside, once for each namespace, and the cluster's Services are resolved to it.
+ * A cluster for upstream's admission webhook tests. Their webhook server is a pod, which has no container on simulated
+ * nodes, so it runs as a local process per namespace and the cluster's Services resolve to it.
  */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** The whole chain: two tenants, the same names, one host. What each side shows and what it must not. */
+/** End to end with two tenants that use the same names on one host: what each side must and must not see. */
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { resources } from '../../src/client/resources.ts'

@@ -1,4 +1,4 @@
-/** What the end-to-end suite needs of a host with two virtual clusters on it. */
+/** The end-to-end suite's interface to a host with two virtual clusters. */
 import type { Client } from '../../src/client/contract.ts'
 
 export interface Harness {

@@ -1,4 +1,4 @@
-/** Small manifests with what install manifests of popular projects have, each as its users apply it, on both servers. */
+/** Applies reduced install manifests of popular projects to both servers, as their users would. */
 import assert from 'node:assert/strict'
 import { suite, test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
@@ -30,7 +30,7 @@ suite('install manifests', { skip: skipWithout(programs, 'a control plane') }, (
       const read = () => Promise.all(trials.map((trial) => trial.objects()))
       let [there, here] = await read()
       const alike = async () => isDeepStrictEqual(...(([there, here] = await read()) as [unknown, unknown]))
-      // What differs for good is told below.
+      // Permanent differences are listed below.
       await eventually('both have the same', alike, 300_000).catch(() => undefined)
       assert.ok(there!.length > 90, `${there!.length} objects`)
       assert.deepEqual(here, there)

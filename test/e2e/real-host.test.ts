@@ -102,7 +102,7 @@ function realHost(
     test('kubectl, placed in a single namespace', (t) => kubectlSuite(t, kubectl!, kubeconfigs.blue))
 
     if (unknown === undefined) return
-    test('what this host does not keep of a pod is told', async () => {
+    test('pod fields that this host drops are reported', async () => {
       using tenant = new Kubectl(kubectl!, kubeconfigs.red)
       const [spec, field] = unknown
       const overrides = JSON.stringify({ spec })

@@ -1,4 +1,4 @@
-/** What kubectl is told by pods on simulated nodes, on the host and in a virtual cluster. */
+/** kubectl's output for pods on simulated nodes, on the host and in a virtual cluster. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { resources } from '../../src/index.ts'

@@ -1,8 +1,7 @@
 /**
- * What goes wrong on hosts, at random, several things at once, on a real control plane: after each round every tenant has on the host
- * what it should have, once, and nothing of others was touched.
- *
- * TENANTRY_STORM_ROUNDS says how many rounds, TENANTRY_STORM_SEED which ones.
+ * Injects random, concurrent host faults on a real control plane. After each round, every tenant has exactly its
+ * expected host objects, and no foreign object has changed.
+ * TENANTRY_STORM_ROUNDS sets the number of rounds, and TENANTRY_STORM_SEED the seed.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -61,7 +60,7 @@ const resourceOf = (kind: string) => Object.values(resources).find((one) => one.
 
 /** Does something to host objects of tenants that are busy. */
 async function byHand(world: World, random: Random, act: (object: KubeObject) => Promise<unknown>): Promise<void> {
-  // The server may be away itself.
+  // The server itself may be unavailable.
   const carried = await world.carried().catch(() => new Map<string, KubeObject[]>())
   const all = [...carried].flatMap(([kind, list]) => (kind === 'Namespace' ? [] : list.map((one) => ({ ...one, kind })))) // prettier-ignore
   const busy = all.filter(({ metadata }) => metadata.annotations!['tenantry.dev/cluster'] !== 'tenantry/calm')
@@ -72,7 +71,7 @@ async function byHand(world: World, random: Random, act: (object: KubeObject) =>
   }
 }
 
-/** Each edit is another one: what somebody on the host insists on stays. */
+/** Each edit is unique, because the syncer accepts a value that the host keeps restoring. */
 function edit(world: World, { kind, metadata }: KubeObject, random: Random): Promise<unknown> {
   const mine = `by-hand-${random.below(1e9)}`
   const body =
@@ -85,7 +84,7 @@ function edit(world: World, { kind, metadata }: KubeObject, random: Random): Pro
 
 test(`storms, ${rounds} of them, seed ${seed}`, { skip: skipWithout(programs, 'a control plane') }, async (t) => {
   await using world = await World.start(programs!)
-  // Of the operator, with names as tenants have them.
+  // The host administrator's objects, which have the same names as tenant objects.
   const own = { metadata: { name: 'x', labels: { app: 'x' } }, data: { of: 'the operator' } }
   await world.host.create(resources.configmaps, own, at)
   const calm = await world.tenant('calm', 'single')

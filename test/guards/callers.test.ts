@@ -1,4 +1,7 @@
-/** Who somebody is, and what he may read: credentials of others, names like those of the engine, pods and nodes of the host. */
+/**
+ * Authentication and read access: other clusters' credentials, names that imitate the engine's, and the host's pods and
+ * nodes.
+ */
 import '../support/sealed.ts'
 import assert from 'node:assert/strict'
 import { createHmac } from 'node:crypto'

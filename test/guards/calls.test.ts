@@ -1,6 +1,6 @@
 /**
- * Calls that API servers of tenants make for them: never to the machine that they run on, nor to metadata services. The one
- * server that could be reached is the test's own; it stands for all that listens there.
+ * Tenant API servers never call their own machine or metadata services. The only reachable server is the test's own,
+ * which represents anything listening on the machine.
  */
 import '../support/sealed.ts'
 import assert from 'node:assert/strict'
@@ -28,7 +28,7 @@ suite('calls for tenants', () => {
   before(async () => (world = await World.start()))
   after(() => world[Symbol.asyncDispose]())
 
-  /** A server that notes who asks it. */
+  /** A server that records its callers. */
   async function listening(t: TestContext) {
     let asked = 0
     const server = await httpsServer(t, (_, response) => void response.writeHead(200).end(String(++asked)), {

@@ -1,4 +1,4 @@
-/** What is changed after it was looked at: an object that was let in is not let in as something else. */
+/** Updates are validated too: an admitted object cannot be changed into one that would be denied. */
 import '../support/sealed.ts'
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
@@ -51,13 +51,13 @@ suite('what is there does not become', () => {
       /^422 .*may not change once set/,
     ))
 
-  test('a way to a pod of others, by an address that a tenant gives its own', () =>
+  test("access to another tenant's pod through an address set on the tenant's own pod", () =>
     world.ignored(async () => {
       const status = { podIP: theirs, podIPs: [{ ip: theirs }] }
       await world.tenant.client.patch(resources.pods, 'web', { type: 'merge', body: { status } }, { ...at, subresource: 'status' }) // prettier-ignore
     }))
 
-  test('a way to the machine, by an address that a tenant gives its view of a node', async (t) => {
+  test('access to the machine through an address set on a mirrored node', async (t) => {
     let asked = 0
     const server = await httpsServer(t, (_, response) => void response.writeHead(200).end(String(++asked)), { host: '127.0.0.1', ips: ['127.0.0.1'] }) // prettier-ignore
     const { items } = await world.tenant.client.list(resources.nodes)

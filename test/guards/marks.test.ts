@@ -1,4 +1,6 @@
-/** Labels and annotations by which programs of a host choose and know objects: a tenant's own of that kind mean nothing there. */
+/**
+ * Labels and annotations that host components use to select or identify objects have no effect when a tenant sets them.
+ */
 import '../support/sealed.ts'
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
@@ -64,7 +66,7 @@ suite('a tenant’s pod is not taken for another’s by', () => {
       assert.equal(twin.metadata.annotations!['tenantry.dev/name'], name)
     })
   for (const [key, value] of Object.entries(HEARD))
-    test(`the annotation ${key}, which it is told`, async () => {
+    test(`the annotation ${key}, with a warning`, async () => {
       const { name, twin } = await made({ annotations: { [key]: value } })
       assert.equal(twin.metadata.annotations![key], undefined)
       await world.told(name, new RegExp(`hidden from host controllers.*${key.replaceAll('.', '\\.')}`))

@@ -1,4 +1,4 @@
-/** What else tenants may not lead to, take from, or have of a host and of others. */
+/** Other host and foreign resources that tenants must not route to, take over or use. */
 import '../support/sealed.ts'
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'

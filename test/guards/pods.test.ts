@@ -1,10 +1,10 @@
-/** What pods may not ask of the nodes that they share with others. */
+/** Pod settings that are denied on shared nodes. */
 import '../support/sealed.ts'
 import { after, before, suite, test } from 'node:test'
 import { resources, type KubeObject } from '../../src/index.ts'
 import { at, pod, World } from './world.ts'
 
-/** What Pod Security says of a container, whichever list it stands in. */
+/** Pod Security applies to a container in any of the pod's container lists. */
 const CONTAINERS: Readonly<Record<string, readonly [container: object, says: RegExp]>> = {
   'the privileges of the node': [{ securityContext: { privileged: true } }, /privileged \(/],
   'a port of the node': [{ ports: [{ containerPort: 80, hostPort: 80 }] }, /hostPort \(/],

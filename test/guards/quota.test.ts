@@ -1,4 +1,4 @@
-/** What all namespaces of a tenant may use together: at creation, by changes, and with many who ask at once. */
+/** The quota across all of a tenant's namespaces: on create, on update, and under concurrent requests. */
 import '../support/sealed.ts'
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'

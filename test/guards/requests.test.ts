@@ -1,4 +1,6 @@
-/** Requests that are too large, too deep or too many: the answer says what the limit is, and others are served. */
+/**
+ * Requests that are too large, too deep or too many get an error that names the limit, and other clients are served.
+ */
 import '../support/sealed.ts'
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

@@ -1,4 +1,4 @@
-/** What volumes may not open: files of nodes, storage with the rights of nodes, volumes of others. */
+/** Volumes must not expose node files, storage that uses node credentials, or other tenants' volumes. */
 import '../support/sealed.ts'
 import { after, before, suite, test } from 'node:test'
 import { resources } from '../../src/index.ts'
@@ -48,7 +48,7 @@ suite('volumes may not be', () => {
   for (const [what, [source, says]] of Object.entries(REFUSED))
     test(what, () => world.refused(() => world.tenant.client.create(resources.pods, using('p', source), at), says))
 
-  test('a CSI driver of the node, nor a way for what their pod uses besides', async () => {
+  test('a CSI driver of the node, or access to the other objects that its pod uses', async () => {
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'besides' } }
     await world.tenant.client.create(resources.secrets, secret, at)
     const volumes = [

@@ -1,6 +1,6 @@
 /**
- * A host, and a tenant that asks for what it may not have, for tables of such cases. A case holds when the answer gives the
- * reason and the host is as it was.
+ * A host and a tenant for table-driven tests of forbidden requests. A case passes if the response gives the reason and
+ * the host is unchanged.
  */
 import assert from 'node:assert/strict'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -10,7 +10,7 @@ import { eventually } from '../support/eventually.ts'
 
 export const at = { namespace: 'default' }
 
-/** A host at rest looks the same so many times, with so many milliseconds in between. */
+/** The host counts as idle after this many identical snapshots, taken this many milliseconds apart. */
 const [LOOKS, PAUSE] = [5, 50]
 
 /** What tenants could change on a host. */
@@ -24,7 +24,7 @@ const KINDS: readonly Resource[] = [
 
 export class World implements AsyncDisposable {
   readonly host: HostCluster
-  /** Who asks. */
+  /** The caller. */
   readonly tenant: TestVirtualCluster
   /** Who has what is not the tenant's. */
   readonly other: TestVirtualCluster

@@ -1,4 +1,4 @@
-/** charts/tenantry is what scripts/chart.ts makes of src/install; test/clients/chart.test.ts asks helm about it. */
+/** charts/tenantry matches the output of scripts/chart.ts. test/clients/chart.test.ts checks it with Helm. */
 import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

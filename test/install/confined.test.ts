@@ -1,4 +1,4 @@
-/** An installation that has rights in named namespaces only: everything works there, and its status says what does not. */
+/** An installation with RBAC permissions in named namespaces only: it works there and reports its limits in status. */
 import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
@@ -39,7 +39,7 @@ suite('an installation in named namespaces', () => {
     cli[Symbol.dispose]()
   })
 
-  test('it has no rights beyond them', async () => {
+  test('the manager has no permissions in other namespaces', async () => {
     const labelled = { labelSelector: 'tenantry.dev/component' }
     assert.deepEqual((await host.client.list(resources.clusterroles, labelled)).items, [])
     assert.deepEqual((await host.client.list(resources.clusterrolebindings, labelled)).items, [])
@@ -47,7 +47,7 @@ suite('an installation in named namespaces', () => {
     assert.deepEqual(items.map(({ metadata }) => metadata.namespace!).toSorted(), ['team-a', 'team-b'])
   })
 
-  test('a tenant works there, and is told what it does without', async () => {
+  test('a tenant works there, and unavailable features are reported', async () => {
     const made = await run('create one --namespace team-b')
     assert.equal(made.code, 0, made.stderr)
     const secret = await host.client.get(resources.secrets, 'one-kubeconfig', { namespace: 'team-b' })

@@ -1,4 +1,4 @@
-/** What containers are like: process 1, files that cannot be written, users whom nobody knows. */
+/** The program under container conditions: PID 1, a read-only file system and a user without a passwd entry. */
 import assert from 'node:assert/strict'
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type AddressInfo, type Server } from 'node:net'

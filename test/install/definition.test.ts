@@ -1,4 +1,4 @@
-/** What the host itself refuses of VirtualClusters, on both servers. */
+/** The CRD's own validation of VirtualClusters, on both servers. */
 import assert from 'node:assert/strict'
 import { suite, test } from 'node:test'
 import type { Client } from '../../src/client/contract.ts'
@@ -62,7 +62,7 @@ for (const [server, start, skip] of [
             /cannot be changed/.test(error.message)
           )
         })
-      // One that was accepted once can be mended, and let go of.
+      // An object that was accepted earlier can still be repaired and deleted.
       await client.patch(
         resources.virtualclusters,
         'b',

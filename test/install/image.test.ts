@@ -1,4 +1,4 @@
-/** The image as container runtimes take it, and what is in it at work. */
+/** Container runtimes accept the image, and the program in it runs. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'

@@ -1,4 +1,6 @@
-/** `tenantry install` and `uninstall` as an operator uses them, on the embedded cluster with simulated nodes. */
+/**
+ * `tenantry install` and `uninstall` as a host administrator uses them, on the embedded cluster with simulated nodes.
+ */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -85,7 +87,7 @@ suite('an installation', () => {
     assert.equal(forced.code, 0, forced.stderr)
   })
 
-  test('the manager works with the rights of its account', async () => {
+  test("the manager works with its ServiceAccount's permissions", async () => {
     const own = join(cli.home, 'own.kubeconfig')
     writeFileSync(own, await asAccount(host.client, host.kubeconfig, 'tenantry', 'tenantry'))
     const port = await freePort()

@@ -1,6 +1,6 @@
 /**
- * The manager's rights are those that it needs: everything that tenants do works with them, and each verb on each
- * resource is one that was asked for meanwhile. What was asked for stands in the host's audit log.
+ * The manager's RBAC permissions are minimal: all tenant features work with them, and the host's audit log shows that
+ * every granted verb on every resource was used.
  */
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -128,9 +128,9 @@ function rights(programs: string | undefined, current: boolean): void {
       tenants[name] = Buffer.from(secret['data'].kubeconfig as string, 'base64').toString()
     }
     await chainSuite(t, kubectl!, { host, hostKubeconfig: readFileSync(file('host'), 'utf8'), tenants })
-    await t.test('every kind, with objects of others in the way', () => everyKind(host, tenants.blue))
+    await t.test('every kind, with conflicting foreign objects', () => everyKind(host, tenants.blue))
     await t.test('grants between namespaces', () => grants(host, tenants.red))
-    await t.test('a namespace of others in the way', () => namespaceInTheWay(host, tenants.red))
+    await t.test('a conflicting foreign namespace', () => namespaceInTheWay(host, tenants.red))
     await t.test('a retained volume in another namespace', () => moveRetainedVolume(host, tenants.red))
     await t.test('connections into pods', () => connections(host, tenants.red, resizes))
     await t.test('a virtual cluster that fails again and again', () => failing(host))

@@ -1,4 +1,4 @@
-/** The addresses of a virtual cluster's API server and DNS server, and the names that lead to them. */
+/** The addresses of a virtual cluster's API server and DNS server, and the names that resolve to them. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { test } from 'node:test'

@@ -1,4 +1,4 @@
-/** Backups as their users make them: taken while the tenant writes, brought back into all that may have become of it. */
+/** Backups taken while the tenant writes, and restored into clusters in every possible state. */
 import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -128,7 +128,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
       assert.deepEqual(readdirSync(host.path('empty/incoming')), [])
     })
 
-    test('is made anew where there is nothing of it', { skip }, async () => {
+    test('is recreated if the virtual cluster no longer exists', { skip }, async () => {
       await ran('delete red')
       await ran(`restore ${file}`)
       const tenant = await served('red')
@@ -175,7 +175,7 @@ suite('who may have a backup', () => {
     cli[Symbol.dispose]()
   })
 
-  /** A kubeconfig of somebody with these rights in the namespace of the virtual cluster. */
+  /** Returns a kubeconfig with these RBAC permissions in the virtual cluster's namespace. */
   async function user(name: string, rules: readonly object[]): Promise<string> {
     const { client } = host
     const role = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name }
@@ -260,7 +260,7 @@ test(
       assert.equal((await cli.run(`create red ${host}`)).code, 0)
       const { uid } = (await client.get(resources.virtualclusters, 'red', at)).metadata
       const tenant = manager.controlPlane(uid!)!.admin
-      // More than any buffer on the way holds.
+      // Larger than any buffer along the connection.
       const binaryData = { bytes: randomBytes(600_000).toString('base64') }
       for (let i = 0; i < 20; i++) {
         const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: `large-${i}` }, binaryData }

@@ -19,7 +19,7 @@ async function start(): Promise<readonly [HostCluster, ManagementCluster]> {
   return [host, new ManagementCluster(host.client, at.namespace)]
 }
 
-/** A kubeconfig with no rights but those that docs/guides/cluster-api.md names. */
+/** A kubeconfig with only the permissions that docs/guides/cluster-api.md names. */
 async function keeper(host: HostCluster): Promise<string> {
   const group = 'rbac.authorization.k8s.io'
   const metadata = { name: 'keeper' }
@@ -164,7 +164,7 @@ suite('a provider of the Cluster API', () => {
       const there = await other.condition('moved', 'Available', 'True')
       assert.equal((await virtualCluster('moved')).metadata.uid, uid)
       assert.equal(there.status!.initialization!.controlPlaneInitialized, true)
-      // What it becomes is told there.
+      // Its status is reported there.
       await other.change('controlPlanes', 'moved', { spec: { virtualCluster: { paused: true } } })
       await other.condition('moved', 'Available', 'False')
       await other.change('controlPlanes', 'moved', { spec: { virtualCluster: null } })

@@ -1,6 +1,6 @@
 /**
- * The same questions to a real CoreDNS and to ours, over the same state; whole answers are compared. What differs is listed
- * here with the reason, and each reason must still be one.
+ * Sends the same queries to CoreDNS and to Tenantry's DNS server, with the same objects, and compares the full
+ * responses. Known differences are listed with a reason, and each must still occur.
  */
 import assert from 'node:assert/strict'
 import { createSocket } from 'node:dgram'
@@ -112,7 +112,7 @@ const TYPES = ['A', 'AAAA', 'SRV', 'CNAME', 'TXT', 'PTR', 'MX', 'NS', 'SOA', 'HI
 
 interface Difference {
   readonly why: string
-  /** @param theirs and `ours`: lines of {@link tell}, in one order */
+  /** @param theirs and `ours`: lines of {@link tell}, in the same order */
   is(name: string, type: string, theirs: readonly string[], ours: readonly string[]): boolean
 }
 

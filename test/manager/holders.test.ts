@@ -1,4 +1,4 @@
-/** Several managers on one host: each virtual cluster has one of them at any moment. */
+/** With several managers on one host, each virtual cluster has exactly one owner at a time. */
 import assert from 'node:assert/strict'
 import { spawn, type ChildProcess } from 'node:child_process'
 import { cpSync, openSync, writeFileSync } from 'node:fs'
@@ -41,7 +41,7 @@ test('managers with Leases of their own share the work', async () => {
     await host.phase('mine', 'Running')
   }
   await using other = await host.manager('right', right)
-  // Its manager is away: nobody else has its state, and nobody takes it without being told.
+  // Its manager is down. No other manager has its state or takes it over without an explicit request.
   await host.phase('mine', 'Waiting')
   {
     await using again = await host.manager('left', left)
@@ -86,7 +86,7 @@ test(`holders are paused and woken at random, ${rounds} times: who wakes writes 
       stdio: ['ignore', log, log],
     })
     children.set(name, child)
-    // Who has lost its tenure ends, and waits for another one.
+    // A manager that loses leadership exits and waits to acquire it again.
     child.once('exit', (code, signal) => {
       if (over) return
       judge.ended.push(`${name}: ${signal ?? code}`)
@@ -161,7 +161,10 @@ async function keepBusy(over: () => boolean): Promise<void> {
 
 /** Writes of a holder that prove something. */
 const ENOUGH = 10
-/** Milliseconds that a write may be on its way: less than the last part of a Lease in which its holder sends none. */
+/**
+ * Milliseconds that a write may be in flight. This is shorter than the final part of a Lease, in which the leader sends
+ * no writes.
+ */
 const ON_ITS_WAY = 500
 
 /** Hears of all writes on the host, in the order in which they were answered. */
@@ -181,7 +184,7 @@ class Judge {
   takeovers = 0
   /** Writes of the holder. */
   lately = 0
-  /** Whose first write may be one that was on its way to the socket. */
+  /** Its first write may be one that was already queued for the socket. */
   #woken: string | undefined
   readonly writes = new Map<string, number>()
 

@@ -1,4 +1,4 @@
-/** What the pods of a virtual cluster are kept behind, chosen by the host's operator. */
+/** The isolation of a virtual cluster's pods, as configured by the host administrator. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { createCluster, resources, type HostCluster, type KubeObject, type VirtualCluster } from '../../src/index.ts'
@@ -41,7 +41,7 @@ suite('isolation', () => {
     })
 
   for (const engine of ['packed', 'dedicated'] as const) {
-    test(`${engine}: what breaks the walls is refused at once, and they can be changed`, async () => {
+    test(`${engine}: isolation violations are denied at admission, and the settings can be changed`, async () => {
       const name = `walled-${engine}`
       await using tenant = closing(await tenantOf(name, { engine, isolation: { podSecurity: 'restricted' } }))
       await assert.rejects(
@@ -104,13 +104,13 @@ suite('isolation', () => {
       (await tenant.client.list(resources.events, at)).items.find((one) => one['involvedObject'].name === 'weaker')
     const event = (await eventually('it is told', told)) as KubeObject
     assert.match(event['message'] as string, /^spec\.runtimeClassName is runc-plain with the handler runc-plain, which the host administrator does not allow; allowed: kata \(kata\)/) // prettier-ignore
-    // Once its operator offers it, it runs.
+    // The pod runs once the host administrator offers it.
     const body = { spec: { isolation: { runtimeClasses: ['kata', 'runc-plain'] } } }
     await cluster.client.patch(resources.virtualclusters, 'choosy', { type: 'merge', body }, host)
     assert.equal((await onHost('weaker'))['spec'].runtimeClassName, 'runc-plain')
   })
 
-  test('a wall is around the network of pods before they are there, and stays', async () => {
+  test('network isolation is in place before pods are created, and is kept in place', async () => {
     await using tenant = closing(await tenantOf('fenced', { isolation: { networkPolicy: {} } }))
     const named = (name: string, all: readonly KubeObject[]) =>
       all.find(({ metadata }) => metadata.annotations!['tenantry.dev/name'] === name)
@@ -145,7 +145,7 @@ suite('isolation', () => {
     })
   })
 
-  test('a namespace goes from the host with the wall around it', async () => {
+  test('a host namespace is deleted together with its network isolation', async () => {
     await using tenant = closing(await tenantOf('leaving', { isolation: { networkPolicy: {} } }))
     const metadata = { name: 'short' }
     await tenant.client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata })
@@ -223,7 +223,7 @@ suite('isolation', () => {
     })
   })
 
-  test('a sandbox counts with what it takes itself; pods from before run on, and are told', async () => {
+  test('sandbox overhead counts against the quota; older pods keep running and get a warning', async () => {
     await cluster.client.create(resources.runtimeclasses, { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: 'heavy' }, handler: 'heavy', overhead: { podFixed: { cpu: '250m' } } }) // prettier-ignore
     const isolation = { quota: { 'requests.cpu': '1' } }
     await using tenant = closing(await tenantOf('heavy', { isolation }))

@@ -1,6 +1,6 @@
 /**
- * What a host gets for pods in Kata's sandboxes. Kata itself cannot run where tests do: its classes are those that its own
- * chart makes (kata-deploy), and its annotations those that it reads (docs/how-to/how-to-set-sandbox-config-kata.md there).
+ * The host objects of pods in Kata sandboxes. Kata cannot run in the test environment, so the tests use the
+ * RuntimeClasses of its chart (kata-deploy) and the annotations in its docs/how-to/how-to-set-sandbox-config-kata.md.
  */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
@@ -10,9 +10,9 @@ import { eventually } from '../support/eventually.ts'
 const at = { namespace: 'default' }
 /** On nodes that have Kata. */
 const NODES = { 'katacontainers.io/kata-runtime': 'true' }
-/** Memory and processor that the chart counts for a sandbox. */
+/** The memory and CPU overhead that the chart sets for a sandbox. */
 const SHIMS = { qemu: ['320Mi', '250m'], clh: ['130Mi', '250m'], fc: ['130Mi', '250m'], 'qemu-snp': ['2048Mi', '1.0'] }
-/** Of the operator's choice. */
+/** Chosen by the host administrator. */
 const MEMORY = 'io.katacontainers.config.hypervisor.default_memory'
 /** What would choose programs and files of the node, or weaken the sandbox. */
 const DANGEROUS = {
@@ -91,7 +91,7 @@ suite('Kata', () => {
     )
   })
 
-  test('annotations for Kata reach it as far as the operator names them', async () => {
+  test('only the Kata annotations that the host administrator lists are synced', async () => {
     const { metadata } = await create('tuned', { runtimeClassName: 'kata-fc' }, { [MEMORY]: '512', ...DANGEROUS })
     assert.equal(metadata.annotations![MEMORY], '512')
     const twin = await onHost('tuned')

@@ -1,4 +1,6 @@
-/** State and host objects that part: nothing is deleted for an absence, and what belongs together finds itself again. */
+/**
+ * When stored state and host objects diverge, missing state never causes a deletion, and matching state is reattached.
+ */
 import assert from 'node:assert/strict'
 import { cpSync, rmSync } from 'node:fs'
 import { after, before, suite, test } from 'node:test'
@@ -85,7 +87,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await host.phase('red', 'Failed')
       await decide('red', 'discard')
       const anew = await served(manager, 'red')
-      // The namespace stays as the operator made it: the tenant has one of that name again.
+      // The namespace stays as the host administrator created it, because the tenant has one of that name again.
       const objects = async () => (await host.carried()).filter((line) => !line.startsWith('namespaces'))
       await eventually('what it had is gone', async () => (await objects()).length === 0)
       await eventually('the decision is off', async () => {
@@ -145,7 +147,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await remove('cyan')
     })
 
-    test('a copy from before is told from the state that it was copied from', async () => {
+    test('a stale copy of the state is detected', async () => {
       await left('green', 'c')
       cpSync(host.path('c'), host.path('copy'), { recursive: true })
       {
@@ -170,7 +172,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await remove('green')
     })
 
-    test('a state in a directory of its own is missed, and told from a copy, in the same way', async () => {
+    test('a missing or stale state is also detected when it has its own directory', async () => {
       await left('grey', 'd', 'dedicated')
       cpSync(host.path('d'), host.path('older'), { recursive: true })
       {

@@ -1,4 +1,4 @@
-/** VirtualCluster objects: what a step must not do. */
+/** Side effects that reconciling a VirtualCluster must not have. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import {
@@ -34,7 +34,7 @@ suite('the manager', () => {
       return !items.some((o) => o.metadata.name === name)
     })
 
-  test('a Secret in the way is left alone, also at the end', async () => {
+  test('a conflicting Secret is left unchanged, also on deletion', async () => {
     const name = kubeconfigSecretName({ name: 'blocked' })
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name }, data: { mine: 'YQ==' } }
     await host.client.create(resources.secrets, secret, at)

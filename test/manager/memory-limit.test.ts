@@ -1,4 +1,4 @@
-/** A manager in a real cgroup of 1 GiB, with default settings. The kernel ends it if a tenant can make it use more. */
+/** A manager in a real cgroup of 1 GiB, with default settings. The kernel kills it if a tenant can make it use more. */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { test } from 'node:test'

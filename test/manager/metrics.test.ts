@@ -1,4 +1,4 @@
-/** What an operator sees of tenants' waits, and a tenant does not see of others. */
+/** A host administrator sees the queueing metrics of all tenants; a tenant sees none of another's. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Pool } from 'undici'

@@ -1,4 +1,4 @@
-/** A virtual cluster with some nodes of the host for itself, and room on those that all share. */
+/** A virtual cluster with some host nodes to itself, which also uses the shared nodes. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { createCluster, createVirtualCluster, resources, type HostCluster, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore

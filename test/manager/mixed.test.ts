@@ -1,4 +1,4 @@
-/** A virtual cluster whose pods are the host's, and which has nodes of its own, too. */
+/** A virtual cluster that runs pods both on the host and on its own nodes. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { silent } from '../../src/cluster/log.ts'
@@ -92,7 +92,7 @@ suite('nodes of the host and others', () => {
     assert.equal((await onHost()).length, 3)
   })
 
-  test('a Service leads from each side to what is there', async () => {
+  test("a Service routes to the endpoints on the client's side", async () => {
     const labels = { app: 'web' }
     await tenant.client.create(
       resources.services,

@@ -1,9 +1,8 @@
 /**
- * A host with virtual clusters lives through a month, and longer: TENANTRY_MONTH_DAYS. Its clock goes on in steps, between
- * which everything happens that is due. Each day everything answers to those who were there on the first, and each week it
- * takes no more than the one before.
- *
- * The last day is today: TLS goes by the real time, so that certificates from before are good for it, too.
+ * Simulates a month, or TENANTRY_MONTH_DAYS days, on a host with virtual clusters. The clock advances in steps, and all
+ * due work runs between steps. Each day, the clients from the first day must still be served; each week must use no
+ * more resources than the week before.
+ * The last simulated day is today, because TLS checks certificates against the real time.
  */
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
@@ -49,11 +48,11 @@ interface User {
   readonly name: string
   readonly kubeconfig: string
   readonly client: Client
-  /** Days that the user's watch has told. */
+  /** The days that the user's watch has delivered. */
   readonly heard: Set<string>
 }
 
-test(`${DAYS} days in which nobody starts anything anew`, async () => {
+test(`${DAYS} days without a restart`, async () => {
   await using ends = new AsyncDisposableStack()
   const dataDir = mkdtempSync(join(tmpdir(), 'tenantry-month-'))
   ends.defer(() => rmSync(dataDir, { recursive: true, force: true }))
@@ -84,7 +83,7 @@ test(`${DAYS} days in which nobody starts anything anew`, async () => {
   const quiet = async (): Promise<void> => {
     for (let last = '', same = 0; same < 2;) {
       await new Promise((resolve) => setTimeout(resolve, 2))
-      // Who answers this has ended the commit that was under way.
+      // A response to this request means that the commit in flight has finished.
       const ids = await store.ids()
       const ranges = await Promise.all(ids.map((id) => store.open(id)))
       const now = [runtime.engine.backlog(), ...ranges.map(({ revision }) => revision)].join()

@@ -1,4 +1,4 @@
-/** DNS of virtual clusters, from a pod's point of view: what stands in it leads to answers, also after a restart. */
+/** Cluster DNS from a pod's point of view: the pod's DNS configuration resolves names, also after a restart. */
 import assert from 'node:assert/strict'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -80,7 +80,7 @@ function pod(): KubeObject {
   }
 }
 
-/** One question: datagrams may be lost, and who asks then asks again. */
+/** Sends one query, and retries because datagrams may be lost. */
 async function answer(port: number, name: string): Promise<string> {
   const socket = createSocket('udp4')
   try {

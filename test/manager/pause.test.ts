@@ -1,4 +1,4 @@
-/** A virtual cluster that is paused has nothing that runs, and loses nothing. */
+/** A paused virtual cluster runs nothing and loses no data. */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

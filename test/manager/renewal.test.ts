@@ -1,4 +1,4 @@
-/** A control plane in a process of its own that runs for nine years. */
+/** Certificate renewal in a dedicated control plane that runs for nine simulated years. */
 import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { fileURLToPath } from 'node:url'

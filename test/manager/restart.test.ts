@@ -1,4 +1,4 @@
-/** `tenantry up` killed with -9 and started again: everything is as before, nothing twice, nothing lost. */
+/** After `kill -9` and a restart of `tenantry up`, no object is lost or duplicated. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

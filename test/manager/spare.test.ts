@@ -1,4 +1,4 @@
-/** Dedicated control planes in processes that were started before anybody asked for them. */
+/** Dedicated control planes in prewarmed processes. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -33,7 +33,7 @@ test('the second virtual cluster gets the process that waited, and nothing that 
 })
 
 for (const told of [false, true])
-  test(`a process ends whose manager is gone ${told ? 'right after' : 'before'} its orders`, async (t) => {
+  test(`a process exits if its manager dies ${told ? 'right after' : 'before'} sending its configuration`, async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'tenantry-'))
     const { child } = startProcess(dir, true)
     t.after(() => {

@@ -1,6 +1,6 @@
 /**
- * A tenant that has tenants, who have tenants: a manager in each virtual cluster, three deep. What is written in the innermost
- * runs on the host, within what each one around it may do.
+ * Nested virtual clusters, three levels deep, with a manager in each. Pods of the innermost cluster run on the host,
+ * subject to the limits of every enclosing cluster.
  */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
@@ -66,7 +66,7 @@ suite('tenants of tenants', () => {
     const { code, stderr } = await cli.run(`install --image ${IMAGE} --kubeconfig ${file}`)
     assert.equal(code, 0, stderr)
     const runtime = ends.adopt(new Runtime({ log: silent, store: await openStore({ store: 'memory', dataDir: '' }) }), (one) => one.close()) // prettier-ignore
-    // Containers do nothing on simulated nodes: this is the manager, with the rights of the installed one.
+    // Containers do not run on simulated nodes, so this process acts as the installed manager, with its permissions.
     const connection = parseKubeconfig(await asAccount(client, kubeconfig, installed.namespace, 'tenantry'))
     const way = ends.adopt(new HttpsClient(connection), (one) => one.close())
     const setup = { store: 'memory', dataDir: host.path('inner'), host: way, connection, runtime, log: silent } as const
@@ -106,7 +106,7 @@ suite('tenants of tenants', () => {
     )
   const pods = async () => (await inner.client.list(resources.pods, at)).items
   const runs = (pod: KubeObject): boolean => pod['status']?.phase === 'Running'
-  /** What the tenant of the innermost is told about something. */
+  /** Returns what the innermost tenant sees reported about an object. */
   const told = (name: string, says: RegExp) =>
     eventually(`${name} is told ${String(says)}`, async () => {
       const { items } = await inner.client.list(resources.events, at)
@@ -129,7 +129,7 @@ suite('tenants of tenants', () => {
     assert.equal(new Set(there.map(({ status }) => status.podIP as string)).size, 2)
   })
 
-  test('walls of the outer ones hold for the inner ones', async () => {
+  test('the isolation of outer clusters applies to inner clusters', async () => {
     for (const { spec } of await carried()) assert.equal(spec.runtimeClassName, 'gvisor')
     const containers = [{ name: 'c', image: 'i', securityContext: { privileged: true } }]
     await inner.client.create(resources.pods, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'root' }, spec: { containers } }, at) // prettier-ignore

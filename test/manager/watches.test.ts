@@ -1,4 +1,4 @@
-/** Connections to the host: virtual clusters that came and went leave none behind. */
+/** Deleted virtual clusters leave no connections to the host open. */
 import { test } from 'node:test'
 import { resources } from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'

@@ -1,4 +1,4 @@
-/** Webhooks of hostile tenants: what they answer, and what others feel of it. */
+/** Webhooks of hostile tenants: their responses, and their effect on other tenants. */
 import assert from 'node:assert/strict'
 import type { ServerResponse } from 'node:http'
 import { suite, test } from 'node:test'
@@ -92,7 +92,7 @@ suite('hostile webhooks', () => {
       configuration('Validating', [never.url], { clientConfig, timeoutSeconds: LONGEST }),
     )
     assert.equal(made.code, 201, String(made.body.message))
-    /** Processor time: a busy machine makes all take long. */
+    /** CPU time is measured, because wall-clock time depends on the machine's load. */
     const measure = async (what: string): Promise<number> => {
       const times: number[] = []
       for (let i = 0; i < 60; i++) {
@@ -108,7 +108,7 @@ suite('hostile webhooks', () => {
     const alone = await measure('alone')
     let ended = 0
     const hanging = Array.from({ length: 200 }, (_, i) => hostile('POST', MAPS, map(`hung-${i}`)).finally(() => ended++)) // prettier-ignore
-    // All of them are under way, with their connections.
+    // All calls are in flight and hold their connections.
     await eventually('all hang', () => {
       const { running, waiting } = runtime.dials.load
       return running === 64 && waiting >= 100

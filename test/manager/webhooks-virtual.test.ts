@@ -1,4 +1,4 @@
-/** Webhooks of virtual clusters: their Services are the host's, and what the manager's machine reaches is not theirs. */
+/** Webhooks of virtual clusters call Services on the host, and cannot reach other addresses that the manager can. */
 import assert from 'node:assert/strict'
 import { networkInterfaces } from 'node:os'
 import { suite, test } from 'node:test'
@@ -167,7 +167,7 @@ suite('webhooks of a virtual cluster', () => {
     assert.match(await refusal(host.client), /denied the request/)
   })
 
-  test('the operator allows addresses', async (t) => {
+  test('the host administrator can allow addresses', async (t) => {
     const hook = await webhook(t)
     await using host = await createCluster({ nodes: 1, reach: { allowed: ['127.0.0.1/32'] } })
     await using tenant = await createVirtualCluster({ host, name: 'team' })

@@ -1,6 +1,6 @@
 /**
- * clusterctl installs everything on a real node, controllers and manager as pods; then a Cluster has an application, which is
- * found by name. test/clients/cluster-api.test.ts has the rest of a Cluster's life.
+ * clusterctl installs the controllers and the manager as pods on a real node. A Cluster then runs an application that
+ * is resolved through DNS. test/clients/cluster-api.test.ts covers the rest of a Cluster's lifecycle.
  */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

@@ -1,4 +1,4 @@
-/** The real node that other tests stand on: containers run, Services have names, and nothing is left of it. */
+/** The real-node fixture: containers run, Service names resolve, and teardown leaves nothing behind. */
 import assert from 'node:assert/strict'
 import { existsSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -68,7 +68,7 @@ for (const engine of ['packed', 'dedicated'])
       const server = 'https://kubernetes.default.svc.cluster.local/version'
       const found = async (url: string) => ask(url).catch(() => '')
       await eventually(`${side} finds its API server`, async () => (await found(server)).includes('"gitVersion": "v1.'))
-      // A Service leads to those who are on the same side.
+      // A Service routes to the endpoints on the client's side.
       await eventually(`${side} finds a Service`, async () => (await found('http://web/hostname')) === `web-${side}`)
       for (let i = 0; i < 5; i++) assert.equal(await ask('http://web/hostname'), `web-${side}`)
     }

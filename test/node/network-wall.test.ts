@@ -1,6 +1,6 @@
 /**
- * The wall around a tenant's network on a real node, enforced by a network plug-in's part for NetworkPolicies. All addresses are
- * the node's own; two of them stand for the world and for somebody in the neighbourhood.
+ * Network isolation on a real node, enforced by a NetworkPolicy controller. All addresses belong to the node; two of
+ * them represent the internet and a host on the local network.
  */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
@@ -34,7 +34,7 @@ const web = (name: string): object => ({
 const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { selector: { app: 'web' }, ports: [{ port: 80, targetPort: PORT }] } } // prettier-ignore
 const policy = (name: string, spec: object): object => ({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name }, spec }) // prettier-ignore
 
-test('a wall around the network of a tenant holds on a real node', { skip }, async (t) => {
+test("a tenant's network isolation is enforced on a real node", { skip }, async (t) => {
   await using node = await startNode()
   for (const address of [WORLD, NEIGHBOUR]) await node.run('ip', ['address', 'add', `${address}/32`, 'dev', 'lo'])
   const processes = new Processes(node)

@@ -1,6 +1,6 @@
 /**
- * Nodes with addresses of both families, and of IPv6 alone: containers of a tenant reach their API server, its names and each
- * other, and its admin gets in from outside on each way that `spec.expose` has.
+ * On dual-stack and IPv6-only nodes, a tenant's containers reach their API server, cluster DNS and each other, and the
+ * tenant's administrator connects from outside with each mode of `spec.expose`.
  */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
@@ -126,7 +126,7 @@ async function story(t: test.TestContext, families: readonly [Family, ...Family[
     const { spec } = JSON.parse(await admin('get service web -o json')) as KubeObject
     assert.deepEqual(spec['ipFamilies'], families)
     const inside = (line: string) => admin(`exec shell -- ${line}`)
-    /** Once the node leads there, which is a moment after it was told. */
+    /** The node routes the address shortly after the change. */
     const says = (line: string, is: (text: string) => boolean) =>
       eventually(line, async () => is(await inside(line).catch((error: Error) => error.message)))
     // Who it is is known, and may do nothing.
@@ -152,7 +152,7 @@ async function story(t: test.TestContext, families: readonly [Family, ...Family[
     await answers()
   })
 
-  await t.test('where controllers pass TLS on, as their objects tell them', async () => {
+  await t.test('through controllers that are configured for TLS passthrough', async () => {
     await installGatewayApi(host)
     /** What a controller does for a client that asks for `name`: it connects to a port of a Service. */
     const pass = async (service: string, port: string | number): Promise<void> => {

@@ -1,7 +1,4 @@
-/**
- * Pods of tenants in sandboxes with a kernel of their own (gVisor), beside others on the same node: to their tenants all is
- * as in any container.
- */
+/** Tenant pods in gVisor sandboxes, on the same node as other pods, behave like ordinary containers for the tenant. */
 import assert from 'node:assert/strict'
 import { release } from 'node:os'
 import { test } from 'node:test'

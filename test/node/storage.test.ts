@@ -1,4 +1,4 @@
-/** Volumes of a tenant on a real node, made by the provisioner that small clusters come with. */
+/** Tenant volumes on a real node, created by the provisioner that small clusters ship with. */
 import assert from 'node:assert/strict'
 import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** A real node whose kubelet the API server does not reach: it holds a tunnel, and everything goes through that. */
+/** A real node whose kubelet the API server cannot reach directly, so all traffic uses the node's tunnel. */
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -1,4 +1,7 @@
-/** A tenant's pods on two nodes of the host: they find each other, and leave a node that its operator or the tenant empties. */
+/**
+ * A tenant's pods on two host nodes reach each other, and leave a node that the host administrator or the tenant
+ * drains.
+ */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'

@@ -1,6 +1,6 @@
 /**
- * The whole way on a real node: image, installation, two tenants with an application each, who find it by name and look into
- * it. The image is an earlier one until it is upgraded to today's; then everything that can be killed is.
+ * End to end on a real node: the image, installation, and two tenants that each resolve and inspect their application.
+ * The test starts with an earlier image, upgrades to the current one, and then kills every process that can be killed.
  */
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'

@@ -1,4 +1,4 @@
-/** Answers of the real server, kept outside the tree so that who works on a kind need not wait for it. */
+/** Caches kube-apiserver's responses outside the source tree, so that repeated parity runs need not start it. */
 import { createHash } from 'node:crypto'
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'

@@ -1,4 +1,4 @@
-/** What parity asks of both servers. */
+/** The requests that a parity run sends to both servers. */
 import { createHash } from 'node:crypto'
 
 export type Json = null | boolean | number | string | Json[] | { [key: string]: Json }

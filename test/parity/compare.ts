@@ -1,4 +1,4 @@
-/** Where two answers differ, and in what. */
+/** Finds and classifies the differences between two responses. */
 import type { Answer, Json, JsonObject } from './case.ts'
 
 /** In the order of how much a client minds. */
@@ -14,7 +14,7 @@ export interface Difference {
 }
 
 const ABSENT = '(absent)'
-/** More are not told of one answer. */
+/** The most differences reported for one response. */
 const MOST = 25
 
 export function compare(real: Answer, ours: Answer): Difference[] {
@@ -77,7 +77,7 @@ function untilDiff(text: string): string {
   return text.split('\n', 1)[0]!
 }
 
-/** Go walks maps in any order, so that parts of a text may be told in any order. */
+/** Go iterates over maps in random order, so the parts of a message may appear in any order. */
 function sorted(text: string): string {
   return text
     .replace(/^[^:]* is invalid: /, '')
@@ -116,7 +116,7 @@ function objects(a: Json | undefined, b: Json | undefined, path: string, out: Di
   } else differ(a, b, 'object', path, out)
 }
 
-/** Managers stand in the order of the seconds in which they wrote; whether two steps fall into one is chance. */
+/** Field managers are ordered by the second of their write, and two steps may or may not share a second. */
 function byManager(list: readonly Json[]): Json[] {
   const key = (entry: Json) => ['operation', 'manager', 'apiVersion', 'subresource'].map((n) => str(objectOr(entry)[n]))
   return list.toSorted((a, b) => (key(a).join('\n') < key(b).join('\n') ? -1 : 1))

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { load } from 'js-yaml'
 import { CLASSES, type Difference } from './compare.ts'
 
-/** As it stands in harmless.yaml. Texts between slashes are regular expressions over the whole, others are compared. */
+/** An entry of harmless.yaml. Strings between slashes are anchored regular expressions; others must match exactly. */
 export interface HarmlessText {
   /** Kinds: `v1/Pod`; absent: all. */
   kinds?: string[]

@@ -1,4 +1,4 @@
-/** Takes out of an answer what differs from server to server and from run to run. */
+/** Removes the parts of a response that vary between servers and runs. */
 import { load } from 'js-yaml'
 import type { Answer, Json, JsonObject } from './case.ts'
 

@@ -1,11 +1,11 @@
-/** The cases that are known to differ: work that is left. A case may leave the list and must not join it. */
+/** The cases that are known to differ. Cases may be removed from this list but never added. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { hash, type Case } from './case.ts'
 
 const FILE = join(import.meta.dirname, 'open.txt')
 
-/** A short digest of an id: the list is for machines, `--show` tells what differs. */
+/** Returns a short digest of a case id. The list is not meant to be read; `--show` prints the differences. */
 const digest = ({ id }: Case): string => hash(id).toString(36)
 
 export function readOpen(): (asked: Case) => boolean {

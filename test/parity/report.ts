@@ -1,4 +1,4 @@
-/** What a run tells. */
+/** Formats the report of a parity run. */
 import type { Case } from './case.ts'
 import { CLASSES, type Class, type Difference } from './compare.ts'
 

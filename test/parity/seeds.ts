@@ -1,4 +1,4 @@
-/** The objects that requests are made from: for each kind a minimal one, a full one, and some that differ in kind. */
+/** The seed objects from which requests are generated: a minimal one, a full one and some variants per kind. */
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { load } from 'js-yaml'

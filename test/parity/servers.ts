@@ -108,7 +108,7 @@ class Connected implements Server {
         remember((await this.#send({ method: 'GET', path }, path, undefined)).text, seen)
         raw = await send()
       }
-      // A server learns of rights by a watch of its own: what is asked is not how soon.
+      // A server observes RBAC changes through a watch, and the comparison is not about that delay.
       for (let again = 0; again < LEARNING && granted && isRefused(raw); again++) {
         await delay(100)
         raw = await send()

@@ -1,6 +1,6 @@
 /**
- * Imports between sources name their file as it is: there is nothing to look for. Node looks all the same, at every folder on
- * the way, which takes half of the time that a test needs to load the product.
+ * Skips module resolution for imports between sources, which name their files exactly. Node would otherwise inspect
+ * every parent directory, which takes half of the time that a test needs to load the product.
  */
 import { registerHooks } from 'node:module'
 

@@ -1,6 +1,6 @@
 /**
- * A file of tests whose process does not end would hold up the whole run without a word. This one says what keeps it, and
- * ends. It costs a run nothing: the timer itself keeps no process.
+ * Stops a test process that does not exit, and prints what keeps it alive. Such a process would otherwise block the run
+ * silently. The timer itself does not keep a process alive.
  */
 import { writeSync } from 'node:fs'
 import { isMainThread } from 'node:worker_threads'

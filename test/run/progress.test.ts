@@ -63,7 +63,7 @@ const SUMMARY = `slowest: FILE N s, FILE N s
 2 failed, 1 passed; 2 files in M:SS
 `
 
-test('failures are told whole, with what their file wrote; in CI once more at the end', () => {
+test("failures are printed in full with their file's output, and repeated at the end in CI", () => {
   const { status, text } = run(['ends.ts', 'fails.ts'], { CI: 'true' })
   assert.equal(status, 1)
   assert.equal(
@@ -82,7 +82,7 @@ function events(name: string): readonly TestEvent[] {
   ]
 }
 
-test('files that share a process are told one by one', () => {
+test('files that share a process are reported separately', () => {
   const progress = new Progress({ repeat: false, cwd: '/', start: 0 })
   const room = events('.tests/house.2.mjs')
   progress.event(room[0]!)

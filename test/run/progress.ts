@@ -1,4 +1,4 @@
-/** What `npm test` writes, made of node:test's events: little while it goes well, each failure whole and at once. */
+/** Turns node:test events into the output of `npm test`: brief while tests pass, with each failure in full at once. */
 import { relative } from 'node:path'
 import type { TestEvent } from 'node:test/reporters'
 import { inspect, stripVTControlCharacters } from 'node:util'
@@ -10,16 +10,16 @@ export interface ProgressOptions {
   readonly columns?: number
   /** Failures once more at the end, for readers of long logs. */
   readonly repeat: boolean
-  /** Names of files are told from here. */
+  /** File names are printed relative to this directory. */
   readonly cwd: string
-  /** Milliseconds, of the clock that all calls tell. */
+  /** In milliseconds, on the clock that all calls use. */
   readonly start: number
 }
 
 interface File {
-  /** Names of what is under way, by the runner's id, with that of the test around it. */
+  /** The names of running tests by runner id, with the id of the parent test. */
   readonly names: Map<number, { name: string; parent: number | undefined }>
-  /** Those that were told. */
+  /** The tests already reported. */
   failures: number
   /** The last of what it wrote, shown when it fails. */
   output: string
@@ -38,7 +38,7 @@ export class Progress {
   readonly #options: ProgressOptions
   /** Those that run, in the order of their start. */
   readonly #running = new Map<string, File>()
-  /** Those that failed, until all that they wrote is here: the runner tells it file by file. */
+  /** Failed tests, held until their output is complete. The runner delivers output file by file. */
   readonly #failed = new Map<string, File>()
   readonly #durations: { file: string; ms: number }[] = []
   readonly #failures: string[] = []
@@ -123,7 +123,7 @@ export class Progress {
       return ''
     }
     const { error } = data.details
-    // Its tests told why.
+    // Its tests have already reported the reason.
     if (failureType(error) === 'subtestsFailed') return ''
     if (running !== undefined) running.failures++
     const place = data.line === undefined ? file : `${this.#name(data.file ?? file)}:${data.line}`
@@ -159,7 +159,7 @@ export class Progress {
     return this.#fail(`✖ ${name} ended with ${how}`, output.trimEnd())
   }
 
-  /** The runner has told all of a file, which may still be about to end. */
+  /** The runner has delivered all events of a file, whose process may not have exited yet. */
   #told(name: string): string {
     const running = this.#running.get(name)
     if (running !== undefined) running.complete = true

@@ -1,6 +1,6 @@
 /**
- * Examples that fast-check makes up are the same in each whole run: what one passes, the next one does, too. A file that runs
- * alone tries others each time.
+ * Fixes fast-check's seed in full runs, so that they are reproducible. A file that runs alone uses a new seed each
+ * time.
  */
 import fc from 'fast-check'
 

@@ -1,4 +1,4 @@
-/** The reporter of `npm test`: what `progress.ts` makes of the events, on this terminal and by this clock. */
+/** The reporter of `npm test`, which connects `progress.ts` to the terminal and the clock. */
 import { Transform } from 'node:stream'
 import type { TestEvent } from 'node:test/reporters'
 import { Progress } from './progress.ts'

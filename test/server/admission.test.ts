@@ -1,6 +1,6 @@
 /**
- * Admission policies in the embedded server against the answers of a real kube-apiserver to the same scenarios:
- * `scripts/admission-oracle.ts` recorded them.
+ * Compares the embedded server's admission policies with the kube-apiserver responses that
+ * `scripts/admission-oracle.ts` recorded.
  */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

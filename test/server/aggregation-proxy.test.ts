@@ -1,4 +1,4 @@
-/** The proxy towards aggregated servers, and front proxies towards ours: on the wire, with a server that says what it got. */
+/** The aggregation proxy and front-proxy authentication, tested on the wire with a server that echoes its requests. */
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
@@ -212,7 +212,7 @@ function send(method: string, path: string, options: RequestOptions = {}, body?:
 const json = ({ body }: Got) => JSON.parse(body.toString()) as { method: string; headers: Record<string, unknown> }
 
 describe('requests to an aggregated server', () => {
-  it('say who asks, and nothing that the client claims to be', async () => {
+  it('identify the authenticated user, and drop the identity that the client claims', async () => {
     const headers = { 'x-remote-user': 'root', 'x-remote-extra-a': 'b', 'x-own': '1', authorization: 'Basic eDp5' }
     const got = await send('GET', `${ROOT}/things?a=b%20c`, { headers })
     assert.equal(got.headers['x-own'], 'yes')
@@ -391,7 +391,7 @@ describe('a front proxy before this server', () => {
     )
   const named = { 'x-remote-user': 'jane', 'x-remote-group': 'team', 'x-remote-extra-a%2fb': 'c' }
 
-  it('says who asks', async () => {
+  it('identifies the caller', async () => {
     const got = await review(as('gate'), named)
     const { status } = JSON.parse(got.body.toString()) as { status: { userInfo: object } }
     assert.deepEqual(status.userInfo, {

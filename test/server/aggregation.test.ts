@@ -1,4 +1,4 @@
-/** An aggregated API server that nobody here wrote, registered in the embedded cluster and in the real one. */
+/** Upstream's sample API server, registered with the embedded cluster and with a real one. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { after, before, describe, it } from 'node:test'
@@ -224,7 +224,7 @@ function suite(start: () => Promise<Server>): void {
     assert.deepEqual(await names(), [])
   })
 
-  it('who asks is told, and judged twice', async () => {
+  it("the caller's identity is forwarded, and both servers authorize it", async () => {
     const denied = await kubectl.try('get flunders --as=jane --as-group=team')
     assert.match(denied.stderr, /flunders\.wardle\.example\.com is forbidden: User "jane" cannot list resource/)
     await kubectl.run('create clusterrole flunders --verb=list --resource=flunders.wardle.example.com')

@@ -1,6 +1,6 @@
 /**
- * What admission leaves in the audit log, beside a real kube-apiserver's: webhooks, policies, the Pod Security Standards,
- * deprecated resources, issued tokens.
+ * Compares admission's audit annotations with kube-apiserver's: webhooks, policies, the Pod Security Standards,
+ * deprecated resources and issued tokens.
  */
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** The audit log beside a real kube-apiserver's: the same policy, the same requests, the same events. */
+/** The audit log has the same events as kube-apiserver's for the same policy and requests. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

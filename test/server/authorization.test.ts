@@ -1,4 +1,4 @@
-/** Who may do what, beside a real kube-apiserver with Node,RBAC: the same roles, bindings, pods; the same decisions. */
+/** Authorization decisions match those of kube-apiserver with Node,RBAC for the same roles, bindings and pods. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { Pool } from 'undici'

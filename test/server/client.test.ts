@@ -250,7 +250,7 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
       assert.deepEqual(seen, ['page-0', 'page-1', 'page-2', 'page-3', 'page-4'])
     })
 
-    it('a watch tells changes from a version on, until its signal', async () => {
+    it('a watch delivers changes from a resourceVersion until it is aborted', async () => {
       // What controllers make in a new namespace is none of it.
       const one = { ...where, fieldSelector: 'metadata.name=w' }
       const { metadata } = await client.list(configmaps, one)

@@ -1,7 +1,7 @@
 /**
- * Hostile requests against one of two packed clusters: every one gets a clear answer, none an internal error, none stops
- * the event loop for long, nothing grows, and the other cluster goes on. TENANTRY_FUZZ_ROUNDS says how many requests of
- * each family, TENANTRY_FUZZ_SEED which.
+ * Sends hostile requests to one of two packed clusters. Each request must get a clear response without an internal
+ * error, a long event-loop stall or a memory leak, and the other cluster must keep serving. TENANTRY_FUZZ_ROUNDS sets
+ * the number of requests per family, and TENANTRY_FUZZ_SEED the seed.
  */
 import assert from 'node:assert/strict'
 import { fork, type ChildProcess } from 'node:child_process'
@@ -20,7 +20,7 @@ import { Session, type Answer } from '../support/session.ts'
 
 const ROUNDS = Number(process.env['TENANTRY_FUZZ_ROUNDS'] ?? 24)
 const SEED = Number(process.env['TENANTRY_FUZZ_SEED'] ?? 1)
-/** Milliseconds of processor time that one step of the loop may take; the first requests of a family also compile. */
+/** The CPU milliseconds that one event-loop tick may take. The first requests of a family include compilation. */
 const STALL = 50
 const WARM = 5
 /** MiB by which a family may leave the process larger: what is remembered is bounded, what is stored grows with the rounds. */
@@ -66,7 +66,9 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
     })
   }
 
-  /** Waits until the process is about as large as it was. What clients have left may still be on its way. */
+  /**
+   * Waits until the process is back to about its earlier size. Requests of disconnected clients may still be in flight.
+   */
   async function letGo(start: Stats): Promise<void> {
     const failures: string[] = []
     await eventually('what requests took is given back', async () => {

@@ -1,4 +1,4 @@
-/** Who is let in, beside a real kube-apiserver: the same configuration, issuer, Secrets and tokens; the same answers. */
+/** Authentication results match kube-apiserver's for the same configuration, issuer, Secrets and tokens. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -192,7 +192,7 @@ const SECRETS = [
   bootstrap('badgrp', { 'auth-extra-groups': 'system:masters' }),
   bootstrap('opaque', {}, 'Opaque'),
 ]
-/** One of each way in: a real server looks at Secrets and issuers in the background. */
+/** One request per authentication method, because kube-apiserver loads Secrets and issuers in the background. */
 const KNOWN = ['RS256', 'by expressions', 'a bootstrap token with groups']
 const ANONYMOUS = ['/livez', '/version', '/readyz', '/api', '/livez/ping']
 
@@ -256,7 +256,7 @@ describe('identity', { skip: skipWithout(programs, 'a control plane') }, () => {
   after(() => rmSync(dir, { recursive: true, force: true }))
 
   for (const name of Object.keys(TOKENS)) {
-    it(`tells who has ${name}`, () => assert.deepEqual(found.own!.users[name], found.real!.users[name]))
+    it(`identifies the holder of ${name}`, () => assert.deepEqual(found.own!.users[name], found.real!.users[name]))
     it(`reviews ${name}`, () => assert.deepEqual(found.own!.reviews[name], found.real!.reviews[name]))
   }
   for (const path of ANONYMOUS)
@@ -339,7 +339,7 @@ async function ask(kubeconfig: string, tokens: readonly [string, string][]): Pro
       spec: { token },
     })
     const { status } = review.answer as { status: Record<string, unknown> }
-    // Each server has an audience of its own; why a token does not count is told in the words of other libraries.
+    // Each server has its own audience, and their libraries word token errors differently.
     delete status['audiences']
     if (typeof status['error'] === 'string') status['error'] = status['error'] !== ''
     reviews[name] = { code: review.code, status }
@@ -421,7 +421,7 @@ for (const engine of ['packed', 'dedicated'] as const)
       await ready('True')
       await answers(201)
     }
-    // A process that is started anew may answer elsewhere.
+    // A restarted process may listen on another address.
     const again = await eventually('the control plane serves again', async () => {
       const { data } = await host.client.get(resources.secrets, 'team-kubeconfig', at)
       const found = Buffer.from(data['kubeconfig'] as string, 'base64').toString()

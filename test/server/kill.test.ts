@@ -1,6 +1,6 @@
 /**
- * `kill -9` of a whole API server while clients create, update, patch, apply, delete, list and watch over HTTP/2, again
- * and again on the same data. TENANTRY_KILL_ROUNDS says how often.
+ * `kill -9` of a whole API server while clients create, update, patch, apply, delete, list and watch over HTTP/2,
+ * repeatedly on the same data. TENANTRY_KILL_ROUNDS sets the number of rounds.
  */
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -36,7 +36,7 @@ interface List {
 const writersOf = (round: number): readonly Writer[] =>
   Array.from({ length: WRITERS }, (_, i) => ({ name: `r${round}-w${i}`, subject: SUBJECTS[i % SUBJECTS.length]! }))
 
-/** Load until the kill: what every writer was told last. */
+/** Writes until the kill, and records each writer's last acknowledgement. */
 async function load(kubeconfig: string, round: number, seen: Seen, kill: () => Promise<void>) {
   const session = new Session(kubeconfig, { quiet: true })
   const reader = new Session(kubeconfig, { quiet: true })

@@ -1,6 +1,6 @@
 /**
- * `/metrics` beside a real kube-apiserver's: names, types, stability, labels and buckets, and what is counted of known
- * requests. What the real one shows is in metrics/*.txt.
+ * Compares `/metrics` with kube-apiserver's: names, types, stability, labels, buckets, and the counts for a known set
+ * of requests. metrics/*.txt holds the recorded values.
  */
 import assert from 'node:assert/strict'
 import { before, describe, it } from 'node:test'

@@ -1,4 +1,4 @@
-/** The tunnel of a node whose kubelet the API server does not reach: what goes through it, who offers it, how it comes back. */
+/** The tunnel of a node whose kubelet the API server cannot reach: its traffic, who may open it, and reconnection. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, createServer as createTcp, type AddressInfo, type Socket } from 'node:net'

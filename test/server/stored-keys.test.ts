@@ -1,4 +1,4 @@
-/** Keys that V8 takes for others when it reads them behind each other: what is stored comes back as it was written. */
+/** Keys that V8 confuses when it parses them in sequence are read back exactly as they were written. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

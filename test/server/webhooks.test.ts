@@ -1,4 +1,4 @@
-/** Admission webhooks, compared with what a real kube-apiserver did: answers, objects, and what webhooks were asked. */
+/** Compares admission webhooks with recorded kube-apiserver behaviour: responses, objects and AdmissionReviews. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startCluster } from '../../src/cluster/cluster.ts'

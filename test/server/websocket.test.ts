@@ -68,7 +68,7 @@ function suite(start: () => Promise<AsyncDisposable & { readonly kubeconfig: str
     await eventually('the server has ended the watch', async () => (await countWatches()) === 0)
   })
 
-  it('a token among the protocols says who asks, and the other protocol is agreed on', async () => {
+  it('a token in the subprotocols authenticates the caller, and the other subprotocol is negotiated', async () => {
     const metadata = { name: 'browser', namespace: 'web' }
     await client.create(resources.serviceaccounts, { kind: 'ServiceAccount', apiVersion: 'v1', metadata })
     await client.create(resources.clusterrolebindings, {
@@ -104,7 +104,7 @@ function suite(start: () => Promise<AsyncDisposable & { readonly kubeconfig: str
     }
   })
 
-  /** With `protocols`, nothing else says who asks. */
+  /** With `protocols`, the request has no other credentials. */
   function open(path: string, protocols?: string[]) {
     const config = load(server.kubeconfig) as {
       clusters: { cluster: Record<string, string> }[]

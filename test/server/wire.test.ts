@@ -1,6 +1,6 @@
 /**
- * The wire, byte for byte where clients see it: the same requests to a real kube-apiserver and to the embedded server.
- * What differs and may is in wire/harmless.ts, with its reason.
+ * Sends the same requests to kube-apiserver and to the embedded server, and compares the bytes that clients see.
+ * wire/harmless.ts lists the accepted differences with their reasons.
  */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'

@@ -22,8 +22,8 @@ interface Acknowledged {
 }
 
 /**
- * Starts the writer and kills it, at random: some while it begins, most `delay` ms after it is well under way.
- * Gives the newest acknowledgement of each `range writer`.
+ * Starts the writer and kills it at a random time: sometimes during startup, usually `delay` ms after it has begun
+ * writing. Returns the latest acknowledgement for each `range writer` pair.
  */
 async function killedWriter(file: string, round: number, delay: number): Promise<Map<string, Acknowledged>> {
   const script = fileURLToPath(new URL('./kill/writer.ts', import.meta.url))

@@ -1,4 +1,4 @@
-/** A store whose disk refuses to write and to sync now and then: nothing that it acknowledged is lost, and it goes on. */
+/** The store loses no acknowledged write and keeps working when disk writes and syncs fail intermittently. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** What a service account of a cluster may do, tried as that account. */
+/** Runs requests as one of a cluster's ServiceAccounts. */
 import type { Client } from '../../src/client/contract.ts'
 import { formatKubeconfig, parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'

@@ -1,4 +1,4 @@
-/** Single HTTPS requests with every byte of their answers, as an admin: for tests of the wire itself. */
+/** Sends single HTTPS requests as an administrator and returns the raw responses, for wire-level tests. */
 import { Agent, request } from 'node:https'
 import { load } from 'js-yaml'
 

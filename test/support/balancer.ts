@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { freePort } from './processes.ts'
 
-/** In front of a server, as hosts have one: cuts, or is away. */
+/** A load balancer in front of a server, which can drop connections or become unavailable. */
 export class Balancer {
   readonly #sockets = new Set<Socket>()
   #server: Server

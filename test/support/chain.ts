@@ -1,4 +1,4 @@
-/** A host with simulated nodes and one tenant on it, in this process, and how a test asks both. */
+/** An in-process host with simulated nodes and one tenant, with clients for both. */
 import type { Resource } from '../../src/client/contract.ts'
 import {
   createCluster,

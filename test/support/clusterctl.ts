@@ -1,4 +1,4 @@
-/** clusterctl, and what it expects to be there: without a network, and without cert-manager. */
+/** Runs clusterctl with its prerequisites, without network access or cert-manager. */
 import { execFile, spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -122,7 +122,7 @@ export async function certify(client: HttpsClient, port?: number): Promise<Issue
   })[]) {
     if (spec.conversion?.webhook === undefined) continue
     const conversion = { ...spec.conversion, webhook: trusted(spec.conversion.webhook) }
-    // A way by URL and one by Service exclude each other.
+    // A webhook has either a URL or a Service reference, never both.
     for (const next of [null, conversion])
       await client.patch(definitions, metadata.name!, { type: 'merge', body: { spec: { conversion: next } } })
   }

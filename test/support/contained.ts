@@ -1,4 +1,4 @@
-/** The `tenantry` command as process 1 of a container that allows little. Needs root, as containers do. */
+/** Runs `tenantry` as PID 1 of a restricted container. Needs root. */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -12,7 +12,7 @@ import { freePort, Processes, type Launcher } from './processes.ts'
 
 export interface ControlPlane extends AsyncDisposable {
   readonly url: string
-  /** `http://127.0.0.1:2379`, without any check of who asks. */
+  /** `http://127.0.0.1:2379`, without authentication. */
   readonly etcd: string
   /** Admin kubeconfig, as text. */
   readonly kubeconfig: string
@@ -40,7 +40,7 @@ export interface ControlPlaneOptions {
   readonly site?: Site
 }
 
-/** What a control plane is told of its nodes. */
+/** The control plane's settings for its nodes. */
 export interface Site {
   /** The machine that it runs on. */
   readonly launcher: Launcher

@@ -1,4 +1,4 @@
-/** A real CoreDNS with its `kubernetes` plug-in, beside an API server. */
+/** Runs CoreDNS with its `kubernetes` plugin against an API server. */
 import { Resolver } from 'node:dns/promises'
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** Earlier commits of this repository as their users had them: the image, and the command that installs it. */
+/** Builds an earlier commit of this repository as users had it: the image and the command that installs it. */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
@@ -23,7 +23,10 @@ const folderOf = (commit: string): string => join(cacheDir(), 'earlier', tagOf(c
 
 const git = (...words: string[]): string => execFileSync('git', words, { cwd: root, encoding: 'utf8', stdio: 'pipe' })
 
-/** The commit, or that of this tree where the clone does not go back so far: the way is the same, the program no older. */
+/**
+ * Returns the commit, or the current one if the clone is too shallow. The upgrade steps then run without an older
+ * program.
+ */
 export function commitOrThis(commit: string): string {
   try {
     git('cat-file', '-e', `${commit}^{tree}`)

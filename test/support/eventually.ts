@@ -1,4 +1,4 @@
-/** Tries until it holds: for what becomes true soon, without a fixed pause. The limit is for machines that are busy. */
+/** Retries an assertion until it passes, instead of a fixed sleep. The timeout allows for busy machines. */
 export async function eventually<T>(
   what: string,
   check: () => T | undefined | false | Promise<T | undefined | false>,

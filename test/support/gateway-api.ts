@@ -1,4 +1,4 @@
-/** Definitions as the Gateway API installs them, without their schemas. */
+/** The Gateway API's CRDs, without their schemas. */
 import { resources } from '../../src/client/resources.ts'
 import type { Client, Resource } from '../../src/client/contract.ts'
 import { eventually } from './eventually.ts'

@@ -1,4 +1,4 @@
-/** A load balancer of hosts that ends TLS: passes requests on to an API server, or does to them what such ones do. */
+/** A TLS-terminating load balancer that forwards requests to an API server and can inject faults. */
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { Agent, request as ask } from 'node:https'
@@ -27,9 +27,9 @@ export class Gateway implements AsyncDisposable {
   mishap: (request: string) => Mishap | undefined = () => undefined
   /** Asked for each request, which goes on when it resolves: admission that takes its time. */
   hold: (request: string) => Promise<void> | undefined = () => undefined
-  /** Milliseconds by which watches tell late that begin from now on. */
+  /** The event delay in milliseconds for watches that start from now on. */
   late = 0
-  /** Cuts a watch as soon as it has told a change. */
+  /** Drops a watch as soon as it has delivered an event. */
   cuts = false
 
   /** @param kubeconfig of the server, with a client certificate */
@@ -74,7 +74,7 @@ export class Gateway implements AsyncDisposable {
     const watch = { url: url!, end: () => void response.destroy() }
     const watches = /[?&]watch=/.test(url!)
     if (watches) this.watches.add(watch)
-    // The same for all that a watch tells: nothing overtakes what was told before.
+    // The delay is the same for all events of a watch, so they stay in order.
     const { late } = this
     if (watches && late > 0) {
       answer.on('data', (piece: Buffer) => setTimeout(() => response.write(piece), late))

@@ -1,4 +1,4 @@
-/** An OpenID Connect issuer on this machine: its documents over TLS, and tokens with any algorithm. */
+/** A local OpenID Connect issuer that serves its documents over TLS and signs tokens with any algorithm. */
 import { constants, generateKeyPairSync, sign, type KeyObject } from 'node:crypto'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
@@ -13,7 +13,7 @@ export interface IssuerKey {
 
 export interface Issuer extends AsyncDisposable {
   readonly url: string
-  /** PEM of its authority. */
+  /** The PEM of the issuer's CA. */
   readonly ca: string
   /** Published keys; change it to rotate. */
   keys: readonly IssuerKey[]

@@ -1,9 +1,9 @@
 /**
- * Stands in for Kata's shim, whose machines cannot run here. It speaks what the management server of the shim does at commit
- * 7c6ba40 of Kata Containers: GET and PUT of /iptables and /ip6tables, 500 with the reason when the agent refuses, 501 for other
- * methods. As the agent does it in the guest, `iptables-restore --wait 5` runs in a network namespace that stands for the guest.
- *
- *   node kata-shim.ts SOCKET GUEST-PID -id SANDBOX
+ * A fake Kata shim, because Kata's virtual machines cannot run in tests. It implements the shim's management API at
+ * commit 7c6ba40 of Kata Containers: GET and PUT of /iptables and /ip6tables, 500 with the reason if the agent fails,
+ * and 501 for other methods. Like the Kata agent, it runs `iptables-restore --wait 5`, in a network namespace that
+ * represents the guest.
+ * Usage: node kata-shim.ts SOCKET GUEST-PID -id SANDBOX
  */
 import { spawnSync } from 'node:child_process'
 import { createServer } from 'node:http'

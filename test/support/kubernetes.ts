@@ -1,4 +1,4 @@
-/** Where the real Kubernetes programs are, and what a test does without them. */
+/** Locates the real Kubernetes binaries, and skips tests when they are missing. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, globSync } from 'node:fs'
 import { homedir } from 'node:os'

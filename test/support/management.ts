@@ -1,7 +1,7 @@
 /**
- * A management cluster as clusterctl makes it: a real control plane with the Cluster API's own controllers and Tenantry as a
- * provider. No containers run there. So its controllers run on this machine, with the rights of the accounts that their pods
- * have, and what cert-manager does is done here.
+ * A management cluster as clusterctl creates it: a real control plane with the Cluster API controllers and Tenantry as
+ * a provider. It runs no containers, so the controllers run as local processes with their ServiceAccounts' permissions,
+ * and this fixture does the work of cert-manager.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

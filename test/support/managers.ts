@@ -1,4 +1,4 @@
-/** One host and managers on it that come and go, each with a data directory that the test chooses. */
+/** A host on which a test starts and stops managers, each with a data directory of the test's choice. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

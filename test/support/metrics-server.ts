@@ -1,4 +1,4 @@
-/** A server of all three metrics APIs, behind the API server of a cluster. It knows the cluster's pods and what they use. */
+/** An aggregated server for all three metrics APIs, which reports usage for the cluster's pods. */
 import { once } from 'node:events'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'

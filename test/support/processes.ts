@@ -1,4 +1,4 @@
-/** Child processes of a test: started, waited for, ended together. */
+/** Starts a test's child processes, waits for them and stops them together. */
 import { randomInt } from 'node:crypto'
 import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,4 +1,4 @@
-/** Go programs that tests run: built from their module in the tree into the cache, again when its sources change. */
+/** Builds the Go programs that tests run into the cache, and rebuilds them when their sources change. */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, globSync, mkdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'

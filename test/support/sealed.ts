@@ -1,6 +1,6 @@
 /**
- * For tests whose product would call somebody if it failed them: their file runs in a network namespace without a way out, where
- * it has a loopback device of its own and nothing else. Importing this starts the file anew there, before it has defined a test.
+ * For tests in which a product failure would cause an outbound call. Importing this module re-executes the test file,
+ * before it defines any test, in a network namespace that has only a loopback device.
  */
 import { spawnSync } from 'node:child_process'
 import { findTool } from './node/requirements.ts'

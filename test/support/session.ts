@@ -1,4 +1,4 @@
-/** A client's connection: many requests on one HTTP/2 session over TLS, as client-go has it. */
+/** A client connection that multiplexes requests over one HTTP/2 session with TLS, like client-go. */
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 

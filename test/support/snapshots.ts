@@ -1,4 +1,4 @@
-/** Definitions of volume snapshots, as an operator installs them, without their schemas. */
+/** The volume snapshot CRDs, without their schemas. */
 import type { Client } from '../../src/client/contract.ts'
 import { resources } from '../../src/client/resources.ts'
 import {

@@ -62,7 +62,7 @@ export class Tenantry implements Disposable {
 /** What a command has said, without what it adds where somebody is slow. */
 export const withoutWaits = (said: string): string => said.replaceAll(/^waiting for .*\n/gm, '')
 
-/** Ends a child with a signal and tells how it ended, once all that it has said is here. */
+/** Signals a child process and returns its exit status once its output is complete. */
 export async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<number | NodeJS.Signals> {
   if (child.exitCode !== null || child.signalCode !== null) return child.signalCode ?? child.exitCode!
   const ended = new Promise<number | NodeJS.Signals>((resolve) =>

@@ -1,4 +1,4 @@
-/** A host one of whose aggregated APIs does not answer: it ends no namespace meanwhile. */
+/** A host with an unavailable aggregated API, which blocks the deletion of namespaces. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Resource } from '../../src/client/contract.ts'
@@ -65,7 +65,7 @@ test('a namespace stays while it could not end, and its virtual cluster ends all
   assert.equal((await there('shop'))!.uid, before!.uid)
 })
 
-test('who waits for the end of a namespace is told, and goes on after it', async () => {
+test("waiting for a namespace's deletion is reported, and syncing resumes afterwards", async () => {
   await using chain = await startChain('namespaces')
   const { outage, make, runs, remove, there } = story(chain)
   await make('first')

@@ -142,7 +142,7 @@ suite('certificates of pods', () => {
     isWhole(await eventually('it is there again', () => secretOf('apart', items)))
   })
 
-  test('the pod is told why there is none', async () => {
+  test('the pod gets the reason why no certificate was issued', async () => {
     const request = await requestFor(await podWith('denied', { credentialBundlePath: 'all.pem' }))
     await answer(request, 'Denied', {})
     const event = await eventually('it is told', async () =>

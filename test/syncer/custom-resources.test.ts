@@ -1,4 +1,4 @@
-/** Custom resources that one program of the host works on for all tenants. */
+/** Custom resources that one controller on the host reconciles for all tenants. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Client, Resource } from '../../src/client/contract.ts'
@@ -146,7 +146,7 @@ for (const placement of ['namespaces', 'single'] as const)
       })
     }
 
-    // Made anew, as a program does that replaces it.
+    // Recreated, as by a controller that replaces the object.
     await host.client.delete(resources.secrets, secretName, where)
     await host.client.create(resources.secrets, secret(secretName, 'second'), where)
     await patch({ status: { renewed: 1 } })

@@ -1,4 +1,4 @@
-/** Devices of the host in virtual clusters: a real scheduler allocates what a driver would tell of its nodes. */
+/** Host devices in virtual clusters: kube-scheduler allocates the devices that a driver would publish. */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** Who takes a node of the host out of service keeps to the budgets of tenants. */
+/** Draining a host node respects the tenants' PodDisruptionBudgets. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import type { Client } from '../../src/client/contract.ts'
@@ -40,8 +40,8 @@ for (const mode of ['namespaces', 'single'] as const) {
       )
 
     /**
-     * Waits until both sides have counted as many pods of a budget, and allow as many to be disrupted. After an eviction less
-     * is allowed before anybody has counted: what is demanded tells whether a change has come.
+     * Waits until both sides of a budget have the same pod count and allowed disruptions. An eviction lowers the
+     * allowed disruptions before any recount, so the desired count shows whether a change has arrived.
      */
     const allows = (name: string, pods: number, disruptions: number): Promise<true> =>
       eventually(`${name} counts ${pods} pods and allows ${disruptions} disruptions`, async () => {

@@ -1,4 +1,4 @@
-/** Services of tenants on a host with both families of addresses. */
+/** Tenant Services on a dual-stack host. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** Services without a selector: what tenants write about endpoints works on the host, as far as it may. */
+/** Services without a selector: tenant-written endpoints take effect on the host where the sync policy allows it. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import {
@@ -105,14 +105,14 @@ for (const placement of ['namespaces', 'single'] as const) {
       await leadsTo('mixed', OUTSIDE)
     })
 
-    test('outside the ranges that the operator allows', async () => {
+    test('outside the ranges that the host administrator allows', async () => {
       await tenant.client.create(resources.services, service('far'), at)
       await tenant.client.create(resources.endpointslices, slice('far-1', 'far', '203.0.113.5'), at)
       await told('far-1', /^endpoints\[0\] \(203\.0\.113\.5\) is not synced to the host: the host administrator allows only your own pods and addresses in 192\.0\.2\.0\/24$/) // prettier-ignore
       assert.equal(await behind('far'), '')
     })
 
-    test('a Service that goes takes what led to it off the host', async () => {
+    test('deleting a Service removes its endpoints from the host', async () => {
       await tenant.client.delete(resources.services, 'legacy', at)
       await eventually('nothing is left', async () => {
         const labelSelector = 'tenantry.dev/managed-by=tenantry,endpointslice.kubernetes.io/managed-by=tenantry'

@@ -1,4 +1,4 @@
-/** Tenants beside each other in one syncer: who waits for whom, and what trouble in one direction does to the other. */
+/** Fairness between tenants in one syncer, and the effect of failures in one sync direction on the other. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'

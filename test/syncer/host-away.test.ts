@@ -1,4 +1,7 @@
-/** The syncer over load balancers that lose requests and answers, push back, and cut watches: nothing is lost or doubled. */
+/**
+ * The syncer loses and duplicates nothing behind load balancers that lose requests and responses, throttle, and drop
+ * watches.
+ */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import type { Client } from '../../src/client/contract.ts'
@@ -80,7 +83,7 @@ suite('a way to the host that loses something all the time', () => {
     })
   })
 
-  test('what a tenant changes back arrives, too, however late the host tells of the first change', async () => {
+  test("a reverted change is synced even if the host's event for the first change is late", async () => {
     const mode = async (): Promise<string | undefined> => {
       const { items } = await host.client.list(resources.configmaps, {
         labelSelector: 'tenantry.dev/managed-by=tenantry',

@@ -1,4 +1,4 @@
-/** Ingresses of tenants on the host, by classes that its operator offers. */
+/** Tenant Ingresses on the host, with the classes that the host administrator offers. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { createCluster, createVirtualCluster, resources, type HostCluster, type KubeObject, type Resource, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore

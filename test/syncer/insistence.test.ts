@@ -1,4 +1,4 @@
-/** Controllers of the host that keep objects as they want them: the syncer has its say once, and does not fight. */
+/** When a host controller keeps reverting an object, the syncer writes once and does not fight it. */
 import assert from 'node:assert/strict'
 import { suite, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -17,7 +17,10 @@ const WISHES: readonly (readonly [resource: Resource, name: string, body: (now: 
     ({ spec }) => ({ spec: { containers: [{ ...spec.containers[0], image: 'mirror.example/c:1' }] } }),
   ],
 ]
-/** A fight has two rounds a second. These are turns of this process, 50 ms each: while it stands still, nobody fights. */
+/**
+ * A fight has two rounds per second. This waits in 50 ms timer steps, because no fight advances while the process is
+ * stalled.
+ */
 const TURNS = 80
 
 /** Whether all of a value is in another one; `null` is what must not be there. */

@@ -1,4 +1,4 @@
-/** A host that tells late what was made there: nothing stays behind, and nothing stays as it was at first. */
+/** With delayed host watch events, no host object is orphaned or left stale. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -95,7 +95,7 @@ suite('a host that tells late', () => {
     }
     await client.update(known.podcertificaterequests, { ...request, status }, { ...at, subresource: 'status' })
     await eventually('the host has it', async () => (await secrets()).some(({ data }) => data.bundle !== undefined))
-    // Nodes that change have their pods looked at, until the host has told long ago.
+    // A node change triggers a reconcile of its pods, until well after the host's events have arrived.
     const { nodeName } = (await client.get(resources.pods, 'certified', at))['spec']
     for (let look = 0; look < 20; look++) {
       const body = { metadata: { labels: { look: String(look) } } }
@@ -105,7 +105,7 @@ suite('a host that tells late', () => {
     assert.equal((await requests()).length, 1)
   })
 
-  test('what the host says of a pod before it tells of the pod reaches the tenant', async () => {
+  test("a host event that arrives before its pod's watch event reaches the tenant", async () => {
     const known = await chain.twin(resources.pods, 'bound')
     const { promise, resolve } = Promise.withResolvers<void>()
     gateway.hold = (request) => (request === 'GET /api/v1/pods' ? promise : undefined)

@@ -1,4 +1,4 @@
-/** NetworkPolicies of tenants on the host; what they mean there is tested beside their translation. */
+/** Syncing tenant NetworkPolicies to the host. The translation's unit tests cover their semantics. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { createCluster, createVirtualCluster, resources, type HostCluster, type KubeObject, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore
@@ -52,7 +52,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       const first = await eventually('it is on the host', twin)
       assert.equal(first['spec'].egress.length, 1)
       const { namespace } = tenant.object.metadata as { namespace: string }
-      // As the manager leads its Service to itself where pods reach it.
+      // The manager points the Service at the address where pods reach the manager.
       const labels = { 'tenantry.dev/answers': 'dns' }
       const annotations = { 'tenantry.dev/cluster': `${namespace}/acme`, 'tenantry.dev/addresses': '10.96.7.7' }
       const slice = {

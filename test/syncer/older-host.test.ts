@@ -1,4 +1,4 @@
-/** A host whose version of Kubernetes does not know all fields of a pod, and says nothing when it leaves them out. */
+/** An older host that silently drops the pod fields that it does not know. */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ import { end, Tenantry } from '../support/tenantry.ts'
 
 const at = { namespace: 'default' }
 
-/** What a tenant is told that the host does not keep of its pod. */
+/** Returns the warnings about pod fields that the host dropped. */
 async function toldOf(tenant: Client, name: string): Promise<string> {
   const { message } = await eventually('an event says so', async () => {
     const { items } = await tenant.list(resources.events, at)
@@ -46,7 +46,7 @@ function forgetful(client: Client): Client {
   })
 }
 
-test('a tenant is told what its pod runs without', async () => {
+test('a tenant is warned about pod fields that the host dropped', async () => {
   await using host = await ManagedHost.start()
   await using manager = await host.manager('state', { host: forgetful(host.client) })
   const { metadata } = await host.create('acme')

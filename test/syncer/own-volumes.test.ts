@@ -1,4 +1,4 @@
-/** Volumes that a tenant makes itself: of kinds that the host administrator lets pods have. */
+/** PersistentVolumes that a tenant creates, of the types that the host administrator allows. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createCluster, createVirtualCluster, resources, type KubeObject } from '../../src/index.ts'

@@ -1,4 +1,4 @@
-/** What is the tenant's and what is the host's: other people's things stand beside a tenant's objects. */
+/** Ownership of host objects when foreign objects share a namespace with a tenant's objects. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import type { Client, Resource } from '../../src/client/contract.ts'
@@ -76,7 +76,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         return now['status'].phase === 'Running' && now
       })
 
-    test('what replicators put into every namespace is not read, not replaced and not in the way', async () => {
+    test('objects that replicators copy to every namespace are not read, not replaced and cause no conflict', async () => {
       const theirs = [
         [resources.secrets, object('Secret', 'regcred', { data: { key: 'aG9zdA==' } })],
         [resources.configmaps, object('ConfigMap', 'istio-ca-root-cert', { data: { key: 'host' } })],
@@ -141,7 +141,7 @@ for (const mode of ['namespaces', 'single'] as const) {
     })
 
     if (mode === 'namespaces')
-      test('the operator’s quota holds whatever the tenant deletes and makes again', async () => {
+      test('the host administrator’s quota holds whatever the tenant deletes and recreates', async () => {
         const shop = { namespace: 'shop' }
         const there = { namespace: place.namespace('shop') }
         const make = async (): Promise<void> => {

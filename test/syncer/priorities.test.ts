@@ -1,4 +1,4 @@
-/** Priority classes of the host that its operator offers, and pods of tenants with classes of their own. */
+/** The PriorityClasses that the host administrator offers, and tenant pods that use their own classes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createCluster, createVirtualCluster, resources, type KubeObject } from '../../src/index.ts'

@@ -1,4 +1,4 @@
-/** The end of a virtual cluster while something of it takes its time to go. */
+/** Deleting a virtual cluster while some of its host objects are slow to terminate. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Client } from '../../src/client/contract.ts'

@@ -1,4 +1,4 @@
-/** Pods that name their node, and that its kubelet does not take. */
+/** Pods that set nodeName and are rejected by that node's kubelet. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createCluster, createVirtualCluster, resources, type KubeObject } from '../../src/index.ts'
@@ -6,7 +6,7 @@ import { workloads } from '../../src/controllers/resources.ts'
 import { at, podOf } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'
 
-test('a pod that the kubelet refuses has failed, and its StatefulSet makes it anew until there is room', async () => {
+test('a pod that the kubelet rejects fails, and its StatefulSet recreates it until it fits', async () => {
   await using host = await createCluster({ nodes: 1 })
   const isolation = { profile: 'trusted', quota: { pods: '2' } } as const
   await using tenant = await createVirtualCluster({ host, name: 'acme', isolation })

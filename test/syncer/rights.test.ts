@@ -1,4 +1,4 @@
-/** A host whose operator has given the manager fewer rights: what takes them is told, everything else works. */
+/** A manager with reduced RBAC permissions reports the affected features, and everything else works. */
 import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -19,7 +19,7 @@ const at = { namespace: 'default' }
 const rbac = 'rbac.authorization.k8s.io'
 const WITHHELD = ['networkpolicies', 'ingresses', 'ingressclasses']
 
-test('without the rights to network policies and ingresses', async () => {
+test('without permissions for NetworkPolicies and Ingresses', async () => {
   await using ends = new AsyncDisposableStack()
   const host = ends.use(await createCluster({ nodes: 1 }))
   const { client } = host
@@ -31,7 +31,7 @@ test('without the rights to network policies and ingresses', async () => {
       ...(names !== undefined && { resourceNames: names }),
     }))
     .filter((rule) => rule.resources.length > 0)
-  // The definition itself is the operator's here.
+  // The host administrator installs the CRD here.
   rules.push({ apiGroups: ['apiextensions.k8s.io'], resources: ['customresourcedefinitions'], verbs: ['get', 'create', 'patch'] }) // prettier-ignore
   const metadata = { name: 'manager' }
   await client.create(resources.serviceaccounts, { apiVersion: 'v1', kind: 'ServiceAccount', metadata }, at)

@@ -1,4 +1,4 @@
-/** What a syncer finds that heard nothing of it, although it passes over what has not changed. */
+/** The periodic resync finds changes whose events were missed, although it skips unchanged objects. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { createFairQueue } from '../../src/client/fair-queue.ts'
@@ -95,7 +95,7 @@ suite('a scan', () => {
       await tenant.client.create(resources.pods, pod(one), at)
       await runs(one)
     }
-    // The status of the last one may be on its way.
+    // The last object's status update may still be in flight.
     await eventually('a scan finds nothing to look into', async () => {
       await syncer.scan()
       read = 0

@@ -1,4 +1,4 @@
-/** Services of virtual clusters have the host's addresses and ports from the first answer on. */
+/** A virtual cluster's Services have the host's addresses and ports from the create response onwards. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import {
@@ -141,7 +141,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
       await settled(await patch('turning', { type: 'NodePort', externalName: null }))
     })
 
-    test('what was only just deleted is not in the way', async () => {
+    test('an object that was just deleted causes no conflict', async () => {
       const spec = { type: 'NodePort', clusterIP: '10.96.0.99', ports: [{ port: 80, nodePort: 30_022 }] }
       await create(service('again', spec))
       await tenant.client.delete(resources.services, 'again', at)

@@ -1,4 +1,4 @@
-/** Objects of the host that its operator shows in virtual clusters. */
+/** Host objects that the host administrator mirrors into virtual clusters. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Resource } from '../../src/client/contract.ts'

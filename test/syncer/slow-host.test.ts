@@ -1,4 +1,4 @@
-/** A host whose admission takes its time for each pod: as many are under way at once as before. */
+/** Slow pod admission on the host does not reduce the number of concurrent creates. */
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { resources } from '../../src/index.ts'

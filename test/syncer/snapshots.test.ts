@@ -1,4 +1,4 @@
-/** Snapshots of tenants' volumes: classes and definitions of the host, snapshots down, what became of them up, claims of them. */
+/** Volume snapshots: mirrored classes and CRDs, sync to the host, status sync, and claims restored from snapshots. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { createCluster, createVirtualCluster, resources, type HostCluster, type KubeObject, type Resource, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore

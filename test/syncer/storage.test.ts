@@ -1,4 +1,4 @@
-/** Volumes of tenants: claims down, what the host binds them to up. */
+/** Tenant volumes: claims are synced to the host, and the bound volumes are mirrored back. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { createCluster, createVirtualCluster, resources, type HostCluster, type KubeObject, type Resource, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore
@@ -165,7 +165,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await eventually('the volume is gone', async () => (await one(persistentvolumes, spec.volumeName)) === undefined)
     })
 
-    test('what the host has lost is not made anew without its data', async () => {
+    test('a volume that the host has lost is not recreated without its data', async () => {
       const { metadata } = (await twin('copy'))!
       await host.client.delete(persistentvolumeclaims, metadata.name!, { namespace: metadata.namespace! })
       await eventually(

@@ -1,4 +1,4 @@
-/** The whole loop: tenants and a host in this process, and what happens behind the syncer's back. */
+/** The full sync loop with in-process tenants and host, including changes that the syncer does not observe. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { systemClock } from '../../src/client/clock.ts'
@@ -511,7 +511,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       await phase(other.client, 'last')
       const mine = uid
       uid = other.object.metadata.uid!
-      // More is made while it is being deleted: what was under way must go, too.
+      // More objects are created during the deletion, and those in flight must be removed too.
       const more = Array.from({ length: 30 }, (_, i) => other.client.create(resources.pods, pod(`p${i}`), at))
       await Promise.all([Promise.allSettled(more), other[Symbol.asyncDispose]()])
       for (const resource of [resources.pods, resources.configmaps, resources.secrets, resources.services])

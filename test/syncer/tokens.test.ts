@@ -1,4 +1,4 @@
-/** Tokens of pods that have an account of their own, or ask for a lifetime. */
+/** Tokens of pods that use their own ServiceAccount or request an expiration. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { resources, type KubeObject } from '../../src/index.ts'

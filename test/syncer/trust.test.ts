@@ -1,4 +1,4 @@
-/** Trust bundles of a tenant reach its pods, and follow what the tenant makes of them. */
+/** A tenant's trust bundles reach its pods, and updates to them propagate. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { resources as known } from '../../src/client/resources.ts'

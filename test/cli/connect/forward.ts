@@ -1,4 +1,4 @@
-/** Connections that a `kubectl port-forward` carries, to a server of this machine that says what it hears. */
+/** Checks `kubectl port-forward` connections against a local echo server. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,4 +1,4 @@
-/** The program of test/clients/kubelet: Kubernetes' own streaming server, and a page that stands for a pod's. */
+/** Runs test/clients/kubelet: Kubernetes' streaming server, and a web page that stands in for a pod. */
 import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,7 +13,7 @@ export interface TestKubelet extends AsyncDisposable {
   readonly page: number
 }
 
-/** `clientCa`: PEM of the authority of those who may ask. */
+/** `clientCa` is the PEM of the CA that signs client certificates. */
 export async function startKubelet(program: string, clientCa: string, address: string): Promise<TestKubelet> {
   const dir = mkdtempSync(join(tmpdir(), 'tenantry-kubelet-'))
   const now = Date.now()

@@ -1,4 +1,4 @@
-/** A cluster with one node whose kubelet is Kubernetes' own streaming server: all of it at this machine's loopback address. */
+/** A one-node cluster on loopback whose kubelet is Kubernetes' streaming server. */
 import { createCluster, type HostCluster } from '../../../src/index.ts'
 import { startKubelet, type TestKubelet } from './kubelet.ts'
 import { Admin } from './world.ts'

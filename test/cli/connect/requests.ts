@@ -1,4 +1,4 @@
-/** Raw requests with what the real kube-apiserver answers. */
+/** Raw requests and the responses that kube-apiserver returns for them. */
 import type { TestKubelet } from './kubelet.ts'
 import { PODS, SERVICES, WEBSOCKET, type Admin, type Answer } from './world.ts'
 

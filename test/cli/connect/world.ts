@@ -1,4 +1,4 @@
-/** A node with a kubelet, its pods and a Service on a server, made over its API. */
+/** Creates a node with a kubelet, its pods and a Service through a server's API. */
 import { request } from 'node:https'
 import type { IncomingHttpHeaders } from 'node:http'
 import { load } from 'js-yaml'

@@ -1,4 +1,4 @@
-/** What people do with an install manifest, and what they see of it. */
+/** The commands that users run with each install manifest, and the output that they observe. */
 import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

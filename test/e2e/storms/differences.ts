@@ -1,4 +1,4 @@
-/** What is not yet as it should be between tenants and their host. */
+/** Lists the differences that remain between tenants and their host. */
 import type { KubeObject } from '../../../src/machinery/object.ts'
 import { equalJson } from '../../../src/machinery/equality.ts'
 import { referencesOf } from '../../../src/syncer/resources/pod/references.ts'
@@ -46,7 +46,7 @@ export function differencesOf(cluster: string, tenant: Lists, host: Lists): stri
   return out
 }
 
-/** What differs between an object and its twin. */
+/** Returns the differences between a tenant object and its host object. */
 function unlike(object: KubeObject, twin: KubeObject): string[] {
   if (mark(twin, 'uid') !== object.metadata.uid) return ['is of the one before']
   if (object.kind === 'Pod' || object['spec']?.containers !== undefined) {

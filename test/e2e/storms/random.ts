@@ -1,4 +1,4 @@
-/** Choices that a number decides: the same number, the same choices. */
+/** A seeded random generator: the same seed gives the same choices. */
 export class Random {
   #state: number
 

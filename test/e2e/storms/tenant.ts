@@ -1,4 +1,4 @@
-/** A tenant that makes and deletes the same few names all the time, or one that does nothing. */
+/** A tenant that keeps creating and deleting the same few names, or stays idle. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Client, Resource } from '../../../src/client/contract.ts'
 import { HttpsClient } from '../../../src/client/https.ts'
@@ -14,7 +14,7 @@ type Kind = (typeof KINDS)[number]
 
 export class Tenant {
   readonly name: string
-  /** Knows soon that a control plane is away. */
+  /** Detects an unavailable control plane quickly. */
   readonly client: Client
   /** Waits for one that is slow. */
   readonly patient: Client
@@ -37,7 +37,7 @@ export class Tenant {
     for (let count = 0; count < 10 || !until.aborted; count++) await this.#act(random)
   }
 
-  /** Does one thing. What fails fails: its control plane may be away. */
+  /** Performs one action. Failures are ignored, because the control plane may be unavailable. */
   async #act(random: Random): Promise<void> {
     const [kind, name, where] = [random.of(KINDS), random.of(NAMES), { namespace: random.of(SPACES) }]
     const resource: Resource = resources[kind]

@@ -1,4 +1,4 @@
-/** A real control plane with simulated nodes, a manager behind a gateway, and tenants on it; and all that can go wrong there. */
+/** A real control plane with simulated nodes, a manager behind a gateway, tenants, and the faults to inject. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -23,7 +23,7 @@ export class World implements AsyncDisposable {
   readonly #dir = mkdtempSync(join(tmpdir(), 'tenantry-storms-'))
   readonly #plane: ControlPlane
   readonly #engine = new ControllerEngine({ log: silent })
-  /** As the operator of the host. */
+  /** Acts as the host administrator. */
   readonly host: HttpsClient
   readonly gateway: Gateway
   readonly #tenants: Tenant[] = []

@@ -1,5 +1,5 @@
-// A manager that works until it is ended, or somebody else has taken over: arguments are its name, the host's kubeconfig,
-// its data directory, and the seconds for which its Lease is good. A number that it is sent steps its clock by as many milliseconds.
+// A manager that runs until it is stopped or loses leadership. Its arguments are its name, the host's kubeconfig, its
+// data directory and the lease duration in seconds. A number sent to it advances its clock by that many milliseconds.
 import { readFileSync } from 'node:fs'
 import { systemClock } from '../../../src/client/clock.ts'
 import { HttpsClient } from '../../../src/client/https.ts'

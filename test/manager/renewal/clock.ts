@@ -1,4 +1,4 @@
-/** Loaded into a process before its program: it is nine years ago there, until the signal SIGUSR2 brings it to the present. */
+/** A preload module that sets the process's clock back nine years, until SIGUSR2 restores the present time. */
 const present = Date.now
 const soon = globalThis.setTimeout
 let behind = 9 * 365 * 86_400_000

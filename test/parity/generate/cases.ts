@@ -1,4 +1,4 @@
-/** All cases: the corpus, and what the generators make of the seeds. */
+/** All parity cases: the handwritten corpus and the cases generated from the seeds. */
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { load } from 'js-yaml'

@@ -1,4 +1,4 @@
-/** Reads, lists, deletes and what the query may say, for a kind. */
+/** Generates a kind's get, list and delete cases, with their query parameters. */
 import { ownName, type Case, type JsonObject, type Step } from '../case.ts'
 import { collection, draft, instance, nameOf, namespaceOf, type Seed } from '../seeds.ts'
 

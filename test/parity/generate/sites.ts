@@ -1,4 +1,4 @@
-/** Every place in an object that the type table knows, and what may be done to it. */
+/** Enumerates an object's fields from the type table, and the mutations of each field. */
 import { typeTable } from '../../../src/machinery/types/index.ts'
 import type { FieldInfo, SpecialType, TypeInfo } from '../../../src/machinery/types/table.ts'
 import type { Json, JsonObject } from '../case.ts'

@@ -1,4 +1,4 @@
-/** Creates and updates of a kind, with each of its fields in every wrong way. */
+/** Generates a kind's create and update cases, with every invalid variant of each field. */
 import { normalize } from '../../../src/machinery/codec/normalize.ts'
 import { encodeBody } from '../../../src/machinery/codec/protobuf-encode.ts'
 import { typeTable } from '../../../src/machinery/types/index.ts'

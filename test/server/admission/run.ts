@@ -1,4 +1,4 @@
-/** Runs scenarios against a server and keeps its answers. */
+/** Runs scenarios against a server and records its responses. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Ask } from '../../support/ask.ts'
@@ -132,7 +132,7 @@ async function send(ask: Ask, namespace: string, request: Request): Promise<Answ
   return { code: answer.status, ...(warnings.length === 0 ? {} : { warnings }), body: stable(parsed) }
 }
 
-/** Requests for certificates of nobody special (`$csr`) and of system:masters (`$masters`), and an authority (`$ca`). */
+/** CSRs for an ordinary user (`$csr`) and for system:masters (`$masters`), and a CA (`$ca`). */
 const CERTIFICATES = JSON.parse(readFileSync(join(import.meta.dirname, 'certificates.json'), 'utf8')) as Record<
   string,
   string

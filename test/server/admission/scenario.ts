@@ -1,6 +1,6 @@
 /**
- * Scenarios of admission policies: what a cluster with these policies answers to these requests. All scenarios share a
- * cluster: each has a namespace of its own, and its policies are about that namespace unless they say otherwise.
+ * Admission policy scenarios: policies, and requests to send while they apply. All scenarios share a cluster. Each has
+ * its own namespace, to which its policies apply unless they specify otherwise.
  */
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-/** kubectl with server-side apply, step by step; what a real kube-apiserver answers is in answers.json. */
+/** Server-side apply with kubectl, step by step. answers.json holds kube-apiserver's responses. */
 import { readFileSync } from 'node:fs'
 import type { Kubectl } from '../../support/kubectl.ts'
 

@@ -1,6 +1,6 @@
 /**
- * Requests that upstream lets in and that take long: texts, lists and rules as large as they may be. Each is answered in
- * steps, so that none stops the event loop.
+ * Expensive requests that upstream accepts: strings, lists and rules of the maximum size. Each must be processed in
+ * time slices, so that it does not block the event loop.
  */
 import type { Family, Hostile } from './hostile.ts'
 import type { Random } from './random.ts'

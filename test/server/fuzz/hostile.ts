@@ -1,4 +1,4 @@
-/** Requests that nobody with good intentions sends. Each family is a generator of its own, so that a finding has a name. */
+/** Hostile requests. Each family has its own generator, so that a failure can be named. */
 import { encodeBody } from '../../../src/machinery/codec/protobuf-encode.ts'
 import { typeTable } from '../../../src/machinery/types/index.ts'
 import type { Random } from './random.ts'
@@ -216,10 +216,10 @@ const yamlMembers = (name: string, count: number): Buffer =>
     `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${name}}\ndata:\n${times(count, (n) => `  k${n}: ""\n`).join('')}`,
   )
 
-/** Each is too dear to be left to chance. */
+/** These requests are too expensive to be picked at random. */
 const inTurn = <T>(i: number, list: readonly T[]): T => list[i % list.length]!
 
-/** Families of requests that take a second or two of the processor each. */
+/** Families of requests that each take one or two seconds of CPU time. */
 export const huge: ReadonlySet<string> = new Set([
   'huge bodies',
   'huge custom resources',

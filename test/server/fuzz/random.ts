@@ -1,4 +1,4 @@
-/** Random choices that a seed decides. */
+/** A seeded random generator. */
 export class Random {
   #state: number
 

@@ -1,8 +1,8 @@
 /**
- * Two packed clusters in one process, one to be attacked. Prints `{"hostile": kubeconfig, "other": kubeconfig}`; answers
- * each IPC message with the longest time since the last one in which the event loop did nothing but one thing
- * (milliseconds of this thread's processor time, so that a busy machine does not count, without those of collections of
- * garbage, which no code can cut), and with the memory in use.
+ * Runs two packed clusters in one process, one of which receives the hostile requests. Prints `{"hostile": kubeconfig,
+ * "other": kubeconfig}`. Replies to each IPC message with the memory in use and the longest event-loop stall since the
+ * previous message. Stalls are measured in milliseconds of thread CPU time, so machine load does not count, and exclude
+ * garbage collection, which code cannot split up.
  */
 import { PerformanceObserver } from 'node:perf_hooks'
 import { startCluster } from '../../../src/cluster/cluster.ts'
@@ -66,10 +66,10 @@ setInterval(() => {
 }, TICK)
 
 async function tell(): Promise<void> {
-  // Collections are told a turn after they were.
+  // Garbage collections are reported one event-loop tick later.
   await new Promise((resolve) => setImmediate(() => setImmediate(resolve)))
   const found = longest()
-  // They have a bound of their own, and go at rest.
+  // They have their own limit, and are released when the process is idle.
   restDecoded()
   ;(globalThis as { gc?: () => void }).gc?.()
   const { heapUsed, external } = process.memoryUsage()

@@ -1,4 +1,4 @@
-/** The kinds the kill test writes: where each keeps what a step left, and what a client sends for it. */
+/** The kinds that the kill test writes: the field in which each records a step, and the request for that step. */
 import type { KubeObject } from '../../../src/machinery/object.ts'
 
 export const NAMESPACE = 'kill'

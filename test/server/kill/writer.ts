@@ -1,4 +1,4 @@
-/** One writer of the kill test: it owns one object at a time and does to it whatever clients do, one step after another. */
+/** A writer of the kill test. It owns one object at a time and applies each client operation to it in sequence. */
 import type { Answer, Session } from '../../support/session.ts'
 import type { Subject } from './subject.ts'
 

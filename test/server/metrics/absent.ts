@@ -1,4 +1,4 @@
-/** Metrics of the real server that have no meaning here, by how they begin, with the reason. */
+/** The prefixes of kube-apiserver metrics that do not apply here, each with the reason. */
 const ABSENT: readonly (readonly [start: RegExp, reason: string])[] = [
   [/^apiserver_watch_cache|^watch_cache|^apiserver_init_events|^apiserver_watch_events_dispatch/, 'no watch cache: watches are fed by the store in the turn of the write'],
   [/^apiserver_storage_|^apiserver_resource_size_estimate/, 'no etcd: the store counts objects (apiserver_resource_objects), not the calls for them'],

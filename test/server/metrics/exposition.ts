@@ -1,4 +1,4 @@
-/** Reads Prometheus' text format, and what of it two servers can have in common. */
+/** Parses the Prometheus text format, and extracts the parts that two servers can have in common. */
 
 export interface Family {
   readonly name: string

@@ -1,4 +1,4 @@
-/** What a real kube-apiserver showed and counted, as it is kept: written by scripts/metrics-oracle.ts. */
+/** Reads and writes the kube-apiserver metrics that scripts/metrics-oracle.ts records. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import type { Told } from './story.ts'
 import { least, shapes } from './exposition.ts'

@@ -1,4 +1,4 @@
-/** Known requests of every kind that a server counts. What a real kube-apiserver counted of them is beside it. */
+/** A fixed sequence of requests that covers everything a server counts. The counts are compared with kube-apiserver's. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Pool } from 'undici'
 import { parseKubeconfig } from '../../../src/client/kubeconfig.ts'

@@ -1,4 +1,4 @@
-/** Scenes of the webhook story: webhooks that are there, and the requests that are made meanwhile. */
+/** Webhook scenarios: the registered webhooks, and the requests sent while they apply. */
 
 export interface Hook {
   readonly path?: string

@@ -1,4 +1,4 @@
-/** A webhook server whose paths each behave in one way. */
+/** A webhook server with one behaviour per path. */
 import { createServer } from 'node:https'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createCa, issueCertificate } from '../../../src/machinery/pki/certificate.ts'

@@ -1,4 +1,4 @@
-/** The webhook story, told against any API server; what a real kube-apiserver answers is in answers.oracle.json. */
+/** Runs the webhook scenarios against any API server. answers.oracle.json holds kube-apiserver's responses. */
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DialPools } from '../../../src/apiserver/dial/dialler.ts'

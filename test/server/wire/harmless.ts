@@ -1,4 +1,4 @@
-/** Differences between the servers that no client minds, with the reason. */
+/** Differences between the servers that do not affect clients, each with the reason. */
 
 interface Harmless {
   readonly about: RegExp

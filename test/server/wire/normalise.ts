@@ -1,4 +1,4 @@
-/** Takes out of an answer what differs from server to server and from run to run. */
+/** Removes the parts of a response that vary between servers and runs. */
 import { load } from 'js-yaml'
 import type { Answered } from '../../support/ask.ts'
 
@@ -43,7 +43,7 @@ export function shown(answered: Answered, head: boolean, pretty: boolean): Shown
     body = body
       .split('\n')
       .map((line) => (line === '' ? '' : sorted(line)))
-      // How far a watch is, is told now and then.
+      // Watch bookmarks arrive at unpredictable times.
       .filter((line) => !line.endsWith('"type":"BOOKMARK"}') || line.includes('initial-events-end'))
       .join('\n')
   }
@@ -91,7 +91,9 @@ function text(body: string): string {
     .replaceAll(/127\.0\.0\.1:\d+/g, '<server>')
 }
 
-/** The texts in a message, with what varies taken out; bytes that tell lengths and numbers become blanks. */
+/**
+ * Returns the strings in a message without their variable parts. Bytes that encode lengths and numbers become spaces.
+ */
 function binary(body: Buffer): string {
   const readable = body
     .toString('latin1')

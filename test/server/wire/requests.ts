@@ -1,4 +1,4 @@
-/** What is asked of both servers, in this order. `$NAME` stands for what an earlier answer gave. */
+/** The requests sent to both servers, in order. `$NAME` refers to a value from an earlier response. */
 
 export interface WireRequest {
   readonly path: string
@@ -6,7 +6,7 @@ export interface WireRequest {
   readonly method?: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string
-  /** Names and where their values stand in the answer: `metadata.continue`. */
+  /** Variable names and the paths of their values in the response, such as `metadata.continue`. */
   readonly keep?: Readonly<Record<string, string>>
   /** The history is forgotten before this one. */
   readonly compacted?: true
@@ -391,7 +391,7 @@ const compacted: WireRequest[] = [
 export function tableRequests(resources: readonly { path: string; namespaced: boolean }[]): WireRequest[] {
   // Upstream keeps the date of a migration in a ConfigMap, which comes when it comes.
   const steady = resources.filter(({ path }) => path !== '/api/v1/configmaps')
-  // Its controllers may have told something while they started.
+  // Its controllers may have recorded events during startup.
   const events: WireRequest = { method: 'DELETE', path: '/api/v1/namespaces/default/events', setup: true }
   return [events, ...steady.map(({ path }) => ({ path: `${path}?limit=1`, headers: accept(TABLE) }))]
 }

@@ -1,4 +1,4 @@
-/** What the writer does, so that its judge can tell every state that it may have left. */
+/** The writer's deterministic plan, from which the test derives every valid state after a kill. */
 
 export const ranges = ['one', 'two', 'three', 'four']
 export const writersOfRange = 16

@@ -1,4 +1,4 @@
-// Writes into two ranges at once; each value names its write, and so does each acknowledgement.
+// Writes to two keyspaces concurrently. Each value and each acknowledgement identifies its write.
 import { writeSync } from 'node:fs'
 import { sqliteStore } from '../../../src/store/sqlite.ts'
 

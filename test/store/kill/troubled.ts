@@ -1,4 +1,4 @@
-// Writes while the disk fails now and then, and says what came of each step; at the end nothing is closed in order.
+// Writes while the disk fails intermittently, prints the result of each step, and exits without closing the store.
 import { writeSync } from 'node:fs'
 import { sqliteStore } from '../../../src/store/sqlite.ts'
 

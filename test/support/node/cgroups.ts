@@ -38,7 +38,7 @@ export function makeCgroups(name: string): void {
     if (version === 2) delegate(dir)
     mkdirSync(join(dir, name))
     if (version === 2) delegate(join(dir, name))
-    // A group of version 1 takes no process before it has processors and memory nodes.
+    // A cgroup v1 cpuset accepts no process until it has CPUs and memory nodes.
     else
       for (const file of ['cpuset.cpus', 'cpuset.mems'])
         if (existsSync(join(dir, file))) writeFileSync(join(dir, name, file), readFileSync(join(dir, file)))

@@ -1,4 +1,4 @@
-/** Storage of a CSI driver on a real node: a small driver with all that upstream puts beside one, and its classes. */
+/** CSI storage on a real node: a small driver with upstream's sidecars, and its classes. */
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Processes } from '../processes.ts'

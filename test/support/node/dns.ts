@@ -1,4 +1,4 @@
-/** CoreDNS as a cluster has it. */
+/** The objects of a standard CoreDNS deployment. */
 import { images } from './images.ts'
 
 const COREFILE = `.:53 {

@@ -1,4 +1,7 @@
-/** The side of a door that is on the machine: takes sockets that listen elsewhere, and connects who comes to an address here. */
+/**
+ * The port forwarder's process inside the machine. It receives listening sockets from outside and connects their
+ * clients to an address inside.
+ */
 import { connect, type Server, type Socket } from 'node:net'
 
 process.on('message', ({ host, port }: { host: string; port: number }, server: Server) => {

@@ -1,6 +1,6 @@
 /**
- * Ports of this machine's loopback address that lead to a machine within it. Its network stays without any link: a process on it
- * is handed the listening socket, and can do nothing else here than take connections.
+ * Forwards local loopback ports into a test machine. The machine's network stays unconnected: a process inside receives
+ * the listening socket, and can only accept connections on it.
  */
 import type { ChildProcess } from 'node:child_process'
 import { openSync } from 'node:fs'
@@ -18,10 +18,7 @@ export class Door {
     })
   }
 
-  /**
-   * Opens a way to an address there.
-   * @returns the port here: `here`, or a free one
-   */
+  /** Forwards a local port to an address in the machine. @returns the local port: `here`, or a free one */
   async open(host: string, port: number, here = 0): Promise<number> {
     const server = createServer()
     await new Promise<void>((resolve, reject) => {

@@ -1,6 +1,6 @@
 /**
- * The images that a node starts with, made of programs that are here: no registry is reachable from it. They are one
- * archive in the cache, made again when a program changes.
+ * The images that a node preloads, built from local binaries because the node cannot reach a registry. They are cached
+ * as one archive, which is rebuilt when a binary changes.
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -25,7 +25,7 @@ import type { Entry } from '../../../scripts/image/tar.ts'
 
 /** Names for pods. They are on the node: `imagePullPolicy: IfNotPresent` is what tags like these have anyway. */
 export const images = {
-  /** Upstream's test server and client, with a shell beside it; does nothing unless told. */
+  /** Upstream's test server and client, plus a shell. It idles unless given a command. */
   agnhost: 'registry.k8s.io/e2e-test-images/agnhost:2.66.1',
   /** A shell with busybox, curl, dig, nslookup and kubectl. */
   shell: 'registry.k8s.io/e2e-test-images/busybox:1.37.0-2',
@@ -42,7 +42,7 @@ const TOOLS = { busybox: 'busybox', curl: 'curl', dig: 'dig', nslookup: 'nslooku
 export interface Recipe {
   /** Of the archive's file. */
   readonly name: string
-  /** The module that tells how. */
+  /** The module that defines the build. */
   readonly module: string
   /** Built programs that are in it. */
   readonly programs: readonly string[]

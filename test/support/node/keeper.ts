@@ -1,7 +1,8 @@
 /**
- * The process that outlives a test and clears up after its machine: `node keeper.ts NAME DIR`. It makes the machine's
- * control groups and namespaces, writes the process id of the machine's first process, and waits for the end of its input,
- * which comes when the test lets go, or is killed. Then it ends every process of the machine and removes groups and DIR.
+ * The process that outlives a test and cleans up its machine: `node keeper.ts NAME DIR`. It creates the machine's
+ * cgroups and namespaces, prints the pid of the machine's first process, and waits until standard input closes, which
+ * happens when the test disposes of the machine or is killed. It then kills the machine's processes and removes the
+ * cgroups and DIR.
  */
 import { spawn } from 'node:child_process'
 import { rmSync } from 'node:fs'

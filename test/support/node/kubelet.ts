@@ -1,4 +1,4 @@
-/** What a kubelet and a kube-proxy are told. Kubelet files are JSON, which is YAML. */
+/** The configuration of the kubelet and kube-proxy. Kubelet files are written as JSON, which is valid YAML. */
 
 export interface KubeletFiles {
   /** containerd's socket. */
@@ -6,7 +6,7 @@ export interface KubeletFiles {
   readonly cgroup: string
   /** Address of the cluster's DNS. */
   readonly dns: string
-  /** Authority of clients that may ask it. */
+  /** The CA of the kubelet's clients. */
   readonly clientCa: string
   /** Name servers of pods that do not want the cluster's. */
   readonly resolvConf: string

@@ -1,4 +1,4 @@
-/** A machine within this one ends with whoever made it, however that ends. */
+/** A test machine stops when the process that created it exits, for any reason. */
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { existsSync, globSync } from 'node:fs'

@@ -1,7 +1,7 @@
 /**
- * A machine within this one: processes, mounts, host name and network of its own. Its network has no link to this
- * machine's, so that nothing on it reaches anything else. It leaves no trace: when it is disposed, or whoever made it is
- * killed, its processes end, and its files and control groups go (`keeper.ts`).
+ * A test machine with its own PID, mount, UTS and network namespaces. Its network has no link to the outside, so its
+ * processes cannot reach anything else. When it is disposed or its creator is killed, `keeper.ts` removes its
+ * processes, files and cgroups.
  */
 import { execFile, spawn, type ChildProcess, type SpawnOptions } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -149,7 +149,7 @@ export class Machine implements Launcher, AsyncDisposable {
         writeFileSync(over, `${value}\n`)
         return `mount --bind ${over} /proc/sys/${name}`
       }),
-      // No name server: a look-up fails at once instead of after its time-outs. The file may be a link into /run.
+      // Without a DNS server, lookups fail immediately instead of timing out. The file may be a symlink into /run.
       'resolv=$(readlink -m /etc/resolv.conf)',
       'mkdir -p "$(dirname "$resolv")"; [ -e "$resolv" ] || touch "$resolv"',
       `mount --bind ${file('resolv.conf', 'nameserver 127.0.0.1\n')} "$resolv"`,

@@ -1,4 +1,4 @@
-/** A manager on a node's machine, where pods reach the API servers and names of virtual clusters without an image. */
+/** Runs a manager on a node's machine, so that pods reach virtual clusters' API servers and DNS without an image. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { formatKubeconfig, parseKubeconfig } from '../../../src/client/kubeconfig.ts'

@@ -1,6 +1,6 @@
 /**
- * The network of a cluster's machines: one link. With one node both ends are on its machine, so that it has addresses and leads
- * nowhere; a second one gets the loose end.
+ * The network of a cluster's machines: a single link. With one node, both ends are on its machine, which gives it
+ * addresses but no route out. A second node takes over the free end.
  */
 import type { Machine } from './machine.ts'
 
@@ -61,7 +61,7 @@ export const NETWORK: Readonly<Record<Family, Plan>> = {
   },
 }
 
-/** An address as it stands in a URL. */
+/** Formats an address for use in a URL. */
 export const inUrl = (address: string): string => (address.includes(':') ? `[${address}]` : address)
 
 export async function bringUp(machine: Machine, families: readonly Family[]): Promise<void> {

@@ -1,7 +1,7 @@
 /**
- * A real cluster of one node for a test: kubelet, containerd, runc, kube-proxy and CoreDNS with a real control plane, all on a
- * machine of their own within this one (`machine.ts`), whose network leads nowhere. Any number can run at a time. A second node
- * can join, on a machine beside it.
+ * A real one-node cluster for tests: kubelet, containerd, runc, kube-proxy, CoreDNS and a real control plane, on a test
+ * machine (`machine.ts`) without external routes. Any number can run concurrently. A second node can join from another
+ * test machine.
  */
 import type { ChildProcess, SpawnOptions } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -229,7 +229,7 @@ export class RealNode implements AsyncDisposable {
         cgroup: this.#parts.machine.name,
         dns: this.#parts.plane.dns ?? NETWORK[this.#families[0]].dns,
         clientCa: file('ca.crt', parseKubeconfig(this.kubeconfig).ca!),
-        // A server that is not there, and not the one who asks.
+        // A server address that does not exist and is not the client's own.
         resolvConf: file('pods.resolv.conf', `nameserver ${this.address}\n`),
         podLogs,
       }),
@@ -300,7 +300,7 @@ export class RealNode implements AsyncDisposable {
     this.#parts.machine.signal(child, signal)
   }
 
-  /** Opens a port of this machine's loopback address that leads to an address on the node's, and gives it. */
+  /** Forwards a local loopback port to an address on the node, and returns the port. */
   open(host: string, port: number): Promise<number> {
     return this.#parts.door.open(host, port)
   }

@@ -55,7 +55,7 @@ export async function ownNodes(site: Site, engine: string): Promise<OwnPlane> {
   const port = await nodePort(site)
   const expose = `expose.nodePort.port=${port},expose.nodePort.host=${address}`
   await tenantry('create', 'team-a', '--set', `nodes=own,${expose}`, '--engine', engine, '--timeout', '600')
-  // In the place of the host's own nodes, whose port leads to the manager.
+  // Replaces the host's own nodes, whose port routes to the manager.
   const slices = ['get', 'endpointslices', '--namespace=tenantry', '--output=jsonpath={.items[*].ports[*].port}']
   const listens = await ask(join(kubernetesDir(), 'kubectl'), ...slices)
   const lead = `require('node:net').createServer((from) => {
@@ -82,7 +82,7 @@ export async function ownNodes(site: Site, engine: string): Promise<OwnPlane> {
   }
 }
 
-/** One that leads there from this machine, where others may have such nodes, too. */
+/** An address that routes there from this machine, where other tests may run such nodes too. */
 async function nodePort(site: Site): Promise<number> {
   for (;;) {
     // Services get one of these last, if they ask for none.

@@ -1,4 +1,4 @@
-/** What /proc tells of processes. */
+/** Reads process information from /proc. */
 import { readdirSync, readFileSync } from 'node:fs'
 
 /** A child of a process, if it has one. */

@@ -1,4 +1,4 @@
-/** What this machine must have for a real node to run on it. */
+/** The prerequisites for running a real node on this machine. */
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { findControlPlane, kubernetesDir, LATER } from '../kubernetes.ts'

@@ -1,4 +1,4 @@
-/** Large tar archives, read where they lie. */
+/** Reads large tar archives in place. */
 
 const BLOCK = 512
 
