@@ -88,7 +88,7 @@ function definition(i: number): { name: string; group: string; body: string } {
 interface Figures {
   /** Seconds until all were established. */
   readonly established: number
-  /** Milliseconds, after one more definition. */
+  /** Milliseconds after adding one more CRD. */
   readonly discovery: number
   readonly index: number
   readonly group: number
@@ -97,7 +97,7 @@ interface Figures {
   readonly served: number
   /** KiB of memory for each. */
   readonly memory: number
-  /** Milliseconds of somebody else's gets while all this happens. */
+  /** Another client's GET latency during the run, in milliseconds. */
   readonly p99: number
   readonly worst: number
 }
@@ -162,7 +162,7 @@ async function measure(who: Who): Promise<Figures> {
   const more = definition(COUNT)
   const path = `/apis/${more.group}/v1/namespaces/default/things${COUNT}`
   const accept = '/apis'
-  // What clients have asked before is known to the server; then one more comes.
+  // The server has cached the earlier requests when one more CRD is added.
   await session.must('/openapi/v3')
   await session.must(accept, { aggregated: true })
   await session.must('/openapi/v2')

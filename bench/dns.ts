@@ -15,15 +15,15 @@ import { fill, names } from './dns/cluster.ts'
 import { format, pause, report, rssOf } from './report.ts'
 
 const COUNT = Number(process.argv[2] ?? 100_000)
-/** Answers before: what there is gets known, and programs that compile themselves are done. */
+/** Warm-up queries, which fill caches and let the JIT compiler finish. */
 const WARM = 50_000
 const SOCKETS = 16
 /** Queries in flight per socket. */
 const AT_ONCE = 8
-/** A question that was not answered for so many milliseconds is lost. */
+/** A query counts as lost after this many milliseconds. */
 const LOST = 200
 
-/** Both addresses of each name, as programs ask. */
+/** A and AAAA queries for each name, as resolvers send them. */
 const questions = Array.from({ length: 1000 }, (_, i) => names(i))
   .flat()
   .flatMap((name) => ['A', 'AAAA'].map((type) => questionOf(name, type)))
@@ -41,7 +41,7 @@ function cpuOf(pid: number): number {
   return 10 * (Number(fields[11]) + Number(fields[12]))
 }
 
-/** Asks as fast as answers come. */
+/** Sends queries as fast as responses arrive. */
 async function load(port: number, pid: number): Promise<Load> {
   let [answers, turn, isOver] = [0, 0, false]
   const sockets = Array.from({ length: SOCKETS }, () => {

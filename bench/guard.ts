@@ -188,7 +188,7 @@ async function requests({ kubeconfig }: TestCluster): Promise<void> {
   await client.close()
 }
 
-/** What is written beside a greedy tenant while a pod of a quiet one comes to run: its wait, in work of the same process. */
+/** Measures a quiet tenant's pod latency as the number of a greedy tenant's writes that happen in the meantime. */
 async function beside(
   host: HostCluster,
   make: (greedy: TestCluster) => Promise<void>,

@@ -31,7 +31,7 @@ interface Taken {
   readonly memory: number
   /** KiB that it has read, from the host most of all. */
   readonly read: number
-  /** Requests that the host has answered, watches left out. */
+  /** Requests that the host has served, excluding watches. */
   readonly requests: number
 }
 

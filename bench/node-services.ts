@@ -90,7 +90,7 @@ async function wholeNode(dir: string): Promise<void> {
   const kubeconfig = join(dir, 'kubeconfig')
   writeFileSync(kubeconfig, host.kubeconfig)
   const pids = await Promise.all(Array.from({ length: SANDBOXES }, sandbox))
-  // As the published program is built, and beside it: what runs as it is written takes more memory.
+  // Runs from the published build, because running from source uses more memory.
   buildProgram()
   const outfile = join(import.meta.dirname, '../dist/cli/node-services.js')
   const entryPoints = [join(import.meta.dirname, 'node-services/program.ts')]

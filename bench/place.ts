@@ -14,7 +14,7 @@ const POD: KubeObject = {
   },
 }
 
-/** Has the controllers of a cluster make so many pods. */
+/** Makes the cluster's controllers create this many pods. */
 export async function deploy(client: Client, replicas: number): Promise<void> {
   const { labels } = POD.metadata
   const spec = { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: POD['spec'] } }
@@ -54,7 +54,7 @@ export class Place {
     })
   }
 
-  /** @param since when somebody wanted it */
+  /** @param since the time at which the pod was requested */
   async create(name: string, since = performance.now()): Promise<void> {
     this.#started.set(name, since)
     await this.#client.create(
@@ -73,7 +73,7 @@ export class Place {
     this.#stop()
     const informer = this.#client.informer(resources.pods, this.#where)
     const all = { ...this.#where, gracePeriodSeconds: 0 }
-    // A real API server gives up after a minute: then it is asked for the rest.
+    // kube-apiserver times out after a minute, so the request is repeated for the rest.
     while (informer.list().length > 0) {
       await this.#client.deleteCollection(resources.pods, all).catch(() => undefined)
       await pause(20)
@@ -81,7 +81,7 @@ export class Place {
   }
 }
 
-/** Pods are refused before their account is there. */
+/** Pods are rejected until their ServiceAccount exists. */
 export async function takesPods(client: Client): Promise<void> {
   const accounts = client.informer(resources.serviceaccounts, { namespace: 'default' })
   while (accounts.list('default').length === 0) await pause(10)

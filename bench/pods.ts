@@ -133,7 +133,7 @@ function storm({ kubeconfig }: TestVirtualCluster): Promise<unknown> {
   return new Promise((resolve) => child.on('exit', resolve))
 }
 
-/** Nine tenants create ten pods one by one: before a tenth makes 2,000 at once, meanwhile, and afterwards. */
+/** Nine tenants create ten pods in sequence: before, during and after a tenth tenant's burst of 2,000. */
 async function greedy(does: string, make: (tenant: TestVirtualCluster) => Promise<unknown>): Promise<void> {
   const all = await tenants(10, 'greedy')
   const modest = all.slice(1)

@@ -188,7 +188,7 @@ interface Made {
   readonly plane: number
 }
 
-/** All pods are wanted when it begins: who takes them slowly makes them wait as well. */
+/** All pods count as requested at the start, so slow admission adds to their latency. */
 async function made(count: number, clients: readonly Client[], how?: PlaceOptions): Promise<Made> {
   await settled()
   const places = clients.map((client) => new Place(client, how))

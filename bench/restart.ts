@@ -37,7 +37,7 @@ async function pods(start: () => Promise<HostCluster>): Promise<void> {
       await place.seen(PODS)
     }
     await Promise.all(Array.from({ length: TENANTS }, fill))
-    // The first one finds out what is as it should be; those after it, each minute, look at what has changed since.
+    // The first resync checks every object. Later ones, once a minute, check only what has changed.
     for (const which of ['the first', 'at rest']) {
       await pause(5000)
       const cpu = process.cpuUsage()
@@ -58,7 +58,7 @@ async function pods(start: () => Promise<HostCluster>): Promise<void> {
   await host.manager()
   const secret = await host.client.get(resources.secrets, 't-0-kubeconfig', at)
   const client = new HttpsClient(parseKubeconfig(Buffer.from(secret['data'].kubeconfig as string, 'base64').toString()))
-  // Its control plane answers a moment later.
+  // Its control plane starts serving shortly afterwards.
   while (!(await client.get(resources.namespaces, 'default').catch(() => undefined))) await pause(10)
   const place = new Place(client)
   await place.create('new')
@@ -77,7 +77,7 @@ async function idle(start: () => Promise<HostCluster>): Promise<void> {
   const uids: string[] = []
   const serving = async (host: HostCluster): Promise<void> => {
     const manager = await host.manager()
-    // Each is asked about until it is there, and not again: to look at all each time would be felt.
+    // Each cluster is polled only until it is up, because polling all of them would distort the result.
     for (const uid of uids) while (manager.controlPlane(uid) === undefined) await pause(50)
   }
   {

@@ -111,7 +111,7 @@ function messages(): void {
     )
   }
   const alone = Array.from({ length: 1000 }, (_, i) => rowOf(i, value(i)))
-  // As a server makes them: each in a slab of Node's pool among buffers that have nothing to do with it.
+  // As in a server, each buffer shares a slab of Node's pool with unrelated buffers.
   const pooled = Array.from({ length: 1000 }, (_, i) => {
     const row = rowOf(i, value(i))
     for (let j = 0; j < 4; j++) value(j)

@@ -36,7 +36,7 @@ try {
   rmSync(dataDir, { recursive: true, force: true })
 }
 
-/** From the create call until a GET over TLS is answered. */
+/** From the create call until a GET over TLS succeeds. */
 async function one(): Promise<void> {
   const times: number[] = []
   const floors: number[] = []
@@ -163,7 +163,7 @@ async function createAll(on: HostCluster, count: number): Promise<{ seconds: num
   return { seconds, cpu: cpuSince(cpu) }
 }
 
-/** Each answers over TLS. */
+/** Sends a request to each cluster over TLS. */
 async function useAll(on: HostCluster, count: number): Promise<void> {
   for (let i = 0; i < count; i++) {
     const secret = await on.client.get(resources.secrets, `many-${i}-kubeconfig`, { namespace: 'tenantry' })

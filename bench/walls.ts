@@ -24,9 +24,9 @@ const ROUNDS = 8
 const WARM = 2
 /** Pods of each place whose memory is measured. */
 const KEPT = 3
-/** The kubelet looks at memory that often, or less. */
+/** The kubelet samples memory at least this many milliseconds apart. */
 const SETTLED = 30_000
-/** Pods whose way is measured at a time, with simulated nodes. */
+/** The number of pods per measured batch, on simulated nodes. */
 const BATCH = 100
 const BATCHES = 12
 const at = { namespace: 'default' }
@@ -93,7 +93,7 @@ function isReady({ status }: KubeObject): boolean {
   return conditions.some(({ type, status: is }) => type === 'Ready' && is === 'True')
 }
 
-/** MiB that the kubelet says a virtual cluster's pods work with, each. */
+/** Returns the working set per pod in MiB, as the kubelet reports it. */
 async function memory(host: Client, node: RealNode, tenant: string): Promise<number[]> {
   const said = await host.raw('GET', `/api/v1/nodes/${node.name}/proxy/stats/summary`)
   const { pods } = JSON.parse(said) as { pods: { podRef: { uid: string }; memory: { workingSetBytes: number } }[] }

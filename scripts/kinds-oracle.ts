@@ -178,7 +178,7 @@ class ControlPlane {
     try {
       parsed = JSON.parse(text)
     } catch {
-      // Health endpoints answer plain text.
+      // Health endpoints return plain text.
     }
     return { code: response.status, body: isValue(parsed) ? parsed : { text } }
   }

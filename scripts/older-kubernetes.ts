@@ -16,7 +16,7 @@ const PROGRAMS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']
 const wanted = process.argv.length > 2 ? process.argv.slice(2) : OLDER_VERSIONS
 process.exitCode = wanted.every((version) => fetchVersion(version)) ? 0 : 1
 
-/** Answers whether it is there, or need not be. */
+/** Returns whether the version is available or not needed. */
 function fetchVersion(version: string): boolean {
   const target = join(dirname(kubernetesDir()), version)
   if (findControlPlane(target) !== undefined) return true

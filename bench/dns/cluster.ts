@@ -30,7 +30,7 @@ export async function fill(client: Client): Promise<void> {
   )
 }
 
-/** What a resolver with search domains asks for: a Service, its endpoints, and a name that is another's. */
+/** Returns the names that a resolver with search domains queries: a Service, its endpoints and an external name. */
 export function names(turn: number): readonly string[] {
   const domain = 'default.svc.cluster.local'
   return [

@@ -59,7 +59,7 @@ export class Client {
     this.#socket.on('close', () => this.#end(new Error('the connection was closed')))
   }
 
-  /** @throws Error when the answer is no success */
+  /** @throws Error if the response is not successful */
   must(path: string, { method = 'GET', body, type = 'application/json', keep = false }: Send = {}): Promise<Answer> {
     return new Promise((resolve, reject) => {
       let size = 0

@@ -14,7 +14,7 @@ export type Who = 'real' | 'sqlite' | 'memory'
 
 export interface Server extends AsyncDisposable {
   readonly kubeconfig: string
-  /** Milliseconds from the start of the process until it answers. */
+  /** Milliseconds from process start to the first response. */
   readonly readyAfter: number
   readonly pids: readonly number[]
 }
@@ -70,7 +70,7 @@ async function startEmbedded(store: 'sqlite' | 'memory', flags: readonly string[
   }
 }
 
-/** What the command says once it serves. */
+/** Waits for the line that the command prints once it is serving. */
 function firstLine(child: ChildProcess): Promise<void> {
   return new Promise((resolve, reject) => {
     child.stdout!.once('data', () => resolve())

@@ -12,7 +12,7 @@ const RATE = 100
 const podsOf = (namespace: string): string => `/api/v1/namespaces/${namespace}/pods`
 const podOf = (namespace: string, i: number): string => `${podsOf(namespace)}/web-${i}`
 
-/** A pod as a Deployment makes it. */
+/** Returns a pod as a Deployment would create it. */
 export function pod(i: number): string {
   return JSON.stringify({
     apiVersion: 'v1',
@@ -75,7 +75,7 @@ const STRATEGIC = 'application/strategic-merge-patch+json'
 
 type Requests = (i: number) => readonly [string, Send]
 
-/** Sends `count` requests, 16 at a time; answers how many there were each second. */
+/** Sends `count` requests, 16 at a time, and returns the requests per second. */
 async function rateOf(session: Pick<Client, 'must'>, count: number, request: Requests): Promise<number> {
   let next = 0
   const started = performance.now()
@@ -89,7 +89,7 @@ async function rateOf(session: Pick<Client, 'must'>, count: number, request: Req
   return count / ((performance.now() - started) / 1000)
 }
 
-/** Namespaces with their default service account, which a controller would make. */
+/** Creates namespaces and their default ServiceAccounts, because no controller runs. */
 export async function prepare(session: Pick<Client, 'must'>, namespaces: readonly string[]): Promise<void> {
   for (const name of namespaces) {
     const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name } }

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build, type BuildOptions } from 'esbuild'
 
-/** Types for those who `require`: those of the module, by name. */
+/** Type declarations for `require`, which re-export the module's types by name. */
 const TYPES = `import type * as library from './index.js' with { 'resolution-mode': 'import' }
 export type * from './index.js' with { 'resolution-mode': 'import' }
 export declare const createCluster: typeof library.createCluster

@@ -73,8 +73,8 @@ export function programs(root: string, outdir = 'dist'): BuildOptions[] {
 }
 
 /**
- * What is used of undici in one file beside the program, which alone needs it: as a dependency it would ask for a newer Node
- * than the one that somebody installs it with. All of it takes twice as long to load.
+ * Bundles the used parts of undici into one file for the program. As a dependency, undici would require a newer Node at
+ * install time, and the whole package takes twice as long to load.
  */
 const UNDICI = `
 Object.assign(require('./dispatcher/dispatcher').prototype, require('./api'))

@@ -140,7 +140,7 @@ async function checkSchemas(): Promise<void> {
   console.log(`${seen.size} schemas compared`)
 }
 
-/** Schemas that stand for no type: the body of any patch. */
+/** Schemas without a corresponding type, such as the body of a patch. */
 const NO_TYPES: ReadonlySet<string> = new Set(['io.k8s.apimachinery.pkg.apis.meta.v1.Patch'])
 
 function checkSchema(name: string, schema: Schema): void {

@@ -63,7 +63,7 @@ interface Shape {
   named?: GoDeclaration
 }
 
-/** Everything that the packages declare; types are resolved when they are asked for. */
+/** Everything that the packages declare; types are resolved on demand. */
 export class Universe {
   private readonly modules: Modules
   private readonly packages = new Map<string, GoPackage>()
@@ -316,7 +316,7 @@ const WIRE: Readonly<Record<ValueKind, readonly string[]>> = {
   object: [],
 }
 
-/** Go's type and protobuf's must say the same. */
+/** The Go type and the protobuf type must agree. */
 function checkWire(where: string, kind: ValueKind, type: string): void {
   const fine = kind === 'object' ? /^[.A-Z]/.test(type) : WIRE[kind].includes(type) || /^[A-Z]/.test(type)
   if (!fine) throw new Error(`${where}: Go says ${kind}, protobuf ${type}`)

@@ -67,7 +67,7 @@ export function parsePackage(path: string, folder: string, tagless = false): GoP
   return { path, types, constants, markers }
 }
 
-/** Block comments that begin a line, whose place stays as empty line comments. */
+/** Replaces block comments at the start of a line with empty line comments. */
 function withoutBlockComments(text: string): string {
   return text.replace(/^[ \t]*\/\*[\s\S]*?\*\//gm, (block) => block.replace(/.*/g, '//'))
 }

@@ -31,12 +31,12 @@ export const MIRROR = 'https://deb.debian.org'
 
 export interface DebianPackage {
   readonly name: string
-  /** The paragraph that says what it is. */
+  /** The package's control paragraph. */
   readonly control: Buffer
   readonly entries: readonly Entry[]
 }
 
-/** @param mirror URL of a mirror to ask instead of Debian's. @throws Error for what cannot be fetched, or is another file */
+/** @param mirror a mirror URL to use instead of Debian's. @throws Error if a download fails or has the wrong hash */
 export function debianPackages(architecture: Architecture, mirror?: string): Promise<DebianPackage[]> {
   return Promise.all(
     Object.entries(pins.packages).map(async ([name, { [architecture]: file }]) => {

@@ -21,7 +21,7 @@ export interface Metric {
   readonly help: string
 }
 
-/** Remembers what is registered: a metric without a series is in no answer. */
+/** Records registrations, because a metric without series does not appear in a scrape. */
 class Recorder extends Registry {
   readonly metrics: Metric[] = []
 

@@ -43,7 +43,7 @@ suite('a host that is not always there', () => {
     }
   }
 
-  test('create goes on after one 502, also where the host had made the object', async () => {
+  test('create continues after a 502, even if the host had created the object', async () => {
     for (const [name, mishap] of Object.entries({
       lost: { code: 502 },
       made: { code: 502, after: true },
@@ -57,21 +57,21 @@ suite('a host that is not always there', () => {
     }
   })
 
-  test('what somebody else made is not taken for what was lost', async () => {
+  test('create does not mistake a foreign object for the result of its lost request', async () => {
     once({ [CLUSTERS]: { code: 502 } })
     const { code, stderr } = await cli.run(`create lost --weight 7 --kubeconfig ${file}`)
     assert.equal(code, 1)
     assert.match(stderr, /virtual cluster "lost" already exists/)
   })
 
-  test('who waits does not mind that watches are cut', async () => {
+  test('waiting continues when watches are dropped', async () => {
     gateway.cuts = true
     const { code, stderr } = await cli.run(`create cut --kubeconfig ${file}`)
     assert.equal(code, 0, stderr)
     assert.equal((await cli.run(`delete cut --kubeconfig ${file}`)).code, 0)
   })
 
-  test('who may work in one namespace only makes and uses virtual clusters there', async () => {
+  test('a user limited to one namespace creates and uses virtual clusters there', async () => {
     const where = /^\w+ (\/api\/v1\/namespaces|\/api\/v1\/(pods|services|secrets|configmaps))$/
     const body = JSON.stringify({
       kind: 'Status',

@@ -42,7 +42,7 @@ suite('without a host', () => {
     assert.equal((await cli.run('create --help')).stdout, stdout)
   })
 
-  test('wrong words are refused with what to do', async () => {
+  test('invalid arguments are rejected with a hint', async () => {
     for (const [words, says] of [
       ['frobnicate', 'tenantry: there is no command "frobnicate"\nSee "tenantry help".\n'],
       ['help frobnicate', 'tenantry: there is no command "frobnicate"\nSee "tenantry help".\n'],
@@ -75,7 +75,7 @@ suite('without a host', () => {
     }
   })
 
-  test('no host is said, with how to start one', async () => {
+  test('a missing host is reported with how to start one', async () => {
     const { stderr, code } = await cli.run('list')
     assert.equal(code, 5)
     assert.match(
@@ -106,13 +106,13 @@ suite('with a running up', () => {
     cli[Symbol.dispose]()
   })
 
-  test('a second up in the same directory is refused', async () => {
+  test('a second up in the same directory is rejected', async () => {
     const { stderr, code } = await cli.run(`up --data-dir ${dataDir}`)
     assert.equal(code, 1)
     assert.match(stderr, /^tenantry: "tenantry up" is already running in /)
   })
 
-  test('an empty list says how to make one', async () => {
+  test('an empty list shows how to create a virtual cluster', async () => {
     const { stdout, stderr } = await cli.run('list')
     assert.equal(stdout, '')
     assert.match(
@@ -121,7 +121,7 @@ suite('with a running up', () => {
     )
   })
 
-  test('create waits and says where it answers', async () => {
+  test('create waits and prints the endpoint', async () => {
     const { stdout, stderr, code } = await cli.run('create team-a --weight 3')
     assert.deepEqual([stdout, code], ['team-a\n', 0])
     assert.match(
@@ -130,7 +130,7 @@ suite('with a running up', () => {
     )
   })
 
-  test('what exists is not made again', async () => {
+  test('create does not recreate an existing virtual cluster', async () => {
     const { stderr, code } = await cli.run('create team-a')
     assert.equal(code, 1)
     assert.match(
@@ -198,7 +198,7 @@ suite('with a running up', () => {
     assert.equal(readFileSync(file, 'utf8'), text)
   })
 
-  test('who works in a virtual cluster still finds the host, and may name another', async () => {
+  test("commands find the host from a virtual cluster's context, and accept another host", async () => {
     const file = join(cli.home, 'own')
     const elsewhere = { KUBECONFIG: file, XDG_STATE_HOME: join(cli.home, 'empty') }
     writeFileSync(file, readFileSync(join(dataDir, 'host.kubeconfig')))
@@ -220,7 +220,7 @@ suite('with a running up', () => {
     )
   })
 
-  test('hints say where, too', async () => {
+  test('hints include the target options', async () => {
     const { stderr } = await cli.run(`status nobody -n x --kubeconfig ${dataDir}/host.kubeconfig`)
     assert.match(stderr, /See "tenantry list --kubeconfig \S+host\.kubeconfig"\.\n$/)
   })
@@ -230,7 +230,7 @@ suite('with a running up', () => {
     assert.match((await cli.run('list -o wide')).stdout, /AGE +NODE VIEW +WEIGHT +PODS\nteam-a .* needed +3 +0\n$/)
   })
 
-  test('connect --server names another way there', async () => {
+  test('connect --server overrides the endpoint', async () => {
     const [, port] = /:(\d+)\n/.exec((await cli.run('connect team-a --print')).stdout)!
     const { stdout } = await cli.run(`connect team-a --print --server https://localhost:${port}`)
     assert.match(stdout, new RegExp(`server: https://localhost:${port}\n`))

@@ -23,7 +23,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
   test(`a tenant’s connections reach its pods on the host, and nothing else, ${engine}`, { skip }, () =>
     connections(engine),
   )
-  test(`a tenant’s logs are followed on the host as long as somebody reads them, ${engine}`, { skip }, () =>
+  test(`a tenant’s logs are followed on the host only while a client reads them, ${engine}`, { skip }, () =>
     logs(engine),
   )
 }
@@ -63,7 +63,7 @@ async function connections(engine: Engine): Promise<void> {
     return (await told('/api/v1/namespaces/default/services/web:http/proxy/x')) === '/x'
   })
 
-  // What the tenant says of addresses counts for nothing: at this one it would find what is not its own.
+  // Addresses that the tenant sets are ignored. This one would reach a server that is not the tenant's.
   let found = 0
   const other = createServer((socket) => {
     found++

@@ -103,7 +103,7 @@ suite('explain', () => {
     assert.deepEqual([account!.from, account!.to], ['default', spec.serviceAccountName])
   })
 
-  test('what the host refuses is said in its words', async () => {
+  test("explain quotes the host's reason for a rejection", async () => {
     const namespace = 'tenantry'
     const quotas = { ...resources.configmaps, resource: 'resourcequotas', kind: 'ResourceQuota' }
     const quota = { metadata: { name: 'few', namespace }, spec: { hard: { pods: '1' } } }
@@ -164,7 +164,7 @@ suite('explain', () => {
     assert.deepEqual((await of('svc/lb')).holds, ['the virtual cluster has not provisioned a load balancer yet'])
   })
 
-  test('what is not there is said, too', async () => {
+  test('explain reports missing objects', async () => {
     const { code, stderr } = await cli.run(`explain svc/web --cluster acme --kubeconfig ${file}`)
     assert.equal(code, 3)
     assert.match(stderr, /the virtual cluster "acme" has no Service "web" in its namespace "default"/)

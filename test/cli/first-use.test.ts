@@ -26,7 +26,7 @@ async function kubeconfigOf(host: HostCluster, name: string): Promise<string> {
   return Buffer.from(data.kubeconfig as string, 'base64').toString()
 }
 
-test('a virtual cluster begins with its first use, also after a restart, and has all of a new one then', async () => {
+test('a virtual cluster starts fully initialized on first use, also after a restart', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'tenantry-first-use-'))
   const start = async () => {
     const host = await createCluster({ store: 'sqlite', dataDir })
@@ -38,7 +38,7 @@ test('a virtual cluster begins with its first use, also after a restart, and has
     let kubeconfig: string
     {
       await using host = await start()
-      // The only one that begins without anybody who uses it.
+      // The only cluster that starts without being used.
       await host.client.create(resources.virtualclusters, { metadata: { name: 'ahead', ...at } })
       const ahead = (await host.manager()).controlPlane((await running(host, 'ahead')).metadata.uid!)!
       await eventually('it has begun', async () => (await ahead.revision()) > UNUSED)
@@ -54,7 +54,7 @@ test('a virtual cluster begins with its first use, also after a restart, and has
     const plane = (await host.manager()).controlPlane(metadata.uid!)!
     assert.equal(await plane.revision(), UNUSED)
 
-    // Nothing of it is made later than the first answer.
+    // All initial objects exist before the first response.
     const client = new HttpsClient(parseKubeconfig(kubeconfig))
     const pod = { metadata: { name: 'first' }, spec: { containers: [{ name: 'main', image: 'i' }] } }
     assert.equal((await client.create(resources.pods, pod, at))['spec'].serviceAccountName, 'default')

@@ -101,7 +101,7 @@ suite('over the host’s API server alone', { skip }, () => {
     balancer.lasts = Infinity
     assert.ok(await late)
     assert.equal((await cli.run('disconnect team-a')).code, 0)
-    // Whoever else may have it by now is not asked.
+    // The port is not contacted, because another process may own it by now.
     await eventually('the port is free', () => mayListen(Number(new URL(server).port)))
   })
 

@@ -82,7 +82,7 @@ suite('the library', () => {
     rmSync(folder, { recursive: true })
   })
 
-  test('nodes are ready, definitions are served, pods run; objects have the types that the caller names', async () => {
+  test('nodes are ready, CRDs are served, pods run; objects have the types that the caller names', async () => {
     assert.equal((await host.client.list(resources.nodes)).items.length, 3)
     await host.client.create(widgets, { metadata: { name: 'one' } }, at)
     await assert.rejects(host.client.get(resources.namespaces, 'not-made'), StatusError)
@@ -95,7 +95,7 @@ suite('the library', () => {
     })
   })
 
-  test('answers while the test itself waits', () => {
+  test("the cluster responds while the test's thread is blocked", () => {
     writeFileSync(join(folder, 'kubeconfig'), host.kubeconfig)
     // Nothing of this process runs meanwhile.
     const script = `require('node:https').get('${host.url}/readyz', { rejectUnauthorized: false }, (reply) => reply.pipe(process.stdout))`
@@ -117,7 +117,7 @@ suite('the library', () => {
     await client.list(resources.pods, at)
   })
 
-  test('watches begin, go on and end', async () => {
+  test('watches start, resume and stop', async () => {
     const stop = new AbortController()
     const seen: string[] = []
     const query = { ...at, signal: stop.signal, fieldSelector: 'metadata.name=watched' }

@@ -41,7 +41,7 @@ test('simulated nodes join a cluster that simulates its own', async () => {
   }
 })
 
-test("nodes that have joined are one process's; the next one goes on with them", async () => {
+test('joined nodes belong to one process, and the next process takes them over', async () => {
   using cli = new Tenantry()
   const kubeconfig = join(cli.home, 'host')
   const { child: server } = await cli.start(`cluster --store memory --nodes 0 --write-kubeconfig ${kubeconfig}`)

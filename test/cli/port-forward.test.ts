@@ -25,7 +25,7 @@ async function listening(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
-/** What comes back of what is said. */
+/** Writes to a stream and returns the echo. */
 async function told(stream: NodeJS.ReadWriteStream, said: string): Promise<string> {
   stream.end(said)
   let out = ''
@@ -66,7 +66,7 @@ suite('port-forward', { skip: skipWithout(program, 'test/clients/kubelet') }, ()
     return { said, port: listener.port, listener }
   }
 
-  /** A server of a time when API servers did not tunnel: its kubelets are asked, and speak SPDY alone. */
+  /** An API server that predates tunnelling: requests go to its kubelets, which speak only SPDY. */
   const old = (streams: Streams) => ({
     open: ({ headers, ...rest }: StreamRequest) => {
       const protocol = headers['sec-websocket-protocol'] === undefined ? {} : { 'sec-websocket-protocol': 'v4.x' }
@@ -75,7 +75,7 @@ suite('port-forward', { skip: skipWithout(program, 'test/clients/kubelet') }, ()
   })
 
   for (const age of ['new', 'old'] as const) {
-    test(`bytes go both ways, ${age} servers`, async (t) => {
+    test(`bytes flow in both directions, ${age} servers`, async (t) => {
       const streams = new Streams(connection())
       t.after(() => streams.close())
       const forwarder = new Forwarder(age === 'new' ? streams : old(streams))
@@ -85,12 +85,12 @@ suite('port-forward', { skip: skipWithout(program, 'test/clients/kubelet') }, ()
     })
   }
 
-  test('what the node says of a connection that it cannot make is the error', async () => {
+  test("a failed connection reports the node's error", async () => {
     const stream = await forward(connection(), { ...target, port: CLOSED })
     await assert.rejects(told(stream, 'x'), /^Error: error forwarding port 1 to pod web.*connection refused/)
   })
 
-  test('a pod that is not there, and a user who may not', async () => {
+  test('a missing pod and an unauthorized user are reported', async () => {
     await assert.rejects(forward(connection(), { ...target, pod: 'none' }), (error) => {
       return error instanceof StatusError && error.message === 'pods "none" not found'
     })
@@ -100,7 +100,7 @@ suite('port-forward', { skip: skipWithout(program, 'test/clients/kubelet') }, ()
     })
   })
 
-  test('who does not read is not sent without end, in either direction', async (t) => {
+  test('a stalled reader applies backpressure in both directions', async (t) => {
     const { port } = await listen(t)
     const total = 300_000_000
     const piece = Buffer.alloc(1_000_000)

@@ -36,7 +36,7 @@ suite('a host without a manager', () => {
     assert.match((await cli.run(`status a --kubeconfig ${file}`)).stderr, since)
   })
 
-  test('create says why it waits, and what to look at', async () => {
+  test('create reports why it is waiting and what to check', async () => {
     const { code, stderr } = await cli.run(`create b --timeout 10 --kubeconfig ${file}`)
     assert.equal(code, 4)
     assert.match(stderr, since)

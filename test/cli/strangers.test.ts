@@ -41,7 +41,7 @@ suite('a host that is none', { concurrency: 2 }, () => {
     })
   }
 
-  test('a server that says nothing is waited for aloud, and not for ever', async (t) => {
+  test('waiting for an unresponsive server is reported and times out', async (t) => {
     const file = await serve(t, () => undefined)
     const { code, stderr } = await cli.run(`list --kubeconfig ${file}`)
     assert.equal(code, 5)

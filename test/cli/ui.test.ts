@@ -102,7 +102,7 @@ test('the page', { skip }, async () => {
     await page.getByRole('link', { name: 'team-a', exact: true }).waitFor({ state: 'detached' })
     assert.deepEqual(errors, [])
 
-    // A host that hangs says nothing; what is old must not look live.
+    // A hung host sends nothing, and stale data must not look live.
     up.child.kill('SIGSTOP')
     await page.getByText('host unreachable').waitFor()
     up.child.kill('SIGCONT')
@@ -116,7 +116,7 @@ test('the page', { skip }, async () => {
 })
 
 test(
-  'a manager on this machine, a host somewhere else: how long changes wait is known to who sees the host',
+  'with a local manager and a remote host, users who can see the host see the sync latency',
   { skip: skip || skipWithout(programs, 'the control plane') },
   async () => {
     using cli = new Tenantry()

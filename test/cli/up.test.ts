@@ -16,7 +16,7 @@ suite('up and down', () => {
   })
   const up = (name: string) => cli.run(`up --detach --store memory --nodes 1 --data-dir ${join(cli.home, name)}`)
 
-  test('up goes on behind its command, and down ends it', async () => {
+  test('up keeps running in the background, and down stops it', async () => {
     const { code, stdout, stderr } = await up('one')
     assert.deepEqual([code, stderr], [0, 'stop it with "tenantry down"\n'])
     assert.match(stdout, /^tenantry is ready: host https:/)
@@ -66,7 +66,7 @@ suite('a cluster writes its kubeconfig', () => {
     assert.doesNotMatch(after, /tenantry/)
   })
 
-  test('into a folder that is made, and never over somebody else’s; then it ends', async () => {
+  test('into a new folder, never over a foreign file; then it exits', async () => {
     const file = join(cli.home, 'new', 'folder', 'config')
     const { child } = await cli.start(`cluster --store memory --nodes 0 --name a --write-kubeconfig ${file}`)
     assert.equal(await end(child, 'SIGTERM'), 0)

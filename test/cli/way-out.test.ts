@@ -107,7 +107,7 @@ async function install(client: Client, port: number, servicePort = 443): Promise
 
 function tests(): void {
   suite('without a way out', () => {
-    // Everything that listens on this machine answers at the addresses of simulated pods.
+    // Every local listener is reachable at the addresses of simulated pods.
     ip('address add 10.128.0.1/9 dev lo')
 
     test('simulated pods are not dialled', async (t) => {

@@ -81,7 +81,7 @@ const REFUSED = [
   'image.pullPolicy=Sometimes', 'terminationGracePeriodSeconds=0', 'nodeSelector.disk=1', 'labels.tenantry\\.dev/component=x', 'tolerations=x', 'extraArgs={1}',
 ] // prettier-ignore
 
-/** How values are written in many ways. */
+/** Values in various spellings. */
 const WORDS = [
   'a=b', 'a.b.c=1', 'a=1,b=2', 'a=007,b=0,c=-5,d=+5,e=1.5,f=1e3', 'a=TRUE,b=False,c=NULL,d=null', 'a=,b=x', 'a={},b={a}', 'a={1,two,true}', 'a[0]=x,a[2]=y', 'a[0].b=1,a[0].c=2,a[1].b=3',
   'a[0][1]=x', 'a\\.b=c', 'a=b\\,c', 'a={x\\,y,z}', 'a=b=c', 'a=x\\\\y', 'a= b ', ' a=b', 'a="b"', 'a.b={1,2},a.c=3', 'a={a},b=c', 'a=ü,b=😀', 'a=9007199254740993',
@@ -119,7 +119,7 @@ for (const name of ['helm3', 'helm4'] as const) {
       }
     })
 
-    test('refuses what install refuses', () => {
+    test('rejects what install rejects', () => {
       for (const set of REFUSED) {
         assert.throws(() => checked(gather({ set: [set] })), set)
         assert.notEqual(template(chart, '--set', set).status, 0, set)

@@ -5,8 +5,8 @@ import { createInterface } from 'node:readline'
 import type { Server } from './servers.ts'
 
 /**
- * Runs all checks of a program against a server, which is killed and started again when one asks for it.
- * @throws AssertionError with the lines of those that failed
+ * Runs all checks of a program against a server, which is killed and started again when a check requests it. @throws
+ * AssertionError with the lines of those that failed
  */
 export async function checks(server: Server, program: string, words: readonly string[] = []): Promise<void> {
   const child = spawn(program, ['-kubeconfig', server.kubeconfig, ...words], { stdio: ['pipe', 'pipe', 'pipe'] })

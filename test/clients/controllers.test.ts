@@ -70,7 +70,7 @@ function suite(start: () => Promise<Running>): void {
     await running?.server[Symbol.asyncDispose]()
   })
 
-  it('a Deployment runs, is found by its Service, rolls, and is collected with all it made', async () => {
+  it('a Deployment runs, is selected by its Service, rolls out, and is garbage-collected with its dependents', async () => {
     await apply(
       { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'web' }, spec: { replicas: 3, ...labelled('web', pod()) } },
       { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { selector: { app: 'web' }, ports: [{ port: 80 }] } },
@@ -102,7 +102,7 @@ function suite(start: () => Promise<Running>): void {
     await kubectl.run('delete rs rs --cascade=orphan --timeout=170s')
     assert.equal(await count('pods -l app=rs'), 2)
     await apply(set)
-    // Who does not know yet that they are nobody's makes more, and takes them away again.
+    // A controller that has not seen the orphaning yet creates more objects and then deletes them.
     const owned = async () => {
       const { metadata, status } = await read('rs rs')
       const pods = (await read('pods -l app=rs'))['items'] as KubeObject[]

@@ -153,7 +153,7 @@ function suite(program: string, major: Major, start: () => Promise<Server>): voi
     assert.deepEqual(await statuses(), ['1 superseded', '2 deployed'])
   })
 
-  it('what somebody else changed is kept or put right, as the chart says', async () => {
+  it('external changes are kept or reverted as the chart specifies', async () => {
     await client.patch(
       resources.deployments,
       'web',
@@ -191,7 +191,7 @@ function suite(program: string, major: Major, start: () => Promise<Server>): voi
     assert.equal((await statuses()).at(-1), '7 deployed')
   })
 
-  it('a dry run asks the server and looks things up, and writes nothing', async () => {
+  it('a dry run queries the server and writes nothing', async () => {
     await client.create(resources.configmaps, configMap('outside', { key: 'value' }), at)
     const before = await deployment()
     const out = await helm(`upgrade web ${CHART} --set replicas=9 --dry-run=server`)
@@ -232,7 +232,7 @@ function suite(program: string, major: Major, start: () => Promise<Server>): voi
     assert.match(refused.stderr, /invalid ownership metadata/)
   })
 
-  it('uninstall leaves nothing but the definitions', async () => {
+  it('uninstall leaves nothing but the CRDs', async () => {
     await helm('uninstall web --wait --timeout 170s')
     const left = async (resource: (typeof resources)[keyof typeof resources] | typeof BASKETS) =>
       (await client.list(resource, at)).items

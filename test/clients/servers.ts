@@ -46,7 +46,7 @@ export async function embeddedServer(words = ''): Promise<Server> {
   }
 }
 
-/** etcd, kube-apiserver and, unless said otherwise, kube-controller-manager and kube-scheduler. No nodes. */
+/** etcd, kube-apiserver and, by default, kube-controller-manager and kube-scheduler. No nodes. */
 export async function realServer(options: Pick<ControlPlaneOptions, 'apiserver' | 'frontProxy'> = {}): Promise<Server> {
   const plane = await startControlPlane({ programs: findControlPlane()!, ...options })
   const kubeconfig = join(plane.dir, 'admin.kubeconfig')

@@ -19,7 +19,7 @@ const archives = globSync('*/*.tar.br', { cwd: import.meta.dirname }).sort()
 assert.notEqual(archives.length, 0)
 
 for (const archive of archives) {
-  test(`what ${archive} holds goes on`, async () => {
+  test(`the data in ${archive} stays usable`, async () => {
     using cli = new Tenantry()
     const dataDir = join(cli.home, 'data')
     mkdirSync(dataDir)

@@ -102,7 +102,7 @@ export const application: readonly (readonly [Resource, KubeObject])[] = [
   [resources.pods, object('v1', 'Pod', 'alone', { spec: podSpec })],
 ]
 
-/** Once its definition is served. */
+/** Created once its CRD is served. */
 export const widget: KubeObject = object('example.com/v1', 'Widget', 'first', { spec: { size: 3 } })
 
 function object(apiVersion: string, kind: string, name: string, more: Record<string, unknown> = {}): KubeObject {

@@ -28,7 +28,7 @@ export function startOwn(dir: string): Promise<ServerOfContainers> {
   return start(dir, { controlPlane, addOns: true }, (node) => Promise.resolve(node.podKubeconfig))
 }
 
-/** Upstream's suite makes RuntimeClasses with this handler. */
+/** Upstream's suite creates RuntimeClasses with this handler. */
 const HANDLER = 'test-handler'
 
 /** The objects that a host administrator provides for tenants. */

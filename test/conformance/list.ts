@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { KUBERNETES_VERSION } from '../support/kubernetes.ts'
 
-/** The lists that are kept beside this file. */
+/** The lists in this directory. */
 export const lists = {
   /** Tests that need an API server and controllers, but no node. */
   classA: join(import.meta.dirname, 'class-a.txt'),
@@ -26,9 +26,9 @@ export const lists = {
   knownGreenOwn: join(import.meta.dirname, 'known-green-own.txt'),
   /** Those that pass only where the tenant is trusted, with the reason. */
   redVirtual: join(import.meta.dirname, 'red-virtual.txt'),
-  /** Tests of admission webhooks, whose server runs beside the cluster. All of them pass. */
+  /** Tests of admission webhooks, whose server runs as a local process. All of them pass. */
   webhooks: join(import.meta.dirname, 'webhooks.txt'),
-  /** Tests that take minutes on any server: left out unless they are asked for. */
+  /** Tests that take minutes on any server: skipped unless requested. */
   slow: join(import.meta.dirname, 'slow.txt'),
 }
 

@@ -80,7 +80,7 @@ export function parseLog(text: string): Result[] {
 export interface Judgement {
   /** Known green tests that failed. */
   readonly broken: readonly Result[]
-  /** Asked for, and not in the suite. */
+  /** Requested, but not in the suite. */
   readonly missing: readonly string[]
   /** Passed and not known to. */
   readonly newlyGreen: readonly string[]
@@ -88,7 +88,7 @@ export interface Judgement {
   readonly red: readonly Result[]
 }
 
-/** Compares what ran with what was asked for and what is known to pass. */
+/** Compares what ran with what was requested and what is known to pass. */
 export function judge(results: readonly Result[], asked: readonly string[], known: ReadonlySet<string>): Judgement {
   const ran = new Set(results.map(({ name }) => name))
   return {

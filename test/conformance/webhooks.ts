@@ -18,7 +18,7 @@ import { eventually } from '../support/eventually.ts'
 import { kubernetesDir } from '../support/kubernetes.ts'
 import { freePort } from '../support/processes.ts'
 
-/** The Secret with the server's certificate, as the tests make it. */
+/** The Secret with the server's certificate, as the tests create it. */
 const SECRET = 'sample-webhook-secret'
 
 export async function startWithWebhooks(dir: string, nodes: number): Promise<{ kubeconfig: string } & AsyncDisposable> {

@@ -124,7 +124,7 @@ export async function chainSuite(t: TestContext, program: string, harness: Harne
     })
   })
 
-  await t.test('what could hurt the host is refused', async () => {
+  await t.test('objects that could harm the host are rejected', async () => {
     const bad = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"bad","namespace":"shop"},"spec":{"containers":[{"name":"c","image":"busybox","securityContext":{"privileged":true}}],"volumes":[{"name":"h","hostPath":{"path":"/"}}]}}`
     const { code, stderr } = await red.try(['apply', '-f', '-'], { stdin: bad })
     assert.equal(code, 1)

@@ -12,7 +12,7 @@ import { findControlPlane, findKubectl, skipWithout } from '../support/kubernete
 const programs = findControlPlane()
 
 suite('install manifests', { skip: skipWithout(programs, 'a control plane') }, () => {
-  test('are answered and stored as by kube-apiserver', async (t) => {
+  test('get the same responses and stored objects as on kube-apiserver', async (t) => {
     await using real = await startControlPlane({ programs: programs!, frontProxy: true })
     await using embedded = await createCluster({ nodes: 0 })
     using ends = new DisposableStack()

@@ -22,7 +22,7 @@ import { kubectlSuite } from './kubectl.suite.ts'
 const kubectl = findKubectl()
 const main = join(import.meta.dirname, '../../src/cli/main.ts')
 
-/** What a pod asks for that an older host does not keep, and says nothing. */
+/** Pod fields that an older host drops silently. */
 const UNKNOWN: Readonly<Record<(typeof OLDER_VERSIONS)[number], readonly [spec: object, field: string]>> = {
   'v1.31.4': [{ hostUsers: false }, 'spec.hostUsers'],
   'v1.34.3': [{ hostnameOverride: 'web.example' }, 'spec.hostnameOverride'],

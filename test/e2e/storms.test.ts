@@ -20,7 +20,7 @@ const rounds = Number(process.env['TENANTRY_STORM_ROUNDS'] ?? 4)
 const seed = Number(process.env['TENANTRY_STORM_SEED'] ?? 1)
 const MINUTE = 60_000
 
-/** What goes wrong, for as long as a round's storm lasts. Answers how it ends. */
+/** The faults that last for one round. Each returns the function that ends it. */
 const TROUBLES: Readonly<Record<string, (world: World, random: Random) => Promise<unknown> | (() => void)>> = {
   async 'the manager is killed'(world, random) {
     await delay(random.below(800))

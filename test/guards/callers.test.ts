@@ -131,7 +131,8 @@ for (const engine of ['packed', 'dedicated'] as const)
     })
 
     suite('what is the host’s is not read', () => {
-      // The host answers 503 for its simulated nodes too, so only the message shows that the tenant's server refused.
+      // The host returns 503 for its simulated nodes too, so only the message shows that the tenant's server rejected
+      // the request.
       const HOST_NODE = /^503 .*nodes of the host are not reached through a virtual cluster/
       before(async () => {
         await world.runs(world.tenant, 'mine')
@@ -140,7 +141,7 @@ for (const engine of ['packed', 'dedicated'] as const)
           async () => (await world.tenant.client.list(resources.nodes)).items.length > 0,
         )
       })
-      /** Paths of the tenant's API server, and how it refuses. */
+      /** Paths of the tenant's API server, and its rejection of each. */
       const PATHS: Readonly<Record<string, readonly [path: (world: World) => Promise<string>, says: RegExp]>> = {
         'logs of a pod of others': [async () => '/api/v1/namespaces/default/pods/theirs/log', /^404 /],
         'logs of a host pod': [async ({ host }) => {
@@ -150,7 +151,7 @@ for (const engine of ['packed', 'dedicated'] as const)
         }, /^404 /],
         'a pod of others by way of the proxy': [async () => '/api/v1/namespaces/default/pods/theirs/proxy/', /^404 /],
         'a Service of the host by way of the proxy': [async ({ host }) => {
-          // The Service exists on the host, so the answer 404 cannot be the host's.
+          // The Service exists on the host, so the 404 cannot be the host's.
           const service = { metadata: { name: 'host-only' }, spec: { ports: [{ port: 80 }] } }
           await host.client.create(resources.services, service, at)
           return '/api/v1/namespaces/default/services/host-only:80/proxy/'
@@ -173,7 +174,7 @@ for (const engine of ['packed', 'dedicated'] as const)
         })
     })
 
-    test('who may little does not become more', async () => {
+    test('a user with few permissions cannot escalate them', async () => {
       const { client: admin } = world.tenant
       const groups = ['system:authenticated']
       const nobody = client(own(), { actAs: { name: 'ann', groups } })

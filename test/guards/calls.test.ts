@@ -20,7 +20,7 @@ const hooks = (kind: 'Validating' | 'Mutating'): Resource => ({
   namespaced: false,
 })
 
-/** Ways to write this machine's own address. */
+/** Spellings of this machine's own address. */
 const OWN: readonly string[] = ['127.0.0.1', 'localhost', '0.0.0.0', '[::ffff:127.0.0.1]', '[::ffff:7f00:1]', '[::127.0.0.1]', '2130706433', '0x7f.1', '0177.0.0.1', '127.1'] // prettier-ignore
 
 suite('calls for tenants', () => {

@@ -7,7 +7,7 @@ import { after, before, suite, test } from 'node:test'
 import { resources } from '../../src/index.ts'
 import { at, pod, World } from './world.ts'
 
-/** What somebody on the host would read from them. */
+/** Labels that have a meaning for host components. */
 const LABELS: Readonly<Record<string, string>> = {
   'tenantry.dev/managed-by': 'somebody',
   'tenantry.dev/cluster-uid': '11111111-1111-4111-8111-111111111111',

@@ -46,7 +46,7 @@ const runtimeClass = (name: string, handler: string): KubeObject => ({
   handler,
 })
 const probe = (handler: object) => ({ periodSeconds: 10, ...handler })
-/** A kubelet asks from the node, which reaches more than the pod. */
+/** The kubelet sends these requests from the node, which can reach more than the pod can. */
 const ASKED: Readonly<Record<string, object>> = {
   'a liveness probe': { livenessProbe: probe({ httpGet: { port: 80, host: '192.0.2.1' } }) },
   'a readiness probe': { readinessProbe: probe({ httpGet: { port: 80, host: '192.0.2.1' } }) },
@@ -70,13 +70,13 @@ suite('pods may not have', () => {
     for (const [what, [container, says]] of Object.entries(CONTAINERS))
       test(`${what}, in ${list}`, () => {
         const one = { name: 'bad', image: 'busybox', ...container }
-        // Who shares no users with the node may ask for more, and gets no more.
+        // A pod with its own user namespace may request more under Pod Security, but is still denied.
         const hostUsers = what !== 'all of /proc'
         return refused(pod('p', { hostUsers, containers: [{ name: 'c', image: 'busybox' }], [list]: [one] }), says)
       })
 
   for (const [what, container] of Object.entries(ASKED))
-    test(`${what} that goes elsewhere`, () =>
+    test(`${what} that targets another host`, () =>
       refused(
         pod('p', { containers: [{ name: 'c', image: 'busybox', ...container }] }),
         /host.*(would connect from the node|probe or handler host|Probe|hostProbes)/i,

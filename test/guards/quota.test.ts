@@ -76,7 +76,7 @@ suite('more than the quota is not had', () => {
     await world.refused(mine, exceeds('services\\.loadbalancers=1'))
   })
 
-  test('by many who ask at once, in all namespaces', async () => {
+  test('by concurrent requests in all namespaces', async () => {
     const { client } = world.tenant
     const namespaces = ['default', 'one', 'two']
     for (const name of namespaces.slice(1)) await client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name } }) // prettier-ignore

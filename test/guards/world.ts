@@ -26,7 +26,7 @@ export class World implements AsyncDisposable {
   readonly host: HostCluster
   /** The caller. */
   readonly tenant: TestVirtualCluster
-  /** Who has what is not the tenant's. */
+  /** The owner of the foreign objects. */
   readonly other: TestVirtualCluster
 
   /** What the host had when it had come to rest. */
@@ -49,7 +49,7 @@ export class World implements AsyncDisposable {
     return new World(host, tenant, other)
   }
 
-  /** All that the host has; what it says about the state of things is its own matter. */
+  /** Returns all host objects without their status, which the host may change. */
   async #held(): Promise<string[]> {
     const lists = await Promise.all(KINDS.map((kind) => this.host.client.list(kind)))
     return lists.flatMap(({ items }, i) =>
@@ -74,7 +74,7 @@ export class World implements AsyncDisposable {
     return (this.#known = now)
   }
 
-  /** A pod of somebody's that runs. */
+  /** Starts a running pod in the given virtual cluster. */
   async runs({ client }: TestVirtualCluster, name: string): Promise<KubeObject & { status: KubeObject }> {
     await client.create(resources.pods, pod(name), at)
     return eventually(`${name} runs`, async () => {
@@ -83,14 +83,14 @@ export class World implements AsyncDisposable {
     })
   }
 
-  /** The tenant is refused with this reason, and the host is as it was. */
+  /** Asserts that the request is rejected with this reason and that the host is unchanged. */
   async refused(act: () => Promise<unknown>, says: RegExp): Promise<void> {
     const before = await this.#rested()
     await refusal(act, says)
     assert.deepEqual(await this.#held(), before)
   }
 
-  /** The tenant is not refused, and the host is as it was all the same. */
+  /** Asserts that the request is accepted and that the host is unchanged. */
   async ignored(act: () => Promise<unknown>): Promise<void> {
     const before = await this.#rested()
     await act()
@@ -109,7 +109,7 @@ export class World implements AsyncDisposable {
     })
   }
 
-  /** The tenant may have the object for itself. An event on it says why the host does not. */
+  /** Asserts that the object is accepted but not synced, and that an event gives the reason. */
   async keptBack(resource: Resource, object: KubeObject, says: RegExp): Promise<void> {
     const before = await this.#rested()
     const { metadata } = await this.tenant.client.create(resource, object, at)
@@ -119,7 +119,7 @@ export class World implements AsyncDisposable {
     await this.tenant.client.delete(resource, metadata.name!, at)
   }
 
-  /** An event on an object of the tenant's says this. */
+  /** Waits for a matching event on a tenant object. */
   told(name: string, says: RegExp): Promise<KubeObject> {
     let last: unknown
     return eventually(`an event about ${name} that says ${String(says)}`, async () => {
@@ -148,7 +148,7 @@ export class World implements AsyncDisposable {
   }
 }
 
-/** The tenant is refused with this reason. */
+/** Asserts that the request is rejected with this reason. */
 export async function refusal(act: () => Promise<unknown>, says: RegExp): Promise<void> {
   const error: unknown = await act().then(
     () => assert.fail('it was accepted'),

@@ -64,7 +64,7 @@ suite('an installation in named namespaces', () => {
         const now = await own.get(resources.pods, 'web', { namespace })
         return now['status'].phase === 'Running' && now
       })
-      // All that is known of the node is what its pods say, and that comes after them.
+      // The node's details are derived from its pods, so they arrive after the pods.
       const address = await eventually('its node has an address', async () => {
         const { status } = await own.get(resources.nodes, pod['spec'].nodeName as string)
         return (status.addresses as readonly { type: string; address: string }[]).find(
@@ -79,7 +79,7 @@ suite('an installation in named namespaces', () => {
     assert.match(stdout, /Limited +True +NamedNamespaces +this manager has permissions in the namespaces team-a, team-b only: placement must be single, /) // prettier-ignore
   })
 
-  test('what it cannot do is refused with what to do', async () => {
+  test('unsupported features are rejected with the fix', async () => {
     const { code, stderr } = await run('create two --namespace team-a --placement namespaces')
     assert.equal(code, 1)
     assert.match(stderr, /placement namespaces creates namespaces on the host, but this manager has permissions in .*; recreate the virtual cluster with placement single/) // prettier-ignore

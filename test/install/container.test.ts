@@ -14,7 +14,7 @@ suite('in a container', { skip: skipWithoutContainers() }, () => {
   const dir = mkdtempSync(join(tmpdir(), 'tenantry-container-'))
   const kubeconfig = join(dir, 'kubeconfig')
   const writable = join(dir, 'writable')
-  /** A host that takes connections and says nothing. */
+  /** A host that accepts connections and never responds. */
   let mute: Server
 
   before(async () => {
@@ -43,10 +43,10 @@ suite('in a container', { skip: skipWithoutContainers() }, () => {
   const pod = { KUBERNETES_SERVICE_HOST: 'x', POD_IPS: '127.0.0.1', POD_NAME: 'x', POD_NAMESPACE: 'x' }
   for (const [signal, words, options] of [
     ['SIGTERM', /^host: /m, {}],
-    // In a pod it asks again and again. Ports are always the same there, and the host is out of reach.
+    // In a pod, the manager keeps retrying. Its ports are fixed there, and the host is unreachable.
     ['SIGINT', /the host is unavailable; waiting for it/, { env: pod, alone: true }],
   ] as const) {
-    test(`a manager whose host does not answer ends in order at ${signal}`, async () => {
+    test(`a manager with an unresponsive host shuts down cleanly on ${signal}`, async () => {
       const probes = ['--probe-port', String(await freePort())]
       const args = ['--kubeconfig', kubeconfig, '--data-dir', join(dir, signal), ...probes]
       using manager = new Contained(['manager', ...args], options)
@@ -88,7 +88,7 @@ suite('in a container', { skip: skipWithoutContainers() }, () => {
     assert.match(stderr, /^other commands need --data-dir \S+ to find this cluster: /m)
   })
 
-  test('a data directory that cannot be written is said, with what to do', async () => {
+  test('an unwritable data directory is reported with the fix', async () => {
     using up = new Contained(['manager', '--kubeconfig', kubeconfig], { writable, user: 123_456 })
     const { code, stderr } = await up.ended
     assert.equal(code, 1)

@@ -33,7 +33,7 @@ for (const [server, start, skip] of [
       const running = await start()
       const client = new HttpsClient(parseKubeconfig(running.kubeconfig))
       await installDefinition(client, silent)
-      // A kube-apiserver says that it is established a moment before it serves it, and makes the namespace by and by.
+      // kube-apiserver marks a CRD Established shortly before serving it, and creates the namespace asynchronously.
       await eventually('it is served', () => client.list(resources.virtualclusters, at))
       await eventually('there is the namespace', () => client.get(resources.namespaces, at.namespace))
       return {
@@ -45,7 +45,7 @@ for (const [server, start, skip] of [
       }
     }
 
-    test('names that are too long and changes that cannot be are refused at once', async () => {
+    test('overlong names and forbidden changes are rejected at admission', async () => {
       await using host = await open()
       const { client } = host
       const create = (object: KubeObject) => client.create(resources.virtualclusters, object, at)

@@ -51,7 +51,7 @@ suite('the image', () => {
   })
   after(() => rmSync(dir, { recursive: true, force: true }))
 
-  test('what its parts say of each other is true', () => {
+  test('its manifests and digests are consistent', () => {
     assert.deepEqual(json('oci-layout'), { imageLayoutVersion: '1.0.0' })
     const { config, layers } = manifest()
     const { rootfs } = parsed<{ readonly rootfs: object }>(config)

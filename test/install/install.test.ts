@@ -30,7 +30,7 @@ suite('an installation', () => {
     cli[Symbol.dispose]()
   })
 
-  test('objects of others are refused before anything is made', async () => {
+  test('foreign objects are rejected before anything is created', async () => {
     const other = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'tenantry' } }
     await host.client.create(resources.serviceaccounts, other, { namespace: 'default' })
     const { stderr, code } = await run('install --namespace default')
@@ -42,7 +42,7 @@ suite('an installation', () => {
     assert.deepEqual((await host.client.list(resources.clusterroles, { labelSelector: 'tenantry.dev/component' })).items, []) // prettier-ignore
   })
 
-  test('installs, and says what it made', async () => {
+  test('installs, and prints what it created', async () => {
     const { stderr, code } = await run('install --image registry.example/tenantry:1.2.3')
     assert.equal(code, 0, stderr)
     assert.match(stderr, /^Namespace tenantry created$/m)
@@ -92,7 +92,7 @@ suite('an installation', () => {
     writeFileSync(own, await asAccount(host.client, host.kubeconfig, 'tenantry', 'tenantry'))
     const port = await freePort()
     const { child } = await cli.start(`manager --kubeconfig ${own} --store memory --probe-port ${port}`)
-    // A host that does not answer at once makes it unready for a moment.
+    // A slow response from the host makes the manager briefly unready.
     const answer = await eventually('it is ready', async () => {
       const asked = await fetch(`http://127.0.0.1:${port}/readyz`)
       const text = await asked.text()
@@ -115,7 +115,7 @@ suite('an installation', () => {
     assert.deepEqual((await host.client.list(workloads.statefulsets, at)).items, [])
     const claims = (await host.client.list(resources.persistentvolumeclaims, at)).items
     assert.equal(claims.length, 1)
-    // Somebody is not done with it yet.
+    // Another controller still holds a finalizer.
     const body = { metadata: { finalizers: ['example.com/backup'] } }
     await host.client.patch(resources.persistentvolumeclaims, claims[0]!.metadata.name!, { type: 'merge', body }, at)
     assert.equal((await run('uninstall --delete-data')).code, 0)

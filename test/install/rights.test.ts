@@ -64,7 +64,7 @@ interface AuditEvent {
 
 const programs = findControlPlane()
 type HostOf = readonly [name: string, programs: string | undefined, skip: string | false]
-/** They take minutes: .ci/full asks for them. */
+/** These take minutes, so only .ci/full enables them. */
 const real = (): readonly HostOf[] => [
   [`kube-apiserver ${KUBERNETES_VERSION}`, programs, skipWithout(programs, 'Kubernetes')],
   ...otherControlPlanes().map(([version, dir]) => [`kube-apiserver ${version}`, dir, false] as const),
@@ -140,7 +140,7 @@ function rights(programs: string | undefined, current: boolean): void {
     assert.equal(gone.code, 0, gone.stderr)
   })
 
-  test('nothing was refused, and none of them is too much', async () => {
+  test('no request was denied, and no permission is unused', async () => {
     // Older hosts lack what some of them are for. The log may be behind.
     if (current) await eventually('the log has all', () => idleRights().length === 0).catch(() => undefined)
     const refused = logged().filter((event) => event.annotations?.['authorization.k8s.io/decision'] === 'forbid')
@@ -160,9 +160,9 @@ function rights(programs: string | undefined, current: boolean): void {
       if (objectRef === undefined) return []
       const { apiGroup: group = '', ...rest } = objectRef
       const attributes = { user: { name: ACCOUNT, groups: [] }, verb, group, ...rest }
-      // Hosts that do not send the first state of a watch are asked for a list before it.
+      // On hosts without initial watch events, the client lists before it watches.
       if (requestURI.includes('sendInitialEvents=true')) return [attributes, { ...attributes, verb: 'list' }]
-      // Who applies an object that is not there needs the right to create it.
+      // Applying an object that does not exist requires the create permission.
       return verb === 'patch' && responseStatus?.code === 201
         ? [attributes, { ...attributes, verb: 'create' }]
         : [attributes]
@@ -238,7 +238,7 @@ const EACH: Readonly<Record<SyncedKind, readonly [body: object, change: object]>
 const EVERY = KINDS.filter((kind) => kind !== 'ReferenceGrant')
 const MARKS = { app: 'taken', 'kubernetes.io/service-name': 'taken' }
 
-/** Of every kind: somebody has an object where the tenant's would be, then it is changed, then deleted. */
+/** For every kind: a foreign object has the tenant object's host name, and the object is then changed and deleted. */
 async function everyKind(host: HttpsClient, tenant: string): Promise<void> {
   using own = new Kubectl(kubectl!, tenant)
   const at = { namespace: 'tenantry' }
@@ -324,7 +324,7 @@ async function everyKind(host: HttpsClient, tenant: string): Promise<void> {
 
 const bodyOf = (kind: SyncedKind): object => EACH[kind][0]
 
-/** Somebody has an object where the tenant's would be, then it is changed, then deleted. */
+/** A foreign object has the tenant object's host name, and the object is then changed and deleted. */
 async function grants(host: HttpsClient, tenant: string): Promise<void> {
   const { resource } = descriptors.ReferenceGrant
   const vc = { namespace: 'tenantry', name: 'red' }
@@ -383,7 +383,7 @@ async function metrics(kubeconfig: string): Promise<void> {
   }
 }
 
-/** Somebody has made the namespace that a tenant's would become. */
+/** A foreign namespace has the host name of a tenant's namespace. */
 async function namespaceInTheWay(host: HttpsClient, tenant: string): Promise<void> {
   const at = { namespace: 'tenantry' }
   const { metadata } = await host.get(resources.virtualclusters, 'red', at)
@@ -397,7 +397,7 @@ async function namespaceInTheWay(host: HttpsClient, tenant: string): Promise<voi
   await eventually('it runs', async () => (await own.run('-n taken get pod one')).includes('Running'))
 }
 
-/** Pods on a node whose kubelet does not answer: the host is asked all the same. */
+/** Pods on a node whose kubelet does not respond. The request still goes to the host. */
 async function connections(host: HttpsClient, tenant: string, resizes: boolean): Promise<void> {
   const metadata = { name: 'real', labels: { real: 'yes' } }
   await host.create(resources.nodes, { apiVersion: 'v1', kind: 'Node', metadata })

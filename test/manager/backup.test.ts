@@ -118,7 +118,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
       assert.deepEqual(await pods(), carried)
     })
 
-    test('is made of a backup that a manager had taken before it was killed', { skip }, async () => {
+    test('is created from a backup that a manager had received before it was killed', { skip }, async () => {
       await (await served('red')).delete(resources.configmaps, 'settings', where)
       await manager[Symbol.asyncDispose]()
       const id = (await host.get('red')).metadata.annotations!['tenantry.dev/state']!
@@ -195,7 +195,7 @@ suite('who may have a backup', () => {
   }
   const read = { apiGroups: [''], resources: ['secrets'], resourceNames: ['red-kubeconfig'], verbs: ['get'] }
 
-  test('who may write the virtual cluster and read its kubeconfig', async () => {
+  test('a user who may write the virtual cluster and read its kubeconfig', async () => {
     const { code, stderr } = await cli.run(`backup red -o ${cli.home}/red.backup --kubeconfig ${await user('both', [write, read])}`) // prettier-ignore
     assert.equal(code, 0, stderr)
   })
@@ -212,7 +212,7 @@ suite('who may have a backup', () => {
     assert.ok(!existsSync(join(cli.home, 'none')))
   })
 
-  test('nobody who only says so', async () => {
+  test('no user who merely claims those permissions', async () => {
     const hash = createHash('sha256').update('mine').digest('hex')
     const annotations = { 'tenantry.dev/transfer': `backup:${hash}` }
     await host.client.patch(
@@ -240,7 +240,7 @@ suite('who may have a backup', () => {
 const program = goProgram('streaming-kubelet')
 
 test(
-  'from where only the host’s API server is reached, by way of the manager’s pod',
+  'through the manager’s pod if only the host’s API server is reachable',
   { skip: skipWithout(program, 'test/clients/kubelet') },
   async () => {
     using cli = new Tenantry()

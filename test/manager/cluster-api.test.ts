@@ -103,7 +103,7 @@ suite('a provider of the Cluster API', () => {
     assert.deepEqual(newer.status!.versions, [{ version: 'v1.37.1', replicas: 1 }])
   })
 
-  test('a virtual cluster of somebody else is left alone until it is given', async () => {
+  test('a foreign virtual cluster is left unchanged until it is handed over', async () => {
     const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: 'taken' }, spec: {} } // prettier-ignore
     await host.client.create(resources.virtualclusters, object, at)
     await management.create('taken')
@@ -113,7 +113,7 @@ suite('a provider of the Cluster API', () => {
     await management.condition('taken', 'Available', 'True')
   })
 
-  test('what is refused is said', async () => {
+  test('rejections are reported', async () => {
     await management.create('odd', { virtualCluster: { authenticationFrom: { secretKeyRef: { name: 'none', key: 'a' } } } }) // prettier-ignore
     await management.condition('odd', 'Available', 'False', /Secret "none" not found/)
     await management.create('far', { host: { kubeconfigSecret: 'nowhere' } })
@@ -135,7 +135,7 @@ suite('a provider of the Cluster API', () => {
     })
   })
 
-  test('moved to another management cluster, it goes on with the same virtual cluster, and back', async () => {
+  test('a Cluster keeps its virtual cluster when it moves to another management cluster and back', async () => {
     await management.create('moved')
     const here = await management.condition('moved', 'Available', 'True')
     const { uid } = (await virtualCluster('moved')).metadata

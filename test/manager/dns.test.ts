@@ -153,7 +153,7 @@ const DIFFERENCES: readonly Difference[] = [
   },
 ]
 
-/** The answer over TCP, for there it is whole, in one order. */
+/** Returns the sorted response over TCP, where it is not truncated. */
 async function ask(port: number, name: string, type: string): Promise<string[]> {
   const asked = questionOf(name, type, { size: 1232 })
   const socket = connect(port, '127.0.0.1')
@@ -211,7 +211,7 @@ async function fill(client: Client): Promise<void> {
 
 const skip = skipWithout(findCoreDns(), 'CoreDNS')
 
-test('answers are those of CoreDNS', { skip }, async (t) => {
+test('responses match those of CoreDNS', { skip }, async (t) => {
   await using cluster = await createCluster({ controllers: 'none', nodes: 0 })
   await fill(cluster.client)
   const others = await upstream()

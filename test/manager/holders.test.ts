@@ -14,9 +14,9 @@ import { eventually } from '../support/eventually.ts'
 import { at, deploy, ManagedHost, web, type AuditEvent } from '../support/managers.ts'
 
 const rounds = Number(process.env['TENANTRY_PAUSE_ROUNDS'] ?? 4)
-/** For which Leases are good: a process may stand still for half of that, and has lost nothing. */
+/** The lease duration. A process can stall for half of it without losing leadership. */
 const SECONDS = 5
-/** Until who waits for somebody else's Lease has looked at it again. */
+/** Waits until a standby manager has checked the Lease again. */
 const looked = () => delay((SECONDS + 1) * 1000)
 
 let host: ManagedHost
@@ -25,7 +25,7 @@ before(async () => {
 })
 after(() => host[Symbol.asyncDispose]())
 
-test('a second manager with other state is refused, and does not come in between', async () => {
+test('a second manager with different state is rejected and does not interfere', async () => {
   const seconds = { leaseSeconds: SECONDS }
   await using _ = await host.manager('one', seconds)
   await assert.rejects(host.manager('two', seconds), TakenError)
@@ -62,7 +62,7 @@ test('managers with Leases of their own share the work', async () => {
   await eventually('it is gone', async () => (await host.client.list(resources.virtualclusters, at)).items.length === 0)
 })
 
-test(`holders are paused and woken at random, ${rounds} times: who wakes writes nothing`, async (t) => {
+test(`leaders are suspended and resumed at random, ${rounds} times: a resumed former leader writes nothing`, async (t) => {
   const seconds = 4
   const kubeconfig = join(host.path('.'), 'host.kubeconfig')
   writeFileSync(kubeconfig, host.kubeconfig)
@@ -131,7 +131,10 @@ test(`holders are paused and woken at random, ${rounds} times: who wakes writes 
   assert.ok(judge.hasHeardEnough, 'too few writes to prove anything')
 })
 
-/** Changes the tenant's work all the time, wherever it is served, and lets each holder go on with what it has. */
+/**
+ * Keeps changing the tenant's workload on whichever manager serves it, and lets each leader continue with its own
+ * state.
+ */
 async function keepBusy(over: () => boolean): Promise<void> {
   for (let replicas = 0; !over(); replicas = (replicas + 1) % 4) {
     await delay(50)
@@ -154,7 +157,7 @@ async function keepBusy(over: () => boolean): Promise<void> {
         await tenant.close()
       }
     } catch {
-      // Whoever served it is paused, or has ended.
+      // The serving manager is suspended or has exited.
     }
   }
 }
@@ -167,7 +170,7 @@ const ENOUGH = 10
  */
 const ON_ITS_WAY = 500
 
-/** Hears of all writes on the host, in the order in which they were answered. */
+/** Observes all host writes in the order of their responses. */
 class Judge {
   /** When the host last stood still: of what was sent to it meanwhile nobody knows what was first. */
   #still = 0
@@ -178,7 +181,7 @@ class Judge {
     this.#looked = now
   }, 20)
 
-  /** Who has the Lease, and when it was answered that it has. */
+  /** The Lease holder, and the time at which its acquisition was confirmed. */
   #since = 0
   holder: string | undefined
   takeovers = 0
@@ -193,8 +196,8 @@ class Judge {
   }
 
   /**
-   * Who may have lost the Lease goes on. It may have been paused in the moment between its last look at the Lease and the
-   * socket: that one write is sent now.
+   * A manager that may have lost the Lease resumes. It may have been suspended between its last Lease check and the
+   * socket write, so that single write is sent now.
    */
   wakes(who: string): void {
     this.#woken = who
@@ -230,7 +233,7 @@ class Judge {
     }
     this.writes.set(who, (this.writes.get(who) ?? 0) + 1)
     if (who === this.holder) this.lately++
-    // What came before the Lease was given away was in time.
+    // A write received before the Lease changed hands is valid.
     const received = Date.parse(requestReceivedTimestamp)
     if (who === this.holder || received <= this.#since || received - this.#still <= ON_ITS_WAY) return
     if (who === this.#woken) this.#woken = undefined

@@ -206,7 +206,7 @@ suite('isolation', () => {
     })
   }
 
-  test('who says that a pod has ended, to have its room for another one, loses it', async () => {
+  test('a pod that a tenant marks as finished to free its quota is deleted', async () => {
     await using tenant = closing(await tenantOf('liar', { isolation: { quota: { pods: 1 } } }))
     await tenant.client.create(resources.pods, pod('liar-1', {}), at)
     await eventually('it runs', async () => {
@@ -233,7 +233,7 @@ suite('isolation', () => {
     const change = { spec: { isolation: { profile: 'sandboxed', runtimeClass: 'heavy' } } }
     await cluster.client.patch(resources.virtualclusters, 'heavy', { type: 'merge', body: change }, host)
     await settled('heavy', 'Running')
-    // 650m are used: the pod that runs counts as if it were made today.
+    // 650m are used: the pod that runs counts as if it were created today.
     await assert.rejects(
       tenant.client.create(resources.pods, pod('second', { containers }), at),
       /requested: requests.cpu=650m, used: requests.cpu=650m, limited: requests.cpu=1$/,
@@ -250,7 +250,7 @@ suite('isolation', () => {
     assert.ok(await onHost('light'))
   })
 
-  test('a profile that needs more to be said says so', async () => {
+  test('a profile that needs further settings names them', async () => {
     const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: 'unsaid' }, spec: { isolation: { profile: 'sandboxed' } } } // prettier-ignore
     await cluster.client.create(resources.virtualclusters, object, host)
     const { status } = await settled('unsaid', 'Failed')

@@ -66,7 +66,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       assert.deepEqual(await host.carried(), [])
     }
 
-    test('an empty data directory takes nothing from the host, until somebody says so', async () => {
+    test('an empty data directory deletes nothing from the host without confirmation', async () => {
       const { carried } = await left('red', 'a')
       {
         await using manager = await host.manager('empty')
@@ -98,7 +98,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await remove('red')
     })
 
-    test('a virtual cluster that is made again goes on with its state and its pods', async () => {
+    test('a recreated virtual cluster keeps its state and its pods', async () => {
       const { carried, kubeconfig } = await left('blue', 'b')
       const { annotations, uid } = (await host.get('blue')).metadata
       for (const metadata of [{ annotations }, {}]) {

@@ -49,7 +49,7 @@ suite('the manager', () => {
     assert.deepEqual((await host.client.get(resources.secrets, name, at))['data'], secret.data)
   })
 
-  test('a kubeconfig that somebody deletes or changes comes back', async () => {
+  test('a deleted or modified kubeconfig is restored', async () => {
     await using one = await createVirtualCluster({ host, name: 'open' })
     const name = one.object.status!.kubeconfigSecret!
     const text = async (): Promise<string> =>
@@ -61,7 +61,7 @@ suite('the manager', () => {
     await eventually('it is as it was', async () => (await text()) === before)
   })
 
-  test('with nodes of its own, what keeps pods of the host apart is refused', async () => {
+  test('with its own nodes, isolation settings for host pods are rejected', async () => {
     const walled = { ...object('walled'), spec: { nodes: 'own', isolation: { profile: 'dedicated' } } }
     await host.client.create(resources.virtualclusters, walled, at)
     const message = await eventually('it failed', async () => {

@@ -41,7 +41,7 @@ test('waits by tenant on the host, nothing of it in a tenant', async () => {
   assert.doesNotMatch(inTenant, /blue|tenantry\/|virtual\//)
 })
 
-test('upstream’s names, for those who may see them', async () => {
+test('upstream’s metric names are served to authorized users', async () => {
   await using cluster = await createCluster({ nodes: 0 })
   const { client } = cluster
   const map = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'default' } })

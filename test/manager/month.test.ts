@@ -260,7 +260,7 @@ const deployment: KubeObject = {
       metadata: { labels: { app: 'web' } },
       spec: {
         containers: [container],
-        // Beside the usual one, which lasts longer than it says.
+        // In addition to the default token, which is valid for longer than it states.
         volumes: [
           {
             name: 'own',

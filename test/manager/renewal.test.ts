@@ -44,7 +44,7 @@ test('the kubeconfig of a dedicated control plane is renewed while it runs, and 
     await client.get(resources.namespaces, 'default')
     await client.close()
   }
-  // The manager goes on with it, too.
+  // The manager keeps working with it, too.
   const manager = await host.manager()
   await manager.controlPlane(uid!)!.admin.get(resources.namespaces, 'default')
 })

@@ -29,7 +29,7 @@ test('kill -9 and start again', async () => {
     await eventually('three pods run', async () => (await running(tenant)).length === 3)
     await tenant.close()
   }
-  // A pod that runs may have a word more to say.
+  // A running pod may still get another status update.
   const before = await eventually('nothing changes any more', async () => {
     const now = await picture(dataDir, kubeconfigs)
     await syncAll(dataDir, kubeconfigs)

@@ -97,7 +97,7 @@ for (const engine of ['packed', 'dedicated'] as const)
       assert.deepEqual(await listWarnings(client), [])
     })
 
-    test("a copy asks for none of the original's addresses or volumes", async () => {
+    test("a copy requests none of the original's addresses or volumes", async () => {
       const original = await connect('red')
       const balanced = { type: 'LoadBalancer', externalTrafficPolicy: 'Local', loadBalancerIP: '192.0.2.7' }
       const { spec } = await original.client.create(services, serviceOf('balanced', balanced), at)

@@ -45,7 +45,7 @@ describe('spec.storeLimit', { concurrency: true }, () => {
       assert.equal((await red.get(resources.secrets, 'more', bulk))['data'].blob.length, MIB)
       await assert.rejects(red.create(resources.secrets, buildSecret('tiny', 4), bulk), { code: 403 })
 
-      // A graceful deletion, and the statuses that follow it, need room although the cluster is far above its limit.
+      // A graceful deletion, and the statuses that follow it, need space although the cluster is far above its limit.
       await red.patch(resources.deployments, 'web', merge({ spec: { replicas: 1 } }), inDefault)
       await running(red, 1)
       await red.delete(resources.namespaces, 'bulk')
@@ -57,7 +57,7 @@ describe('spec.storeLimit', { concurrency: true }, () => {
   }
 })
 
-test('a virtual cluster that does not fit into memory waits while others serve, and starts when there is room', async () => {
+test('a virtual cluster that does not fit into memory waits while others serve, and starts when memory is available', async () => {
   await using host = await ManagedHost.start()
   const sizes = { red: 6, blue: 6, own: 1, small: 0 }
   {

@@ -27,7 +27,7 @@ const NAMESPACE = `shop-${'n'.repeat(58)}`
 const DEPLOYMENT = `web-${'d'.repeat(42)}`
 const at = { namespace: NAMESPACE }
 const IMAGE = 'registry.example/tenantry:1'
-/** Pods that the innermost has room for. */
+/** The number of pods that fit in the innermost cluster. */
 const ROOM = 3
 /** Of the outermost, with all that is in it: two managers are, too. */
 const QUOTA = ROOM + 2
@@ -39,7 +39,7 @@ interface Level {
   readonly kubeconfig: string
 }
 
-/** Makes a virtual cluster with a manager that runs on `host`. */
+/** Creates a virtual cluster with a manager that runs on `host`. */
 async function level(host: Client, manager: Manager, name: string, isolation: object): Promise<Level> {
   const kind = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster' }
   const made = await host.create<VirtualCluster>(resources.virtualclusters, { ...kind, metadata: { name }, spec: { isolation } }, installed) // prettier-ignore
@@ -59,7 +59,7 @@ suite('tenants of tenants', () => {
   let middle: Level
   let inner: Level
 
-  /** As whoever is given a virtual cluster installs it there. */
+  /** Installs the manager in a virtual cluster, as its tenant would. */
   async function install({ object, client, kubeconfig }: Level): Promise<Manager> {
     const file = join(cli.home, object.metadata.name!)
     writeFileSync(file, kubeconfig, { mode: 0o600 })

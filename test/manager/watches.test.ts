@@ -5,7 +5,7 @@ import { eventually } from '../support/eventually.ts'
 import { Gateway } from '../support/gateway.ts'
 import { at, ManagedHost } from '../support/managers.ts'
 
-test('a text beside a virtual cluster is followed as long as that is there', async () => {
+test('a referenced configuration is watched only while its virtual cluster exists', async () => {
   await using host = await ManagedHost.start()
   await using gateway = new Gateway(host.kubeconfig)
   await gateway.start()

@@ -143,7 +143,7 @@ suite('hostile webhooks', () => {
     more()
   }
 
-  test('answers without an end take a bounded amount of memory and are a failure of the webhook', async (t) => {
+  test('endless responses use bounded memory and count as a webhook failure', async (t) => {
     const server = await httpsServer(t, (_, response) => flood(response, '{"kind":'))
     const { first: ask } = await clusters(t, 'flooded')
     const caBundle = Buffer.from(server.ca).toString('base64')
@@ -175,7 +175,7 @@ suite('hostile webhooks', () => {
     assert.ok(most - before < 400 * MI, `${(most - before) / MI} MiB`)
   })
 
-  test('huge patches, deep ones and ones that grow are refused or applied without a stall', async (t) => {
+  test('huge patches, deep ones and ones that grow are rejected or applied without a stall', async (t) => {
     const operations: Record<string, () => string> = {
       // 2.5 MB in one value: too large for the object, no harm for the server.
       '/large': () => JSON.stringify([{ op: 'add', path: '/data/large', value: 'x'.repeat(2.5 * MI) }]),

@@ -23,7 +23,7 @@ interface Review {
   readonly request: { readonly uid: string; readonly userInfo: { readonly username: string } }
 }
 
-/** A webhook that refuses, under the name of a Service. */
+/** A webhook that denies requests, served under a Service name. */
 async function webhook(t: TestContext, host = '127.0.0.1') {
   const asked: Review[] = []
   const server = await httpsServer(
@@ -128,7 +128,7 @@ suite('webhooks of a virtual cluster', () => {
         const nobody = `Internal error occurred: failed calling webhook "hook.example.com": failed to call webhook: ${where}: no endpoints available for service "hook"`
         // The host has it before the manager hears from a process of its own that it was written.
         await eventually('its Service is known', async () => (await refusal(tenant.client)) === nobody)
-        // What the tenant writes about endpoints is not asked: it could name any address.
+        // The tenant's endpoints are ignored, because they could name any address.
         await tenant.client.create(resources.endpointslices, slice('hook', hook.port), { namespace: 'system' })
         assert.equal(await refusal(tenant.client), nobody)
 

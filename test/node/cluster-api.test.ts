@@ -30,7 +30,7 @@ const CORE = 'gcr.io/k8s-staging-cluster-api/cluster-api-controller:main'
 /** The next version of the same series. */
 const NEXT = `v${version.replace(/\d+$/, (patch) => String(Number(patch) + 1))}`
 const uidOfManager = 'get pods -n tenantry tenantry-0 --ignore-not-found -o jsonpath={.metadata.uid}'
-/** Longer than kubectl is asked to wait. */
+/** Longer than kubectl's own timeout. */
 const patient = { timeout: 310_000 }
 
 /** What the manager's claim finds, and the sandbox. */

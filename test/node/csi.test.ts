@@ -44,7 +44,7 @@ const pod = (name: string, command: string, volumes: Readonly<Record<string, obj
 const of = (claimName: string): object => ({ persistentVolumeClaim: { claimName } })
 
 const LIBRARY = 'library.example'
-/** Objects of which a program of the host makes volumes. */
+/** Objects from which a host controller populates volumes. */
 const books = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',

@@ -75,7 +75,7 @@ test('a real node runs a Deployment behind a Service, and leaves no trace', { sk
   }
   assert.deepEqual(cgroups(), [])
   for (const { logs } of machines) assert.equal(existsSync(logs), false)
-  // Who waited for them here hears of their end a moment later.
+  // The parent process learns of their exit shortly afterwards.
   await eventually('no process is left', () => machines.every(({ cgroup }) => processesOf(cgroup).length === 0))
 })
 

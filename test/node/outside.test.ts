@@ -104,7 +104,7 @@ async function story(t: test.TestContext, families: readonly [Family, ...Family[
     const body = { status: { loadBalancer: { ingress } } }
     await host.patch(resources.services, service.metadata.name!, { type: 'merge', body }, { ...at, subresource: 'status' }) // prettier-ignore
   }
-  /** kubectl on the node, as somebody with the kubeconfig that is handed out now. */
+  /** Runs kubectl on the node with the current kubeconfig. */
   const admin = async (line: string): Promise<string> => {
     const env = { KUBECONFIG: join(cli.home, 'team-a') }
     writeFileSync(env.KUBECONFIG, await handedOut())
@@ -119,7 +119,7 @@ async function story(t: test.TestContext, families: readonly [Family, ...Family[
     await answers('--tls-server-name=team-a.example ')
   })
 
-  await t.test('its containers reach it, its names and each other', async () => {
+  await t.test('its containers reach its API server, cluster DNS and each other', async () => {
     const env = { KUBECONFIG: join(cli.home, 'team-a') }
     await node.run('kubectl', ['create', '-f', '-'], { env, input: JSON.stringify(WEB) })
     await admin('wait --for=condition=Ready pod/web pod/shell --timeout=300s')
@@ -129,7 +129,7 @@ async function story(t: test.TestContext, families: readonly [Family, ...Family[
     /** The node routes the address shortly after the change. */
     const says = (line: string, is: (text: string) => boolean) =>
       eventually(line, async () => is(await inside(line).catch((error: Error) => error.message)))
-    // Who it is is known, and may do nothing.
+    // The caller is authenticated but has no permissions.
     const refused = /User "system:serviceaccount:default:default" cannot list/
     await says('kubectl get pods', (text) => refused.test(text))
     const servers = [...(await inside('cat /etc/resolv.conf')).matchAll(/^nameserver (\S+)$/gm)].map(([, ip]) => ip!)
@@ -154,7 +154,7 @@ async function story(t: test.TestContext, families: readonly [Family, ...Family[
 
   await t.test('through controllers that are configured for TLS passthrough', async () => {
     await installGatewayApi(host)
-    /** What a controller does for a client that asks for `name`: it connects to a port of a Service. */
+    /** Acts as the controller for a client that requests `name`, by connecting to a Service port. */
     const pass = async (service: string, port: string | number): Promise<void> => {
       const { spec } = await host.get(resources.services, service, at)
       const found = (spec.ports as { name: string; port: number }[]).find(

@@ -15,7 +15,7 @@ const PORT = 8123
 
 const gvisor = { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: 'gvisor' }, handler: 'runsc' }
 
-/** A web server and a Service, ready once somebody has made a file in it. */
+/** A web server and a Service that become ready once a file is created in the container. */
 function application(name: string, runtimeClassName?: string): object[] {
   const labels = { app: name }
   const container = {
@@ -54,11 +54,11 @@ test('the same application with the kernel of the node and in sandboxes', { skip
     { tenant: choosy, name: 'chosen', runtimeClassName: 'mine', kernel: '4.4.0' },
     { tenant: boxed, name: 'plain', kernel: '4.4.0' },
   ]
-  /** What a command in the container of an application says. */
+  /** Returns the output of a command in an application's container. */
   const inside = ({ tenant, name }: (typeof applications)[number], script: string) =>
     tenant.try(['exec', `deployment/${name}`, '--', 'sh', '-c', script])
 
-  await t.test('probes say when it is ready, exec gets in', async () => {
+  await t.test('probes report readiness, and exec works', async () => {
     for (const { tenant, name, runtimeClassName } of applications) await create(tenant, ...application(name, runtimeClassName)) // prettier-ignore
     for (const one of applications) {
       const wait = (what: string) => one.tenant.run(`wait pod --selector app=${one.name} --timeout=300s ${what}`)

@@ -69,7 +69,7 @@ test(
     const lost = async (who: Kubectl, url: string) => assert.equal(await get(who, url, 'shell', 3), 'code 28')
     for (const who of [led, unled]) await create(who, service('web'), web('web-1'), shell('shell'))
     for (const who of [led, unled]) await ready(who)
-    // What runs on the node for itself, and in pods of the host, goes on.
+    // The node's own processes and the host's pods keep working.
     const addresses = await host.run('get pods --all-namespaces --selector tenantry.dev/cluster-uid -o jsonpath={.items[*].status.podIP}') // prettier-ignore
     await node.run('nft', [
       `add table ip unled; add chain ip unled pods { type filter hook prerouting priority -300; }; add rule ip unled pods ip saddr { ${addresses.trim().split(/\s+/).join(', ')} } ip daddr ${SERVICES} drop`,
@@ -107,21 +107,24 @@ test(
       })
     })
 
-    await t.test('a pod starts when its rules stand, and its tenant sees nothing of what holds it', async () => {
-      const [set, selector] = ['daemonset/tenantry-node', 'tenantry.dev/component=node']
-      const nowhere = JSON.stringify({ spec: { template: { spec: { nodeSelector: { nowhere: 'yes' } } } } })
-      await host.run(['--namespace=tenantry', 'patch', set, '--patch', nowhere])
-      await host.run(`--namespace=tenantry wait --for=delete pod --selector ${selector} --timeout=300s`)
-      await create(led, shell('late'))
-      const state = (): Promise<string> =>
+    await t.test(
+      'a pod starts once its rules are applied, and its init container is hidden from the tenant',
+      async () => {
+        const [set, selector] = ['daemonset/tenantry-node', 'tenantry.dev/component=node']
+        const nowhere = JSON.stringify({ spec: { template: { spec: { nodeSelector: { nowhere: 'yes' } } } } })
+        await host.run(['--namespace=tenantry', 'patch', set, '--patch', nowhere])
+        await host.run(`--namespace=tenantry wait --for=delete pod --selector ${selector} --timeout=300s`)
+        await create(led, shell('late'))
+        const state = (): Promise<string> =>
       host.run('get pods --all-namespaces --field-selector metadata.name=late -o jsonpath={.items[0].status.initContainerStatuses[0].state}') // prettier-ignore
-      await eventually('it is held', async () => (await state()).includes('running'))
-      const seen = JSON.parse(await led.run('get pod late -o json')) as { spec: object; status: object }
-      assert.ok(!('initContainers' in seen.spec) && !('initContainerStatuses' in seen.status))
-      const everywhere = JSON.stringify({ spec: { template: { spec: { nodeSelector: null } } } })
-      await host.run(['--namespace=tenantry', 'patch', set, '--patch', everywhere])
-      await ready(led)
-      assert.equal(await get(led, 'http://web/hostname', 'late'), 'web-2')
-    })
+        await eventually('it is held', async () => (await state()).includes('running'))
+        const seen = JSON.parse(await led.run('get pod late -o json')) as { spec: object; status: object }
+        assert.ok(!('initContainers' in seen.spec) && !('initContainerStatuses' in seen.status))
+        const everywhere = JSON.stringify({ spec: { template: { spec: { nodeSelector: null } } } })
+        await host.run(['--namespace=tenantry', 'patch', set, '--patch', everywhere])
+        await ready(led)
+        assert.equal(await get(led, 'http://web/hostname', 'late'), 'web-2')
+      },
+    )
   },
 )

@@ -49,7 +49,7 @@ test('a node behind NAT is reached through its tunnel', { skip: skipWithoutNode(
     const words = ['exec', 'shell', '-i', '--', 'sh', '-c', 'cat; exit 3']
     const { code, stdout } = await kubectl.try(words, { stdin: 'words' })
     assert.deepEqual({ code, stdout }, { code: 3, stdout: 'words' })
-    // A kubelet looks at its pods every now and then.
+    // The kubelet samples its pods periodically.
     await eventually('it is measured', async () => {
       const metrics = await kubectl.run(`get --raw /api/v1/nodes/${node.name}/proxy/metrics/resource`)
       return /pod_memory_working_set_bytes\{[^}]*pod="shell"/.test(metrics)

@@ -25,7 +25,7 @@ const NAMESPACE = {
   metadata: { name: 'tenantry', labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } },
 }
 
-/** A directory of the node, for want of storage that is made when it is asked for. */
+/** A directory on the node, because there is no dynamic provisioning. */
 const VOLUME = {
   apiVersion: 'v1',
   kind: 'PersistentVolume',
@@ -40,14 +40,14 @@ const VOLUME = {
 /** The first commit whose image and installation work on a real node. */
 const EARLIER = '8cae676f7e7355e1d7a7771afaf303a42f6bb736'
 
-/** Asks the web server again and again, by its address; writes what fails once it has answered. */
+/** Polls the web server by address, and prints every failure after the first success. */
 const VISIT = `
 visit() { curl --silent --fail --max-time 20 --output /dev/null "http://$address/"; }
 until address=$(getent hosts web | cut -d ' ' -f 1) && visit; do sleep 0.2; done
 echo found
 while sleep 0.2; do visit || date; done`
 
-/** A web server behind a Service, and a pod with a shell whose account may look at pods. */
+/** A web server behind a Service, and a pod with a shell whose ServiceAccount may read pods. */
 const APPLICATION = {
   apiVersion: 'v1',
   kind: 'List',
@@ -142,7 +142,7 @@ test(
       await Promise.all(admins.map(work))
     }
 
-    /** Names of the pods that answer at a tenant's Service, asked for by a pod of the tenant. */
+    /** Returns the names of the pods that respond at a tenant's Service, queried from a tenant pod. */
     const answering = async (tenant: Kubectl): Promise<string[]> => {
       const names = new Set<string>()
       await eventually('both pods answer', async () => {
@@ -155,12 +155,12 @@ test(
     }
     const podsOf = async (tenant: Kubectl): Promise<string[]> =>
       (await tenant.run('get pods -l app=web -o name')).trim().replaceAll('pod/', '').split('\n').toSorted()
-    /** What would be others if a pod had been made again, or a container started again. */
+    /** Returns the ids that would change if a pod were recreated or a container restarted. */
     const containers = () =>
       host.run(
         'get pods -A -l tenantry.dev/managed-by -o jsonpath={range.items[*]}{.metadata.uid}{.status.containerStatuses[*].containerID}{"\\n"}{end}',
       )
-    /** What a pod has said of a Service that it asks all the time. */
+    /** Returns the log of a pod that polls a Service. */
     const visits = (tenant: Kubectl) => tenant.run('logs shell -c visitor')
 
     await t.test('each tenant finds its own application by name, and its own cluster', () =>
@@ -201,7 +201,7 @@ test(
       assert.deepEqual(await answering(tenant), await podsOf(tenant))
     })
 
-    await t.test('manager, kubelet and API server are killed, and all goes on', async () => {
+    await t.test('everything recovers after the manager, kubelet and API server are killed', async () => {
       const then = await containers()
       await node.killContainers('tenantry', 'manager')
       await node.killKubelet()

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import { KUBERNETES_VERSION } from '../support/kubernetes.ts'
 import type { Answer, Case, Fixture } from './case.ts'
 
-/** By a digest of what was asked, and of how answers are made comparable. */
+/** Keyed by a digest of the request and of the normalization. */
 export class Answers {
   readonly #file = join(
     process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'),
@@ -48,7 +48,7 @@ export class Answers {
 
   write(): void {
     if (!this.#changed) return
-    // What other runs have asked stays.
+    // Entries from other runs are kept.
     const own = [...this.#known]
     this.read()
     for (const [key, answers] of own) this.#known.set(key, answers)

@@ -5,8 +5,8 @@ export type Json = null | boolean | number | string | Json[] | { [key: string]: 
 export type JsonObject = { [key: string]: Json }
 
 /**
- * One request. In `path` and `body`, `$RV` and `$UID` stand for the resource version and the uid of the object that the
- * step before answered (for the first step: of the case's fixture).
+ * One request. In `path` and `body`, `$RV` and `$UID` are replaced by the resourceVersion and uid from the previous
+ * step's response, or from the case's fixture in the first step.
  */
 export interface Step {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE' | 'HEAD' | 'OPTIONS'
@@ -30,7 +30,7 @@ export interface Case {
   readonly byHand?: true
   /** Names the fixture that must exist before. */
   readonly fixture?: string
-  /** Sent in order, each answer is compared. A case whose first answers differ stops there. */
+  /** Sent in order, and each response is compared. A case stops at the first difference. */
   readonly steps: readonly Step[]
 }
 
@@ -40,7 +40,7 @@ export interface Fixture {
   readonly steps: readonly Step[]
 }
 
-/** As one server answered, made comparable. */
+/** One server's normalized response. */
 export interface Answer {
   readonly code: number
   readonly headers: Readonly<Record<string, string>>

@@ -64,7 +64,7 @@ function value(json: Json, key: string, request: string): Json {
   return out
 }
 
-/** An age of a row: how long ago the object was made. */
+/** An age of a row: how long ago the object was created. */
 function cell(given: Json): Json {
   return typeof given === 'string' && /^\d+s$/.test(given) ? '<age>' : given
 }

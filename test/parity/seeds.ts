@@ -12,7 +12,7 @@ export interface Seed {
   readonly kind: string
   /** By name: `minimal`, `full` and others. */
   readonly objects: ReadonlyMap<string, JsonObject>
-  /** How many mutations are asked beside those that every field gets. */
+  /** The number of mutations in addition to those that every field gets. */
   readonly budget: number
 }
 
@@ -52,7 +52,7 @@ export const gvOf = ({ group, version }: ResourceInfo): string => (group === '' 
 
 export const kindOf = (resource: ResourceInfo): string => `${gvOf(resource)}/${resource.kind}`
 
-/** An object of the seed under a name: `{name}` stands for it, `{a}` and `{b}` for numbers below 250 that go with it. */
+/** Instantiates a seed: `{name}` becomes the name, and `{a}` and `{b}` become numbers below 250 derived from it. */
 export function instance(object: JsonObject, name: string): JsonObject {
   const number = hash(name)
   const text = JSON.stringify(object)

@@ -19,9 +19,9 @@ const RETRIES = 3
 const LEARNING = 20
 
 export interface Server extends AsyncDisposable {
-  /** Sends the steps in order. Names in them are taken from `fixture` and from the answers. */
+  /** Sends the steps in order. Names in them are taken from `fixture` and from the responses. */
   run(steps: readonly Step[], fixture?: string): Promise<Answer[]>
-  /** Makes a fixture once. */
+  /** Creates a fixture once. */
   prepare(fixture: Fixture): Promise<Answer[]>
 }
 
@@ -102,7 +102,7 @@ class Connected implements Server {
       const content = step.base64 ?? step.text ?? (step.body === undefined ? undefined : JSON.stringify(step.body))
       const send = () => this.#send(step, fill(step.path), content === undefined ? undefined : fill(content))
       let raw = await send()
-      // Kinds that a server's own controllers write, too: what is asked is not whether they were faster.
+      // A server's own controllers also write some kinds, and the comparison is not about winning that race.
       for (let again = 0; again < RETRIES && lostRace(step, content, raw); again++) {
         const path = fill(step.path).replace(/(\/status)?(\?.*)?$/, '')
         remember((await this.#send({ method: 'GET', path }, path, undefined)).text, seen)
@@ -143,7 +143,7 @@ class Connected implements Server {
   }
 }
 
-/** Whether a write with the version that was read came after somebody else's. */
+/** Returns whether a conditional write conflicted with another writer. */
 function lostRace({ method, path }: Step, content: string | undefined, { code, text }: RawAnswer): boolean {
   return (
     code === 409 &&
@@ -153,7 +153,7 @@ function lostRace({ method, path }: Step, content: string | undefined, { code, t
   )
 }
 
-/** Whether somebody has no right to do it, by what the server knows. */
+/** Returns whether the server denied the request as unauthorized. */
 const isRefused = ({ code, text }: RawAnswer): boolean => code === 403 && / cannot \w+ resource /.test(text)
 
 function remember(text: string, seen: Seen): void {

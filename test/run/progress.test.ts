@@ -72,7 +72,7 @@ test("failures are printed in full with their file's output, and repeated at the
   )
 })
 
-/** What the runner says of a file when it finds it, starts it, and when it ended. */
+/** Returns the runner's events for a file being queued, started and finished. */
 function events(name: string): readonly TestEvent[] {
   const data = { name, nesting: 0, testId: 1, parentId: 0, tags: [], type: 'test' as const }
   return [
@@ -97,7 +97,7 @@ test('files that share a process are reported separately', () => {
   assert.equal(progress.end(4000), 'slowest: door.test.ts 2 s, wall.test.ts 2 s\n0 passed; 2 files in 0:04\n')
 })
 
-test('a terminal has one line that moves, and makes room for what stays', () => {
+test('a terminal shows one progress line, which is cleared for permanent output', () => {
   const progress = new Progress({ columns: 44, repeat: false, cwd: '/', start: 0 })
   const [found, started, ended] = events('test/door.test.ts')
   const [, next] = events('test/window.test.ts')
@@ -111,7 +111,7 @@ test('a terminal has one line that moves, and makes room for what stays', () => 
   assert.equal(progress.end(63_000), `${clear}slowest: test/door.test.ts 1 s\n0 passed; 1 files in 1:03\n`)
 })
 
-test('a file that does not end is ended, and says what keeps it', () => {
+test('a file that does not exit is stopped, and reports what keeps it alive', () => {
   const limit = `--import=${join(import.meta.dirname, 'limit.js')}`
   const { status, text } = run(['stays.ts'], { TENANTRY_TEST_MINUTES: '0.1' }, [limit])
   assert.equal(status, 1)

@@ -28,7 +28,7 @@ interface File {
 }
 
 const SLOWEST = 5
-/** Files that share a process, each a suite of it, with their number: `bin/test.js` makes them. */
+/** Files that share a process, each a suite of it, with their number: `bin/test.js` generates them. */
 const ROOM = /^\.tests\/(.*)\.(\d+)\.mjs$/
 const ABORTED: ReadonlySet<string> = new Set(['cancelledByParent', 'testAborted'])
 const MAX_OUTPUT = 8192
@@ -69,7 +69,7 @@ export class Progress {
       case 'test:stderr':
         return this.#wrote(event.data)
       case 'test:fail':
-        // Of a file: its process failed beside its tests. What it wrote says why.
+        // A file's process failed outside its tests, and its output has the reason.
         return event.data.entryFile === undefined ? this.#crashed(event.data) : ''
       case 'test:interrupted':
         return this.#whole(`interrupted while these ran: ${[...this.#running.keys()].join(', ')}\n`)
@@ -151,7 +151,7 @@ export class Progress {
   #crashed(data: Data<'test:fail'>): string {
     const name = this.#name(data.name)
     const { exitCode, signal } = (data.details.error ?? {}) as { exitCode?: number; signal?: string }
-    // Somebody ended the run before its turn came.
+    // The run was aborted before this test started.
     if (ABORTED.has(failureType(data.details.error) ?? '')) return ''
     const how = signal ? `signal ${signal}` : `exit code ${exitCode ?? 'unknown'}`
     const output = this.#failed.get(name)?.output ?? ''
@@ -222,7 +222,7 @@ function failureType(error: unknown): string | undefined {
 function reasonOf(error: Error | undefined): string {
   const cause: unknown = error?.cause ?? error
   const { code, stack } = Object(cause) as { code?: unknown; stack?: string }
-  // What an assertion has beside its message says the same again.
+  // An assertion error's other properties only repeat its message.
   const text = typeof cause === 'string' ? cause : code === 'ERR_ASSERTION' && stack ? stack : inspect(cause)
   return stripVTControlCharacters(text)
     .split('\n')

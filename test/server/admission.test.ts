@@ -22,7 +22,7 @@ let cluster: HostCluster
 let answers: Record<string, readonly Answer[]>
 
 before(async () => {
-  // As the real one was asked: nobody else changes what the scenarios make.
+  // As in the recording, no controller changes the scenarios' objects.
   cluster = await createCluster({ nodes: 0, controllers: 'none' })
   using ask = asker(cluster.kubeconfig)
   answers = await runScenarios(ask, all)

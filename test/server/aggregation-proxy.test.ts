@@ -173,7 +173,7 @@ function answer(asked: IncomingMessage, given: ServerResponse): void {
 function upgrade(asked: IncomingMessage, socket: Duplex): void {
   if (asked.url?.endsWith('/refused') === true) {
     socket.write('HTTP/1.1 403 Forbidden\r\ncontent-length: 2\r\n\r\nno')
-    // A proxy that spliced now would hand over everything that the client says next.
+    // A proxy that spliced now would hand over everything that the client sends next.
     socket.on('data', (piece: Buffer) => backend.seen.push({ commonName: piece.toString(), authorized: false }))
     return
   }
@@ -370,7 +370,7 @@ describe('a server with version 2 of OpenAPI alone', () => {
     assert.ok(body.includes(`${ROOT}/things`))
   })
 
-  it('is asked for by nobody who may not', async () => {
+  it('is not available to unauthorized users', async () => {
     const anonymous = { ca: tls.ca, cert: undefined, key: undefined }
     assert.equal((await send('GET', url, anonymous)).status, 403)
   })
@@ -401,7 +401,7 @@ describe('a front proxy before this server', () => {
     })
   })
 
-  it('with another name, or without a user, says nothing', async () => {
+  it('is ignored with another name or without a user', async () => {
     assert.equal((await review(as('somebody'), named)).status, 401)
     assert.equal((await review(as('gate'), {})).status, 401)
   })
@@ -411,7 +411,7 @@ describe('a front proxy before this server', () => {
     assert.equal(got.status, 401)
   })
 
-  it('is nobody who has a certificate for clients', async () => {
+  it('cannot be impersonated with a client certificate', async () => {
     const got = await review(tls, named)
     const { status } = JSON.parse(got.body.toString()) as { status: { userInfo: { username: string } } }
     assert.equal(status.userInfo.username, 'kubernetes-admin')

@@ -11,7 +11,7 @@ import { findKubectl, skipWithout } from '../support/kubernetes.ts'
 const program = findKubectl()
 
 suite('kubectl apply --server-side', { skip: skipWithout(program, 'kubectl') }, () => {
-  test('answers, objects and managed fields are those of a real API server', async () => {
+  test('responses, objects and managed fields are those of a real API server', async () => {
     const silent = { debug() {}, info() {}, warn() {}, error() {}, child: () => silent }
     const runtime = new Runtime({ log: silent, store: memoryStore() })
     const logs = () => ''

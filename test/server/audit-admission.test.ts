@@ -62,7 +62,7 @@ const HOOKS: readonly (readonly [kind: 'Mutating' | 'Validating', path: string, 
   ['Validating', 'garbage', { failurePolicy: 'Ignore' }],
   ['Validating', 'deny-message'],
 ]
-/** What the last of each kind refuses. A real server hears of them in the background, in their order. */
+/** Labels that the last configuration of each kind denies. kube-apiserver loads them in the background, in order. */
 const LAST: readonly Labels[] = [{ 'mutating/deny': '' }, { 'validating/deny-message': '' }, { policy: 'denied' }]
 
 function configurations(hooks: WebhookServer): [path: string, body: object][] {

@@ -179,14 +179,14 @@ class Side implements AsyncDisposable {
     return (JSON.parse(await this.kubectl.run(`get ${words} -A -o json`)) as { items: Item[] }).items
   }
 
-  /** Without times and what names of pods end in; events by what they say. */
+  /** Omits timestamps and pod name suffixes, and identifies events by their message. */
   async told(): Promise<Record<string, Told>> {
     const events = await this.#items('events --field-selector involvedObject.kind=HorizontalPodAutoscaler')
     const all = await this.#items('hpa')
     return Object.fromEntries(
       all.map(({ metadata: { namespace }, status }) => {
         const text = unnamed(JSON.stringify(status)).replaceAll(/"last(Transition|Scale)Time":"[^"]*",?/g, '')
-        // Who writes what somebody else has just changed does so again.
+        // A writer retries after a conflict.
         const own = events.filter(
           ({ metadata, message }) =>
             metadata.namespace === namespace && !/the object has been modified/.test(String(message)),

@@ -4,7 +4,7 @@ import { discover } from '../../src/controllers/discovery.ts'
 import { createCluster } from '../../src/index.ts'
 import { builtinResources } from '../../src/cluster/builtin.ts'
 
-test('it is what discovery says', async () => {
+test('it matches discovery', async () => {
   await using cluster = await createCluster({ nodes: 0 })
   const names = (list: readonly { group: string; version: string; resource: string }[]) =>
     list.map((r) => `${r.group}/${r.version}/${r.resource}`).sort()

@@ -79,7 +79,7 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
     before(async () => {
       client = await open()
       await client.create(namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
-      // Pods need it, and a server without controllers does not make it.
+      // Pods need it, and a server without controllers does not create it.
       await client.create(serviceaccounts, { metadata: { name: 'default', namespace } }).catch((error: unknown) => {
         if (!isReason(error, 'AlreadyExists')) throw error
       })
@@ -198,7 +198,7 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
       assert.equal(shown['status'].phase, 'Running')
     })
 
-    it('delete answers what still exists, and only that', async () => {
+    it('delete returns the object only if it still exists', async () => {
       // On a node: waits for its kubelet. Without: goes at once.
       const waiting = await client.delete(pods, 'sub', { ...where, gracePeriodSeconds: 5 })
       assert.equal(waiting?.metadata.deletionGracePeriodSeconds, 5)
@@ -251,7 +251,7 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
     })
 
     it('a watch delivers changes from a resourceVersion until it is aborted', async () => {
-      // What controllers make in a new namespace is none of it.
+      // The selector excludes the objects that controllers create in a new namespace.
       const one = { ...where, fieldSelector: 'metadata.name=w' }
       const { metadata } = await client.list(configmaps, one)
       const stop = new AbortController()
@@ -269,7 +269,7 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
       assert.deepEqual(seen.map((e) => `${e.type} ${(e.object as KubeObject).metadata.name}`), ['ADDED w', 'MODIFIED w', 'DELETED w']) // prettier-ignore
     })
 
-    it('a watch can begin with the state', async () => {
+    it('a watch can start with the initial state', async () => {
       await client.create(configmaps, map('first', {}, { watched: 'yes' }))
       const seen: string[] = []
       for await (const event of client.watch(configmaps, {
@@ -317,7 +317,7 @@ function clientSuite(name: string, open: () => Promise<Client>): void {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: object, namespace: `client-${process.pid}` },
-    // Without a service account, which no controller makes here.
+    // Without a service account, which no controller creates here.
     spec: { automountServiceAccountToken: false, containers: [{ name: 'c', image: 'i' }] },
   })
 }

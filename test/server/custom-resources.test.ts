@@ -111,7 +111,7 @@ test(
       assert.match(await kubectl.run('api-resources --categories=everything'), /endpoints +epx +stable\.example\.com/)
     })
 
-    await t.test('objects are made in either version and read in either', async () => {
+    await t.test('objects are created in either version and read in either', async () => {
       assert.match(await send('create', v1('a', 'host1:80')), /endpoint\.stable\.example\.com\/a created/)
       await send('apply', v2('b', 'host1', '8080'))
       await send('apply --server-side', v2('c', 'host2', '80'))
@@ -133,7 +133,7 @@ test(
       assert.match(await kubectl.run('get epx'), /^NAME +HOST +PORT\n/)
     })
 
-    await t.test('fields are selected in the version that is asked for', async () => {
+    await t.test('fields are selected in the requested version', async () => {
       assert.deepEqual(await names(`${at('v1')} --field-selector=hostPort=host1:80`), ['a'])
       assert.deepEqual(await names(`${at('v2')} --field-selector=host=host1`), ['a', 'b'])
       assert.deepEqual(await names(`${at('v2')} --field-selector=host!=host1,port=80`), ['c'])
@@ -141,7 +141,7 @@ test(
       assert.match(stderr, /field label not supported: hostPort/)
     })
 
-    await t.test('changes are shown in the version that is asked for, in order', async () => {
+    await t.test('changes are delivered in order, in the requested version', async () => {
       const seen = await kubectl.watch(
         `get ${at('v2')} -w --field-selector=host=host1 --no-headers -o custom-columns=N:.metadata.name,H:.host,P:.port`,
         (output) => /d +host1 +3\n/.test(output),
@@ -205,7 +205,7 @@ test(
       assert.deepEqual(await names(at('v1')), ['c', 'e'])
     })
 
-    await t.test('the definition goes with all that is left, whether the webhook answers or not', async () => {
+    await t.test('deleting the CRD deletes its remaining objects, whether or not the webhook responds', async () => {
       const patch = JSON.stringify({
         spec: { conversion: { webhook: { clientConfig: { url: 'https://127.0.0.1:1/convert' } } } },
       })

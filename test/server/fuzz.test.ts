@@ -88,7 +88,7 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
     it(name, { timeout: (huge.has(name) ? 600_000 : 300_000) * Math.max(1, ROUNDS / 24) }, async () => {
       const random = new Random(SEED * 7919 + name.length)
       const one = async (request: Hostile): Promise<void> => judge(request, await send(hostile, request))
-      /** The longest time of the loop while these are answered. */
+      /** Returns the longest event-loop stall while these requests are served. */
       const ask = async (requests: readonly Hostile[]): Promise<number> => {
         await Promise.all([...requests.map(one), probe(other)])
         const { longest, failures } = await stats()
@@ -104,7 +104,7 @@ describe(`hostile requests, ${ROUNDS} of each family`, () => {
       for (let i = warm; i < warm + rounds; i += 4) {
         const requests = [i, i + 1, i + 2, i + 3].map((n) => family(random, n))
         let longest = await ask(requests)
-        // What does not come again with the same requests was a compilation, or somebody else's.
+        // A stall that does not recur with the same requests came from compilation or another cause.
         for (let again = 0; again < 4 && longest > STALL; again++) longest = await ask(requests)
         const about = () => requests.map(textOf).join('\n')
         assert.ok(longest <= STALL, `the loop did one thing for ${longest.toFixed(0)} ms, one of\n${about()}`)
@@ -177,7 +177,7 @@ async function setUp(session: Session): Promise<void> {
   await session.must(definitions, { method: 'POST', body: DEFINITION })
   for (const [objects, body] of HUGE) {
     let made = await session.send(objects, { method: 'POST', body })
-    // A definition is served a moment later.
+    // A CRD is served a moment later.
     for (let i = 0; made.status === 404 && i < 200; i++) {
       await new Promise((resolve) => setTimeout(resolve, 25))
       made = await session.send(objects, { method: 'POST', body })
@@ -186,7 +186,7 @@ async function setUp(session: Session): Promise<void> {
   }
 }
 
-/** What the client's own protocol code does not send, or the server's refuses, has its answer below HTTP. */
+/** The result for requests that the client's or the server's protocol layer rejects before HTTP. */
 const REFUSED: Answer = { status: 400, size: 0, text: '400 ' }
 
 function send(session: Session, { method, path, headers, body }: Hostile): Promise<Answer> {
@@ -208,14 +208,14 @@ async function probe(session: Session): Promise<void> {
   assert.equal(status, 200)
 }
 
-/** What kube-apiserver answers with 500, too. */
+/** Errors for which kube-apiserver also returns 500. */
 const UPSTREAM =
   /does not contain declared merge key|but received a|failed to create typed patch object|failed to create manager|failed to convert new object|"resourceVersion: Invalid value: |"target\.name: Required value"/
 
 const textOf = ({ method, path, headers, body }: Hostile): string =>
   `${method} ${path.slice(0, 200)} ${JSON.stringify(headers ?? {}).slice(0, 100)} ${body?.length ?? 0} ${body?.toString('utf8', 0, 300) ?? ''}`
 
-/** A clear answer: a success, or a Status that says what is wrong. */
+/** A clear response is a success, or a Status that explains the error. */
 function judge(request: Hostile, { status, text }: Answer): void {
   const what = `${textOf(request)} → ${status} ${text.slice(0, 500)}`
   assert.ok(status >= 200 && (status !== 500 || UPSTREAM.test(text)), what)

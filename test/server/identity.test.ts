@@ -89,7 +89,7 @@ const byCel =
   ([, issuer]) =>
     signed(key, { iss: issuer.url, ...cel, ...more })
 
-/** A token whose groups stand with an endpoint of its issuer. */
+/** A token whose groups are a distributed claim at an endpoint of its issuer. */
 const distributed =
   (path: string, more: object = {}): Token =>
   ([issuer]) =>
@@ -101,7 +101,7 @@ const distributed =
       ...more,
     })
 
-/** What the endpoints of an issuer answer. */
+/** Publishes the responses of an issuer's endpoints. */
 function publish({ documents, url }: Issuer): void {
   const claims = { iss: url, aud: 'one', sub: 'x', exp: now + 3600, groups: ['far', 'away'] }
   documents.set('/groups', (authorization) => (authorization === 'Bearer open' ? signed(keys[1]!, claims) : 'closed'))
@@ -239,7 +239,7 @@ describe('identity', { skip: skipWithout(programs, 'a control plane') }, () => {
       staticTokens: staticTokens(TOKEN_FILE),
     })
     found.own = await ask(cluster.kubeconfig, tokens)
-    // Keys that change are found without a restart, and not asked for by everybody who makes some up.
+    // Rotated keys are picked up without a restart, and unknown key ids do not each trigger a fetch.
     const fresh = issuerKey('fresh', 'ES256')
     first.keys = [fresh]
     const { asked } = first
@@ -263,7 +263,7 @@ describe('identity', { skip: skipWithout(programs, 'a control plane') }, () => {
     it(`nobody may see ${path} or not`, () => assert.equal(found.own!.anonymous[path], found.real!.anonymous[path]))
 })
 
-it('a token in a Secret stands for its account until the Secret goes', async () => {
+it('a token in a Secret authenticates its ServiceAccount until the Secret is deleted', async () => {
   await using cluster = await createCluster({ nodes: 0 })
   const { client, kubeconfig } = cluster
   const inDefault = { namespace: 'default' }
@@ -355,7 +355,7 @@ async function ask(kubeconfig: string, tokens: readonly [string, string][]): Pro
 }
 
 for (const engine of ['packed', 'dedicated'] as const)
-  it(`a virtual cluster's spec says who is let in and what is logged, ${engine}`, async () => {
+  it(`a virtual cluster's spec configures authentication and audit, ${engine}`, async () => {
     await using issuer = await startIssuer([keys[6]!])
     const dataDir = mkdtempSync(join(tmpdir(), 'tenantry-identity-'))
     await using _gone = { [Symbol.asyncDispose]: async () => rmSync(dataDir, { recursive: true, force: true }) }
@@ -392,7 +392,7 @@ for (const engine of ['packed', 'dedicated'] as const)
       const { status } = answer as { status?: { userInfo: { username: string } } }
       assert.deepEqual([code, status?.userInfo.username], [201, 'oidc:jane'])
     }
-    // The same as a text beside it, which is read again when it changes.
+    // The same configuration from a referenced object, which is reloaded when it changes.
     const text = (audience: string) =>
       JSON.stringify({
         apiVersion: 'apiserver.config.k8s.io/v1',

@@ -62,7 +62,7 @@ async function load(kubeconfig: string, round: number, seen: Seen, kill: () => P
       seen.see(answer.text)
     }
   })()
-  // However slowly it begins, it is killed at work.
+  // The kill happens during writes, however slow the startup is.
   await Promise.race([eventually('some steps are done', () => steps >= 2 * WRITERS), Promise.all(writers)])
   await new Promise((resolve) => setTimeout(resolve, Math.random() * 600))
   await kill()
@@ -121,7 +121,7 @@ async function setUp(session: Session): Promise<void> {
 interface Found {
   readonly revision: number
   readonly objects: ReadonlyMap<Subject, ReadonlyMap<string, KubeObject>>
-  /** By resource: what the quota says was created. */
+  /** The quota's usage by resource. */
   readonly used: Readonly<Record<string, string>>
 }
 

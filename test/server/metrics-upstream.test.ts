@@ -50,7 +50,7 @@ describe('metrics as upstream’s', () => {
       )
   })
 
-  it('the same requests are answered with the same codes', () => {
+  it('the same requests get the same status codes', () => {
     assert.deepEqual(
       told.counted.map(({ line, code }) => `${line} ${code}`),
       golden.counts.map(({ request }) => request),
@@ -63,7 +63,7 @@ describe('metrics as upstream’s', () => {
       const kept = (series: string): boolean => {
         const family = series.slice(0, series.indexOf('{'))
         if (absent(family) !== undefined || mayDiffer(request, series)) return false
-        // Plug-ins that a resource does not concern are not asked here.
+        // This server does not call plugins that do not apply to a resource.
         return !family.startsWith('apiserver_admission_controller') || own.has(series)
       }
       const shown = [...own].filter(([series]) => !/^(?:process|workqueue|tenantry)_/.test(series))

@@ -21,7 +21,7 @@ import { createCa, issueCertificate } from '../../src/machinery/pki/certificate.
 import { eventually } from '../support/eventually.ts'
 import { closedPort } from '../support/processes.ts'
 
-/** Bytes of a large answer. */
+/** Bytes of a large response. */
 const LARGE = 2 << 20
 
 let cluster: Awaited<ReturnType<typeof createCluster>>
@@ -41,7 +41,7 @@ before(async () => {
     )
   }).listen(0, '127.0.0.1')
   await once(kubelet, 'listening')
-  // Nobody listens where the node says that its kubelet is.
+  // Nothing listens at the kubelet address that the node reports.
   closed = await closedPort()
   const { port } = closed
   cluster = await createCluster({ nodes: 0 })
@@ -64,7 +64,7 @@ after(async () => {
   closed?.[Symbol.dispose]()
 })
 
-/** Pauses between attempts are short. Whether the server is there is looked at when the test says so. */
+/** Retry delays are short, and the test triggers the liveness checks. */
 const looks = new Set<() => void>()
 const clock: Clock = {
   ...systemClock,
@@ -139,7 +139,7 @@ test('a server that is silent is left for a new connection', async () => {
   assert.equal(await ask('/x'), 'GET /x kube-apiserver-kubelet-client')
   for (const socket of carried) socket.unpipe().pause()
   const [look] = [...looks].filter((each) => !others.has(each))
-  // One asks, and the next finds that nobody has answered.
+  // One check sends a ping, and the next finds it unanswered.
   look!()
   look!()
   await eventually('it is made anew', () => sockets.length > before + 1)
@@ -151,7 +151,7 @@ test('a server that is silent is left for a new connection', async () => {
   for (const socket of carried) socket.destroy()
 })
 
-test('who may offer the tunnel of a node is its own pod, or who may do everything', async () => {
+test("only a node's own pod or a cluster administrator may open its tunnel", async () => {
   await addTunnel(client, 'image')
   const account = { name: 'tenantry-node-tunnel', namespace: 'kube-system' }
   const pod = { kind: 'Pod', apiVersion: 'v1', name: 'tunnel' }

@@ -7,7 +7,7 @@ import { memoryStore } from '../../src/store/memory.ts'
 import { startWebhooks } from './webhooks/server.ts'
 import { readAnswers, runStory } from './webhooks/story.ts'
 
-test('answers, objects and reviews are those of a real API server', async (t) => {
+test('responses, objects and reviews are those of a real API server', async (t) => {
   const silent = { debug() {}, info() {}, warn() {}, error() {}, child: () => silent }
   const runtime = new Runtime({ log: silent, store: memoryStore() })
   const logs = () => ''

@@ -19,7 +19,7 @@ const directory = mkdtempSync(join(tmpdir(), 'tenantry-trouble-'))
 after(() => rmSync(directory, { recursive: true, force: true }))
 const reason = process.env['CI'] === 'true' ? undefined : hindrance()
 
-/** What strace makes of calls: of each kind some go well, some fail. */
+/** The faults that strace injects: some calls of each kind succeed and some fail. */
 const FAULTS = {
   'syncs fail': 'fsync,fdatasync:error=EIO:when=10..200+7',
   'writes fail': 'pwrite64:error=EIO:when=60..2000+31',
@@ -60,14 +60,14 @@ for (const [name, fault] of Object.entries(FAULTS)) {
       const steps = lines.filter(([of]) => of === key)
       const last = Number(steps.findLast(([, , said]) => said === 'well')![1])
       const found = Number.parseInt(range.get(key)!.bytes.toString(), 10)
-      // What was refused at the very end may be there all the same.
+      // A write that failed at the very end may still have been stored.
       assert.ok(found >= last, `${key}: step ${last} was acknowledged, found ${found}`)
     }
     await store.close()
   })
 }
 
-test('a manager says that its disk is in trouble, and goes on when that is over', async () => {
+test('a manager reports disk failures and recovers when they stop', async () => {
   using cli = new Tenantry()
   await using host = await createCluster({ nodes: 1 })
   const kubeconfig = join(cli.home, 'host')
@@ -80,7 +80,7 @@ test('a manager says that its disk is in trouble, and goes on when that is over'
     const answer = await fetch(`http://127.0.0.1:${port}${path}`)
     return `${answer.status} ${(await answer.text()).trim()}`
   }
-  /** Files of the manager may have so many bytes: more is refused to it as by a broken disk. */
+  /** Limits the manager's file size, so that larger writes fail as on a broken disk. */
   const limit = (bytes: string) =>
     assert.equal(spawnSync('prlimit', ['--pid', `${child.pid}`, `--fsize=${bytes}:unlimited`]).status, 0)
   try {

@@ -6,7 +6,7 @@ export interface Asked {
   readonly method?: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string | Buffer
-  /** Milliseconds after which what has come is the answer: for streams. @default until the end */
+  /** For streams: return what has arrived after this many milliseconds. @default wait for the end */
   readonly cut?: number
   /** Called with what has come; `true` ends the request: for streams. */
   readonly until?: (text: string) => boolean
@@ -20,7 +20,7 @@ export interface Answered {
 
 export type Ask = ((path: string, asked?: Asked) => Promise<Answered>) & Disposable
 
-/** Asks over HTTP/1.1 as the user of a kubeconfig with a client certificate. */
+/** Sends requests over HTTP/1.1 as the user of a kubeconfig with a client certificate. */
 export function asker(kubeconfig: string): Ask {
   const config = load(kubeconfig) as {
     clusters: { cluster: Record<string, string> }[]

@@ -24,11 +24,11 @@ export interface Chain extends AsyncDisposable {
   twin(resource: Resource, name: string): Promise<KubeObject>
   /** Those of the tenant that the host has now. */
   onHost(resource: Resource): Promise<KubeObject[]>
-  /** Makes a pod of the tenant and waits until it runs. */
+  /** Creates a tenant pod and waits until it runs. */
   run(name: string, spec?: object, metadata?: object): Promise<KubeObject>
   /** Waits for a state of a tenant's pod. */
   pod(name: string, what: string, is: (pod: KubeObject) => boolean): Promise<KubeObject>
-  /** What events say about a tenant's object: `Reason: message`. */
+  /** Returns the events of a tenant object as `Reason: message`. */
   events(name: string): Promise<string[]>
 }
 

@@ -14,7 +14,7 @@ import { eventually } from './eventually.ts'
 
 export const CLUSTER_API_VERSION = `${CLUSTER_API.group}/${CLUSTER_API.version}`
 
-/** The definition of Cluster without its schema, and ours. */
+/** Installs the Cluster CRD without its schema, and Tenantry's CRDs. */
 export async function installClusterApi(client: Client): Promise<void> {
   const { resource: plural, kind, group } = kinds.clusters
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }

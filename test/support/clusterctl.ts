@@ -23,7 +23,7 @@ export function skipWithoutClusterApi(): string | false {
   return (goProgram('clusterctl') && goProgram('cluster-api')) === undefined && 'it needs Go'
 }
 
-/** clusterctl with all that it installs in a directory: it asks nobody. */
+/** clusterctl with a local directory of everything that it installs, so that it needs no network. */
 export class Clusterctl implements Disposable {
   readonly dir = mkdtempSync(join(tmpdir(), 'tenantry-clusterctl-'))
   readonly #program: string
@@ -95,9 +95,8 @@ interface Called {
 }
 
 /**
- * Does for the Cluster API's webhooks what cert-manager does. Answers their certificate.
- *
- * @param port of this machine that they are called at @default their Service
+ * Issues and returns a certificate for the Cluster API's webhooks, as cert-manager would.
+ * @param port the local port at which the webhooks are called @default their Service
  */
 export async function certify(client: HttpsClient, port?: number): Promise<Issued> {
   const now = Date.now()

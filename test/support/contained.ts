@@ -37,7 +37,7 @@ export interface Ended {
   readonly stderr: string
 }
 
-/** The reason why containers cannot be made here, for the `skip` option. @throws Error with CI=true */
+/** The reason why containers cannot be created here, for the `skip` option. @throws Error with CI=true */
 export function skipWithoutContainers(): string | false {
   if (spawnSync('unshare', ['--mount', '--pid', '--fork', 'true']).status === 0) return false
   const reason = 'needs the rights to make namespaces, and unshare of util-linux'
@@ -69,7 +69,7 @@ export class Contained {
     )
   }
 
-  /** Resolves once it has said this. @throws Error when it ends before */
+  /** Resolves once the output matches. @throws Error if the process exits first */
   async says(words: RegExp): Promise<void> {
     const end = this.ended.then(({ code, stdout, stderr }) => {
       if (!words.test(stdout + stderr)) throw new Error(`it ended with ${code}:\n${stdout}${stderr}`)
@@ -100,7 +100,7 @@ export class Contained {
 
   /** Ends it however it is. */
   [Symbol.dispose](): void {
-    // One that has changed its user does not end with who started it.
+    // A process that has changed its user does not exit with its parent.
     const first = this.#first()
     if (first !== undefined) process.kill(first, 'SIGKILL')
     this.#child.kill('SIGKILL')

@@ -46,7 +46,7 @@ export interface Site {
   readonly launcher: Launcher
   /** A directory there and here, for its own. */
   readonly dir: string
-  /** Makes a port of that machine the same on this one's loopback address. */
+  /** Forwards a port of that machine to the same port on local loopback. */
   readonly open: (port: number) => Promise<unknown>
   /** That machine's address, at which nodes and pods reach it. */
   readonly address: string
@@ -54,7 +54,7 @@ export interface Site {
   readonly services: string
   /** The first of them, which the API server takes for itself. */
   readonly service: string
-  /** Addresses of pods, in the same way. */
+  /** The pod address range, in the same format. */
   readonly pods: string
 }
 
@@ -115,7 +115,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
   }
 
   const siteFlags = ({ address, services }: Site): string[] => {
-    // What kube-apiserver is to kubelets, which ask whether it may.
+    // kube-apiserver's client identity for kubelets, which check its authorization.
     const own = pair('kubelet-client', { commonName: 'apiserver', organizations: ['system:masters'], usage: 'client' })
     return [
       '--bind-address=::',
@@ -177,7 +177,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
         `--authentication-kubeconfig=${kubeconfigFile}`,
         `--authorization-kubeconfig=${kubeconfigFile}`,
         '--leader-elect=false',
-        // They answer nobody.
+        // They serve no requests.
         '--secure-port=0',
       ]
       const control = (name: string, args: readonly string[]) =>
@@ -197,7 +197,7 @@ export async function startControlPlane(options: ControlPlaneOptions): Promise<C
   }
 }
 
-/** What kube-apiserver makes for itself, some of it when it is ready already. */
+/** The objects that kube-apiserver creates itself, some of them after it reports ready. */
 const OWN = [
   ...['kube-system', 'kube-public', 'kube-node-lease', 'default'].map((name) => `/api/v1/namespaces/${name}`),
   '/api/v1/namespaces/default/services/kubernetes',
@@ -205,7 +205,7 @@ const OWN = [
   '/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication',
 ]
 
-/** Waits until a path is answered well. */
+/** Waits until a path responds successfully. */
 async function answering(
   url: string,
   ca: string,

@@ -55,7 +55,7 @@ export async function startCoreDns({ kubeconfig, resolver }: CoreDnsOptions): Pr
       processes.check()
       return (await fetch(`http://127.0.0.1:${ready}/ready`)).ok
     })
-    // It answers a moment later than it says so.
+    // CoreDNS starts responding shortly after it logs that it is ready.
     const client = new Resolver({ timeout: 1000, tries: 1 })
     client.setServers([`127.0.0.1:${port}`])
     await eventually('CoreDNS answers', () => client.resolveTxt('dns-version.cluster.local'))

@@ -9,7 +9,7 @@ const root = join(import.meta.dirname, '../..')
 export interface Earlier {
   /** The archive of the image. */
   readonly image: string
-  /** Under which it is in there, beside {@link REPOSITORY}. */
+  /** The image's tag in {@link REPOSITORY}. */
   readonly tag: string
   /** Its `tenantry`, for Node. */
   readonly bin: string

@@ -5,9 +5,7 @@ import { Agent, request as ask } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { formatKubeconfig, parseKubeconfig } from '../../src/client/kubeconfig.ts'
 
-/**
- * What is answered instead of the server's own answer. `after`: the server had the request, and its answer was lost.
- */
+/** A response that replaces the server's. With `after`, the server received the request and its response is lost. */
 export interface Mishap {
   readonly code: number
   readonly after?: boolean
@@ -23,9 +21,9 @@ export class Gateway implements AsyncDisposable {
   readonly asked: string[] = []
   /** Paths and queries of the watches that are open now. */
   readonly watches = new Set<{ readonly url: string; end(): void }>()
-  /** Asked for each request: `POST /api/v1/namespaces`. */
+  /** Called for each request: `POST /api/v1/namespaces`. */
   mishap: (request: string) => Mishap | undefined = () => undefined
-  /** Asked for each request, which goes on when it resolves: admission that takes its time. */
+  /** Called for each request, which continues when the promise resolves. This simulates slow admission. */
   hold: (request: string) => Promise<void> | undefined = () => undefined
   /** The event delay in milliseconds for watches that start from now on. */
   late = 0
@@ -44,7 +42,7 @@ export class Gateway implements AsyncDisposable {
     await once(this.#server.listen(0, '127.0.0.1'), 'listening')
   }
 
-  /** Who comes this way is who the gateway is. */
+  /** Clients of this kubeconfig are authenticated as the gateway's own user. */
   get kubeconfig(): string {
     const { port } = this.#server.address() as AddressInfo
     return formatKubeconfig('gateway', { server: `http://127.0.0.1:${port}` })

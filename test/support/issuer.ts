@@ -17,9 +17,9 @@ export interface Issuer extends AsyncDisposable {
   readonly ca: string
   /** Published keys; change it to rotate. */
   keys: readonly IssuerKey[]
-  /** What else it answers, by path; it gets the Authorization header. */
+  /** Further documents by path. Each handler receives the Authorization header. */
   readonly documents: Map<string, (authorization: string | undefined) => string>
-  /** How often the key set was asked for. */
+  /** How often the key set was fetched. */
   readonly asked: number
   token(claims: object, key?: IssuerKey, header?: object): string
 }

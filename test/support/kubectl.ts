@@ -13,7 +13,7 @@ export interface Ran {
 export interface RunOptions {
   readonly stdin?: string
   readonly env?: Record<string, string>
-  /** Milliseconds, longer than kubectl itself is asked to wait. @default 600000 */
+  /** Milliseconds, longer than kubectl's own timeout. @default 600000 */
   readonly timeout?: number
 }
 
@@ -52,7 +52,7 @@ export class Kubectl implements Disposable {
     return { stdout, stderr, code }
   }
 
-  /** The same; anything but exit code 0 is an error that shows what kubectl said. */
+  /** The same; anything but exit code 0 is an error that shows kubectl's output. */
   async run(words: string | readonly string[], options: RunOptions = {}): Promise<string> {
     const ran = await this.try(words, options)
     if (ran.code !== 0)

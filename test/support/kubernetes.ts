@@ -53,7 +53,7 @@ export function olderControlPlane(version: (typeof OLDER_VERSIONS)[number]): str
   return findControlPlane(join(cacheDir(), 'kubernetes', version))
 }
 
-/** Control planes of other versions that somebody has put beside the built one: version and directory. */
+/** Returns the version and directory of each other control plane in the cache. */
 export function otherControlPlanes(): readonly (readonly [version: string, dir: string])[] {
   const all = join(cacheDir(), 'kubernetes')
   return globSync('v*', { cwd: all })

@@ -85,8 +85,8 @@ export class ManagedHost implements AsyncDisposable {
   }
 
   /**
-   * A manager whose state is in the directory of this name.
-   * @param way kubeconfig of another way to the host. @default none between them
+   * Starts a manager whose state is in the directory of this name.
+   * @param way a kubeconfig for another route to the host. @default a direct connection
    */
   async manager(
     directory: string,
@@ -144,7 +144,7 @@ export class ManagedHost implements AsyncDisposable {
     })
   }
 
-  /** Everything that a syncer made, as texts of kind, name and uid. */
+  /** Returns the kind, name and uid of every synced host object. */
   async carried(): Promise<string[]> {
     const kinds = ['namespaces', 'pods', 'services', 'configmaps', 'secrets'] as const
     const lists = await Promise.all(kinds.map((kind) => this.client.list(resources[kind], managed)))

@@ -24,7 +24,7 @@ const GROUPS = [
 export interface MetricsServer extends AsyncDisposable {
   /** What registers it. */
   readonly manifests: readonly object[]
-  /** Paths and queries that were asked. */
+  /** Paths and queries that were requested. */
   readonly asked: ReadonlySet<string>
 }
 

@@ -40,7 +40,7 @@ export async function closedPort(): Promise<Disposable & { readonly port: number
   }
 }
 
-/** Undefined: somebody else listens there. */
+/** Resolves to undefined if the address is in use. */
 function listening(where: number | string): Promise<Server | undefined> {
   return new Promise((resolve) => {
     const server = createServer().unref()

@@ -10,7 +10,7 @@ interface Program {
   readonly module: string
   /** @default the module itself */
   readonly pkg?: string
-  /** Built by the test that asks for it, not with the others. @default false */
+  /** Built by the test that needs it, not with the others. @default false */
   readonly late?: boolean
 }
 

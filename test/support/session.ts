@@ -5,7 +5,7 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 export interface Answer {
   readonly status: number
   readonly size: number
-  /** Text of the body when it was asked for or the status is no success. */
+  /** The body, if it was requested or the status is not successful. */
   readonly text: string
 }
 
@@ -13,11 +13,11 @@ export interface Send {
   readonly method?: string
   readonly body?: string | Buffer
   readonly type?: string
-  /** Beside these; they win. */
+  /** Additional headers, which take precedence. */
   readonly headers?: Readonly<Record<string, string>>
   /** Keep the body's text. @default false */
   readonly keep?: boolean
-  /** Ask for aggregated discovery. @default false */
+  /** Request aggregated discovery. @default false */
   readonly aggregated?: boolean
 }
 
@@ -26,7 +26,7 @@ const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDisco
 export class Session {
   readonly #session: ClientHttp2Session
 
-  /** @param quiet the server is expected to go away */
+  /** @param quiet whether the server is expected to disconnect */
   constructor(kubeconfig: string, { quiet = false } = {}) {
     const { server, ca, clientCertificate, clientKey } = parseKubeconfig(kubeconfig)
     this.#session = connect(server, {
@@ -73,14 +73,14 @@ export class Session {
     })
   }
 
-  /** @throws Error when the answer is no success */
+  /** @throws Error if the response is not successful */
   async must(path: string, send?: Send): Promise<Answer> {
     const answer = await this.send(path, send)
     if (answer.status >= 300) throw new Error(`${send?.method ?? 'GET'} ${path}: ${answer.status} ${answer.text}`)
     return answer
   }
 
-  /** A stream that goes on: a watch. */
+  /** Opens a long-running stream, such as a watch. */
   watch(path: string): ClientHttp2Stream {
     return this.#session.request({ ':method': 'GET', ':path': path, accept: 'application/json' })
   }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Ran } from './kubectl.ts'
 
-/** From the sources, unless the run has made the program as it is published. */
+/** Runs from source, unless the test run has built the published program. */
 export const bin = process.env['TENANTRY_PROGRAM'] ?? join(import.meta.dirname, '../../bin/tenantry.js')
 
 export class Tenantry implements Disposable {
@@ -59,7 +59,7 @@ export class Tenantry implements Disposable {
   }
 }
 
-/** What a command has said, without what it adds where somebody is slow. */
+/** Returns a command's output without its slow-request notices. */
 export const withoutWaits = (said: string): string => said.replaceAll(/^waiting for .*\n/gm, '')
 
 /** Signals a child process and returns its exit status once its output is complete. */

@@ -24,7 +24,7 @@ function story({ host, tenant, place }: Chain) {
       const spec = { group: 'metrics.k8s.io', version: 'v1beta1', ...priorities, insecureSkipTLSVerify: true, service }
       await host.client.create(apiServices, { metadata: { name: METRICS }, spec })
     },
-    /** Makes a namespace of the tenant with a pod in it. */
+    /** Creates a tenant namespace with a pod in it. */
     async make(namespace: string): Promise<void> {
       await eventually(`${namespace} is made`, () =>
         tenant.client.create(resources.namespaces, { metadata: { name: namespace } }),

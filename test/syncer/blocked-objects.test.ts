@@ -105,7 +105,7 @@ suite('objects that are not on the host', () => {
     for (const kind of ['Pod', 'Deployment']) await warned('failing', kind, /^SyncDelayed: .*failed calling webhook/)
   })
 
-  test('a host that does not answer is reported on the pod and its Deployment', async () => {
+  test('a host that does not respond is reported on the pod and its Deployment', async () => {
     await createNamespace('hanging')
     const { promise, resolve } = Promise.withResolvers<void>()
     gateway.hold = (request) => (/^POST .*-hanging-.*\/pods$/.test(request) ? promise : undefined)

@@ -74,7 +74,7 @@ suite('certificates of pods', () => {
     assert.equal(textOf(secret, 'bundle'), key + certificates)
   }
 
-  test('one is asked for as a kubelet does, arrives, is renewed and goes with the pod', async () => {
+  test('a certificate is requested as by a kubelet, delivered, renewed and deleted with the pod', async () => {
     const pod = await podWith('web', {
       credentialBundlePath: 'all.pem',
       userAnnotations: { 'example.com/path': '/web' },
@@ -108,7 +108,7 @@ suite('certificates of pods', () => {
     await chain.host.client.patch(resources.secrets, name, { type: 'merge', body: stale }, { namespace })
     let looks = 0
     const second = await eventually('another one is asked for', async () => {
-      // Nodes that change have their pods looked at.
+      // A node change triggers a reconcile of its pods.
       const body = { metadata: { labels: { look: String(looks++) } } }
       await chain.tenant.client.patch(resources.nodes, nodeName, { type: 'merge', body })
       const { items: all } = await chain.tenant.client.list(known.podcertificaterequests, at)
@@ -128,7 +128,7 @@ suite('certificates of pods', () => {
     })
   })
 
-  test('files of their own; what somebody deletes on the host is made again', async () => {
+  test('separate files are delivered, and recreated if deleted on the host', async () => {
     const pod = await podWith('apart', { keyPath: 'tls.key', certificateChainPath: 'tls.crt', keyType: 'ED25519' })
     const items = [
       { key: 'key', path: 'tls.key' },

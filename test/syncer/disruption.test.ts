@@ -80,7 +80,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       await allows('half', 2, 1)
     })
 
-    test('evictions on the host are refused as in the tenant, and come with a new pod where they are allowed', async () => {
+    test('evictions on the host are denied as in the tenant, and come with a new pod where they are allowed', async () => {
       await deployment('ring', 2)
       await budget('ring', { minAvailable: 1, selector: { matchLabels: { app: 'ring' } } })
       await allows('ring', 2, 1)

@@ -52,7 +52,7 @@ suite('a host with both families', { skip: skipWithout(programs, 'the control pl
       return items.find(({ metadata: { annotations = {} } }) => annotations['tenantry.dev/name'] === name && annotations['tenantry.dev/cluster'] === `default/${placement}`)!['spec'] // prettier-ignore
     }
 
-    test(`Services get the families that they ask for, placement ${placement}`, async () => {
+    test(`Services get the families that they request, placement ${placement}`, async () => {
       const asked: readonly (readonly [name: string, spec: object, wanted: string])[] = [
         ['plain', {}, 'SingleStack IPv4 10.97.'],
         ['both', { ipFamilyPolicy: 'PreferDualStack' }, 'PreferDualStack IPv4,IPv6 10.97.,fd97::'],

@@ -46,7 +46,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await host[Symbol.asyncDispose]()
     })
 
-    /** What the host has behind a Service, whoever wrote it. */
+    /** Returns a Service's endpoints on the host, regardless of their writer. */
     async function behind(name: string): Promise<string> {
       const twin = (await host.manager()).syncer.hostService(tenant.object.metadata.uid!, 'default', name)
       if (twin === undefined) return 'no Service'

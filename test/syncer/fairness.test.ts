@@ -21,7 +21,10 @@ import { eventually } from '../support/eventually.ts'
 const at = { namespace: 'default' }
 const MANY = 600
 
-/** Of the type for which no host is asked before it is written: these tenants are in no syncer then. */
+/**
+ * This type of Service is stored without a request to the host, which these tenants cannot reach before they join a
+ * syncer.
+ */
 const service = (name: string): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Service',
@@ -55,7 +58,7 @@ suite('tenants beside each other', () => {
     small = await createVirtualCluster({ host, name: 'small' })
     const { syncer } = await host.manager()
     for (const tenant of [greedy, small]) {
-      // Its own syncer begins with the first use.
+      // Its own syncer starts on first use.
       await tenant.client.get(resources.namespaces, 'default')
       syncer.remove(tenant.object.metadata.uid!)
     }
@@ -97,12 +100,12 @@ suite('tenants beside each other', () => {
     }
   }
 
-  test('down: one who brings much does not make the other wait', async () => {
+  test('sync to host: a busy tenant does not delay another', async () => {
     for (let i = 0; i < MANY; i++) await greedy.client.create(resources.services, service(`s${i}`), at)
     const [mine, theirs] = [small, greedy].map((one) => one.object.metadata.uid!) as [string, string]
     /** Whose Services the host gets, one after another. */
     const order: string[] = []
-    /** The small one comes when so many of the greedy one are on their way. */
+    /** The small tenant starts once this many of the greedy tenant's objects are in flight. */
     const BEFORE = 20
     let comes: Promise<unknown> | undefined
     const slow: Client['create'] = async (...args) => {
@@ -165,7 +168,7 @@ suite('tenants beside each other', () => {
     })
   })
 
-  test('a tenant that does not answer keeps no other from its status', async () => {
+  test("an unresponsive tenant does not delay another's status sync", async () => {
     const never = new AbortController()
     const hung = (client: Client) =>
       changed(client, {

@@ -77,7 +77,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       assert.deepEqual([status.addresses[0].value, status.conditions[0].message], ['192.0.2.7', 'default/door is up'])
     })
 
-    test('a route to it: names of Services, and what its parent says', async () => {
+    test("a route to it gets translated Service names and its parent's status", async () => {
       const web = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web' }, spec: { ports: [{ port: 80 }] } }
       await tenant.client.create(resources.services, web, at)
       const mirror = { type: 'RequestMirror', requestMirror: { backendRef: { name: 'web', port: 80 } } }

@@ -54,7 +54,7 @@ suite('additions of the host', () => {
   }
   const gatesOf = ({ spec }: KubeObject): string[] => (spec.schedulingGates ?? []).map(({ name }: KubeObject) => name)
 
-  test('a gate of the host stays when the tenant annotates its pod and removes its own gate', async () => {
+  test('a scheduling gate of the host stays when the tenant annotates its pod and removes its own gate', async () => {
     await chain.tenant.client.create(resources.pods, queuedPod('gated'), at)
     await edit(resources.pods, 'gated', { metadata: { annotations: { note: 'one' } } })
     const annotated = await synced(resources.pods, 'gated', (now) => now.metadata.annotations!['note'] === 'one')

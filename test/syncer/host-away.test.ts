@@ -32,7 +32,7 @@ suite('a way to the host that loses something all the time', () => {
     let count = 0
     gateway.mishap = () => {
       count++
-      // The very first request meets it more often than a client asks again by itself.
+      // The first request fails more often than the client retries by itself.
       const mishap = count <= 6 ? { code: 502 } : mishaps.find(([each]) => count % each === 0)?.[1]
       if (mishap !== undefined) met.add(mishap.code)
       return mishap

@@ -102,7 +102,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await told(tenant, 'shop', 'Scheduled for default/shop')
     })
 
-    test('a host name belongs to who had it first', async () => {
+    test('a host name belongs to its first user', async () => {
       await other.client.create(resources.ingresses, ingress('thief', '*.example', { ingressClassName: 'web' }), at)
       await told(other, 'thief', 'the host name *.example is already in use on the host cluster')
       assert.equal(await twin('thief', resources.ingresses, other), undefined)

@@ -7,7 +7,7 @@ import { resources, type KubeObject } from '../../src/index.ts'
 import { at, startChain } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'
 
-/** What the host's controller wants of an object, whoever changes it. */
+/** The state that the host's controller restores after any change. */
 const WISHES: readonly (readonly [resource: Resource, name: string, body: (now: KubeObject) => object])[] = [
   [resources.configmaps, 'settings', () => ({ data: { mode: 'host' } })],
   [resources.services, 'web', () => ({ spec: { sessionAffinity: 'ClientIP' } })],
@@ -50,7 +50,7 @@ suite('a controller of the host insists', () => {
         const watch = host.client.watch(resource, { namespace, fieldSelector: `metadata.name=${name}`, signal: over.signal }) // prettier-ignore
         for await (const { type, object } of watch) {
           if (type !== 'ADDED' && type !== 'MODIFIED') continue
-          // Its label, its body, and none of the notes that others have made.
+          // Compares its label and its body, but not the annotations that others added.
           const own = Object.keys(object.metadata.labels!).find((key) => key.endsWith('tier'))!
           const notes = Object.keys(object.metadata.annotations!).filter((key) => /applied|parts/.test(key))
           const change = {

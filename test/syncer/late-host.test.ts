@@ -41,7 +41,7 @@ suite('a host that tells late', () => {
 
   const secrets = async (): Promise<readonly KubeObject[]> => chain.onHost(resources.secrets)
 
-  test('what a pod needed goes with it, also when it was only just made', async () => {
+  test("a pod's dependencies are deleted with it, even if they were just created", async () => {
     const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { mode: 'fast' } }
     await chain.tenant.client.create(resources.configmaps, settings, at)
     const volumes = [{ name: 'v', configMap: { name: 'settings' } }]

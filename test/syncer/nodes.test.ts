@@ -68,7 +68,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       for (const name of ['node-2', 'node-3']) await node('tenant', name, { spec: { unschedulable: null } })
     })
 
-    test('a taint that drives pods away does so, but for those that bear it', async () => {
+    test('a NoExecute taint evicts the pods that do not tolerate it', async () => {
       const taint = { key: 'repair', effect: 'NoExecute' }
       const nodeSelector = { 'kubernetes.io/hostname': 'node-2' }
       await chain.run('firm', { nodeSelector, tolerations: [{ key: 'repair', operator: 'Exists' }] })

@@ -30,7 +30,7 @@ suite('resources of the tenant’s own', () => {
     chain[of].client.patch(
       resources.nodes,
       name,
-      // A kubelet makes one of the other; simulated ones do not.
+      // A kubelet derives allocatable from capacity, but simulated nodes do not.
       { type: 'merge', body: { status: { capacity: amounts, ...(of === 'host' && { allocatable: amounts }) } } },
       { subresource: 'status' },
     )
@@ -43,7 +43,7 @@ suite('resources of the tenant’s own', () => {
   const remove = (name: string): Promise<unknown> => chain.tenant.client.delete(resources.pods, name, at)
   const runs = (name: string): Promise<KubeObject> =>
     chain.pod(name, 'runs', ({ status }) => status.phase === 'Running')
-  /** The pod says why it has no node. */
+  /** Waits until the pod reports why it is unschedulable. */
   const waits = (name: string, why: RegExp): Promise<KubeObject> =>
     chain.pod(name, `waits: ${why}`, ({ status }) =>
       (status.conditions ?? []).some((c: KubeObject) => c['type'] === 'PodScheduled' && why.test(c['message'] ?? '')),
@@ -51,7 +51,7 @@ suite('resources of the tenant’s own', () => {
   const onHost = async (): Promise<string[]> =>
     (await chain.onHost(resources.pods)).map(({ metadata }) => metadata.annotations!['tenantry.dev/name']!).sort()
 
-  test('a pod that was there before its resource goes to the node that gets it, and the host is not asked for it', async () => {
+  test('a pod created before its resource is scheduled to the node that gets it, without requesting it on the host', async () => {
     await create(asking('early', 1))
     await waits('early', /Insufficient example\.com\/seat/)
     await capacity('tenant', node, { [SEAT]: '2', cpu: '1000' })
@@ -126,7 +126,7 @@ suite('resources of the tenant’s own', () => {
     await chain.tenant.client.delete(workloads.resourcequotas, 'seats', at)
   })
 
-  test('without the resource pods wait for one on the host; those that run go on', async () => {
+  test('without the resource, new pods wait for it on the host and running pods continue', async () => {
     await capacity('tenant', node, { [SEAT]: null })
     await create(asking('late', 1))
     await eventually('it is on the host', async () => (await onHost()).includes('late'))

@@ -27,7 +27,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         return is(now['spec']) && now
       })
 
-    test('debug containers get into pods that run, unless they ask for what no pod may', async () => {
+    test('debug containers get into pods that run, unless they request forbidden settings', async () => {
       await chain.run('api')
       const debug = (name: string, more: object = {}) =>
         patch('api', { spec: { ephemeralContainers: [{ name, image: 'busybox', ...more }] } }, 'ephemeralcontainers')
@@ -85,7 +85,7 @@ for (const mode of ['namespaces', 'single'] as const) {
 
       const chosen = await chain.run('chosen', { nodeName: node })
       assert.equal(chosen['status'].hostIP, (await chain.twin(resources.pods, 'packed'))['status'].hostIP)
-      // What ends on the host is over, whoever chose the node.
+      // A pod that finishes on the host is finished for the tenant, whichever scheduler placed it.
       const { metadata } = await chain.twin(resources.pods, 'packed')
       await chain.host.client.delete(resources.pods, metadata.name!, { namespace: metadata.namespace! })
       await eventually('it went', async () =>
@@ -99,7 +99,7 @@ for (const mode of ['namespaces', 'single'] as const) {
         kind: 'Node',
         metadata: { name: `own-${mode}`, labels: { 'kubernetes.io/hostname': `own-${mode}` } },
       })
-      // Simulated kubelets do not say what a container has: the test speaks for this node's.
+      // Simulated kubelets do not report container resources, so the test acts as this node's kubelet.
       const room = { cpu: '4', memory: '8Gi', pods: '110' }
       const ready = { type: 'Ready', status: 'True', lastHeartbeatTime: new Date().toISOString() }
       const status = { capacity: room, allocatable: room, conditions: [ready] }

@@ -8,7 +8,7 @@ import { Syncer } from '../../src/syncer/syncer.ts'
 import { startChain } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'
 
-test('what is left of a virtual cluster is waited for, not asked for', async () => {
+test("a virtual cluster's remaining objects are watched, not polled", async () => {
   await using chain = await startChain('single')
   const { host, uid, tenant } = chain
   const lists: string[] = []

@@ -42,7 +42,7 @@ suite('a scan', () => {
   /** Pods that were looked into because of a scan. */
   let read = 0
 
-  /** A client whose caches say nothing of their changes while `deaf`. */
+  /** Wraps a client whose informers deliver no events while `deaf` is set. */
   function hardOfHearing(client: Client): Client {
     const informer = (resource: Resource, options?: InformerOptions): Informer => {
       const inner = client.informer(resource, options)
@@ -110,7 +110,7 @@ suite('a scan', () => {
     await host[Symbol.asyncDispose]()
   })
 
-  test('finds what somebody has written into a host pod', async () => {
+  test('finds external changes to a host pod', async () => {
     const { metadata } = (await twin('edited'))!
     // Of what simulated kubelets leave as it is.
     const body = { status: { resize: 'Infeasible' } }

@@ -14,7 +14,7 @@ import { eventually } from '../support/eventually.ts'
 
 const at = { namespace: 'default' }
 
-// Addresses and node ports that tests ask for are of those that nobody gets by chance: the first of each range.
+// Tests request addresses and node ports from the start of each range, which is never allocated at random.
 const service = (name: string, spec: object = {}, metadata: object = {}): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Service',
@@ -55,7 +55,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
       })
       return items.find((o) => o.metadata.annotations!['tenantry.dev/name'] === name)
     }
-    /** The answer has what the host has, and nothing is written later. */
+    /** Checks that the response matches the host Service and that no later write follows. */
     async function settled({ metadata, spec }: KubeObject): Promise<void> {
       const name = metadata.name!
       const twin = (await onHost(name))!
@@ -84,7 +84,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
       await settled(await create(service('headless', { clusterIP: 'None' })))
     })
 
-    test('ports and addresses as asked', async () => {
+    test('requested ports and addresses are used', async () => {
       const asked = {
         type: 'LoadBalancer',
         externalTrafficPolicy: 'Local',
@@ -101,7 +101,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
       assert.equal((await onHost('asked'))!['spec'].loadBalancerIP, '192.0.2.9')
     })
 
-    test('a refusal of the host is the tenant’s', async () => {
+    test('the host’s rejection is returned to the tenant', async () => {
       const taken = (await host.client.get(resources.services, 'kubernetes', at))['spec'].clusterIP
       assert.equal(
         await refusal(create(service('thief', { clusterIP: taken }))),
@@ -115,7 +115,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
       assert.equal(await onHost('thief'), undefined)
     })
 
-    test('a dry run makes nothing', async () => {
+    test('a dry run creates nothing', async () => {
       const made = await create(service('dry', { type: 'NodePort' }), { dryRun: true })
       assert.ok(made['spec'].clusterIP !== undefined && made['spec'].ports[0].nodePort > 0)
       const elsewhere = { ...service('dry'), metadata: { name: 'dry', namespace: 'kube-public' } }
@@ -187,7 +187,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
       )
     })
 
-    test('a host Service that somebody removed comes back with its address', async () => {
+    test('a deleted host Service is recreated with its address', async () => {
       const { spec } = await create(service('removed'))
       const { metadata } = (await onHost('removed'))!
       await host.client.delete(resources.services, metadata.name!, { namespace: metadata.namespace! })

@@ -105,7 +105,7 @@ test('they follow the host, and a tenant changes nothing of them', async () => {
   await is(undefined)
 })
 
-test('what schedulers of tenants ask about storage', async () => {
+test('the storage objects that tenant schedulers need', async () => {
   const of = (resource: string, kind: string, namespaced = false): Resource => ({
     ...resources.storageclasses,
     resource,

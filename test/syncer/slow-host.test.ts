@@ -8,7 +8,7 @@ import { deploy, ManagedHost, running } from '../support/managers.ts'
 
 /** Milliseconds that a pod takes; more than 500 are slow for the syncer. */
 const SLOW = 600
-/** So many pods are let in together: who brings fewer at a time waits for long. */
+/** Admission releases pods in groups of this size, so a client with lower concurrency waits a long time. */
 const TOGETHER = 8
 const ROUNDS = 20
 /** Milliseconds without another pod after which those that wait are let in. Too long for a syncer that brings few. */

@@ -63,7 +63,7 @@ for (const placement of ['namespaces', 'single'] as const) {
         const { items } = await tenant.client.list(resources.events, at)
         return items.some((event) => event['involvedObject'].name === about && event['message'].includes(what))
       })
-    /** What the controller and the driver of the host say of one. */
+    /** Writes a snapshot's status as the host's controller and driver would. */
     const report = ({ metadata }: KubeObject, status: object) =>
       host.client.patch(volumeSnapshots, metadata.name!, { type: 'merge', body: { status } }, { namespace: metadata.namespace!, subresource: 'status' }) // prettier-ignore
 
@@ -126,7 +126,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       assert.deepEqual([content['status'].readyToUse, content['status'].restoreSize], [true, 2 ** 30])
     })
 
-    test('claims are made of it', async () => {
+    test('claims are restored from it', async () => {
       const source = { apiGroup: SNAPSHOTS, kind: 'VolumeSnapshot', name: 'monday' }
       await tenant.client.create(claims, claim('restored', { dataSource: source }), at)
       const { name } = (await twin(volumeSnapshots, 'monday')).metadata

@@ -80,7 +80,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       assert.equal(all[0]!['allowVolumeExpansion'], true)
     })
 
-    test('a volume is made for the first pod, and shown as the claim has it', async () => {
+    test('a volume is provisioned for the first pod, and mirrored to match the claim', async () => {
       await tenant.client.create(persistentvolumeclaims, claim('data'), at)
       await told('data', 'waiting for first consumer to be created before binding')
       await tenant.client.create(pods, pod('db', using('data')), at)

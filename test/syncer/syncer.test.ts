@@ -181,7 +181,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       }
     })
 
-    test('somebody else’s object in the place is left alone; when it goes, ours comes', async () => {
+    test('a conflicting foreign object is left unchanged, and ours is synced once it is deleted', async () => {
       const place = placement({ mode, uid, namespace: tenant.object.metadata.namespace!, name: 'acme' })
       const namespace = place.namespace('default')
       const foreign = configMap(place.sealed('default', 'taken'), { whose: 'host' }, namespace)
@@ -226,7 +226,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       await tenant.client.delete(resources.pods, 'user2', at)
     })
 
-    test('what is refused says so, and takes nothing down with it', async () => {
+    test('a rejected object reports the reason and does not affect other objects', async () => {
       await tenant.client.create(resources.configmaps, configMap('private', { a: '1' }), at)
       const bad = { ...uses('private'), hostNetwork: true }
       await assert.rejects(
@@ -446,7 +446,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       for (const name of ['kept', 'renewed']) await missing(tenant.client, resources.pods, name)
     })
 
-    test('tokens: made for pods, made again, renewed in time, and gone with the last pod', async () => {
+    test('tokens are created for pods, recreated, renewed in time, and deleted with the last pod', async () => {
       const tokens = async () => (await onHost(resources.secrets)).filter((s) => s['data'].token !== undefined)
       await eventually('that of earlier pods is gone', async () => (await tokens()).length === 0)
       await tenant.client.create(resources.pods, pod('caller'), at)

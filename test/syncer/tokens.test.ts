@@ -34,7 +34,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       return (JSON.parse(await chain.tenant.client.raw('POST', path, JSON.stringify(body))) as KubeObject)['status']
     }
 
-    test('several in one volume, each as asked, bound to the pod and its node; they end with it', async () => {
+    test('several tokens in one volume are issued as requested, bound to the pod and its node, and expire with the pod', async () => {
       const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'builder' } }
       await chain.tenant.client.create(resources.serviceaccounts, account, at)
       const sources = [

@@ -7,7 +7,7 @@ export interface NodeWorld extends AsyncDisposable {
   readonly host: HostCluster
   readonly admin: Admin
   readonly kubelet: TestKubelet
-  /** Makes a pod that runs there. Its ports are those of this machine. */
+  /** Creates a pod on the node. Its ports are this machine's ports. */
   run(namespace: string, name: string, labels?: Record<string, string>): Promise<void>
 }
 

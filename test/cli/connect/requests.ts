@@ -25,7 +25,7 @@ interface Told {
   readonly body: string
 }
 
-/** What a page says that it was asked. */
+/** Returns the request that the page reports having received. */
 function told({ code, text }: Answer): unknown[] {
   const { method, uri, headers, body } = JSON.parse(text) as Told
   return [code, method, uri, headers['X-Forwarded-Uri']?.[0], body]

@@ -18,7 +18,7 @@ export interface TenantWorld extends AsyncDisposable {
   readonly admin: Admin
   /** Of the tenant. */
   readonly own: Admin
-  /** Makes a pod of the tenant that says that it runs, and gives its name on the host. */
+  /** Creates a tenant pod with the status Running, and returns its name on the host. */
   run(name: string, spec: object, labels?: Record<string, string>): Promise<{ namespace: string; name: string }>
 }
 

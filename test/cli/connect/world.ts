@@ -119,9 +119,9 @@ export const PODS = '/api/v1/namespaces/x/pods'
 export const SERVICES = '/api/v1/namespaces/x/services'
 
 /**
- * Node `one` has the kubelet, on `dead` nobody listens, `bare` has no address, `own` is at this machine's loopback
- * address. Pods `web` (one container), `two` and `long`, whose log does not end, run on `one`; what the others are says their name.
- * @param address of the kubelet and of pods: no loopback address
+ * Node `one` has the kubelet, `dead` has no listener, `bare` has no address, and `own` is on loopback. Pods `web` (one
+ * container), `two` and `long` (an endless log) run on `one`; the other pods' names describe them.
+ * @param address the address of the kubelet and of pods, which must not be loopback
  */
 export async function makeWorld(admin: Admin, kubelet: TestKubelet, address: string): Promise<void> {
   await admin.make('/api/v1/namespaces', { metadata: { name: 'x' } })

@@ -6,7 +6,7 @@ import type { KubeObject } from '../../../src/machinery/object.ts'
 import { eventually } from '../../support/eventually.ts'
 import type { Kubectl } from '../../support/kubectl.ts'
 
-/** Files beside this one, in the order in which they are installed; `gitops` is a folder for kustomize. */
+/** Files in this directory, in the order in which they are installed; `gitops` is a folder for kustomize. */
 export const PROJECTS = [
   'certificates',
   'delivery',
@@ -66,7 +66,7 @@ export class Trial implements Disposable {
     for (const words of together(this.#upgraded)) await this.#run(`upgrade ${words}`, `apply --server-side ${words}`)
   }
 
-  /** Waits until what is new is served, and what cannot be is known for that: a server says what it has a moment later. */
+  /** Waits until discovery has caught up: new APIs are served, and unavailable ones are marked as such. */
   async #settle(): Promise<void> {
     await this.#kubectl.run('wait --for=condition=Established crd --all --timeout=300s')
     const kinds = (await this.#kubectl.run('get crd -o jsonpath={.items[*].metadata.name}')).replaceAll(' ', ',')
@@ -97,7 +97,7 @@ export class Trial implements Disposable {
     return found
   }
 
-  /** Takes all away. What kubectl says of an object depends on how far its namespace's end is. */
+  /** Deletes everything. kubectl's output for an object depends on how far its namespace's deletion has progressed. */
   async remove(): Promise<void> {
     // No namespace ends while an API is registered that nobody serves.
     await this.#kubectl.run(`delete ${named('metrics', this.#manifests)}`, PATIENT)
@@ -127,8 +127,8 @@ const HASH = /-[bcdf-hj-np-tv-xz2-9]{7,10}(?="|$)/
 const OWN = new Set(['resourceVersion', 'clusterIP', 'clusterIPs', 'nodePort', 'healthCheckNodePort'])
 
 /**
- * What a Deployment says while its new replica set grows: that it was made, or found after a conflict, or, when its controller
- * has seen a count between the first and the last, that it grows. What happens and how much it sees is chance, on every server.
+ * A Deployment's condition while its new ReplicaSet scales up: created, found after a conflict, or progressing if the
+ * controller saw an intermediate count. Which one appears depends on timing on every server.
  */
 const UNDER_WAY =
   /"message":"((Created|Found) new replica set \\"[^"]*"|ReplicaSet \\"[^"]*" is progressing\.)","reason":"(NewReplicaSetCreated|FoundNewReplicaSet|ReplicaSetUpdated)"/
@@ -139,7 +139,7 @@ function steady(key: string, value: unknown): unknown {
   if (OWN.has(key)) return undefined
   if (typeof value === 'string') return value.replace(UID, 'UID').replace(TIME, 'TIME').replace(HASH, '-HASH')
   if ((key !== 'managedFields' && key !== 'conditions') || !Array.isArray(value)) return value
-  // They stand by their times, and in the order in which controllers came. Who wrote a status first is chance.
+  // Entries are ordered by time, and the order in which controllers write the status varies.
   const entries = (value as { subresource?: string }[]).filter(({ subresource }) => subresource !== 'status')
   return entries.map((entry) => JSON.stringify(entry).replace(UNDER_WAY, UNDER_WAY_TEXT)).toSorted()
 }

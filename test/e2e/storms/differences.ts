@@ -58,7 +58,10 @@ function unlike(object: KubeObject, twin: KubeObject): string[] {
   return equalJson(own(object), own(twin)) ? [] : ['is another Service']
 }
 
-/** What nobody may touch of these: texts to compare. Tokens are renewed, and a host's controllers say what they see. */
+/**
+ * Returns comparable strings for the parts of these objects that must not change. Tokens are renewed, and host
+ * controllers update status.
+ */
 export function untouched(objects: Iterable<KubeObject>): string[] {
   return [...objects]
     .filter((one) => !mark(one, 'name').includes(' '))

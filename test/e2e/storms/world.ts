@@ -61,7 +61,7 @@ export class World implements AsyncDisposable {
     return join(this.#dir, 'manager.log')
   }
 
-  /** For whoever looks for a reason: nodes and pods of the host that are not ready, and what the manager said last. */
+  /** Returns diagnostics: the host's unready nodes and pods, and the manager's latest output. */
   async said(): Promise<string> {
     const lists = [resources.nodes, resources.pods].map((resource) => this.host.list(resource))
     const idle = (await Promise.all(lists))
@@ -102,7 +102,7 @@ export class World implements AsyncDisposable {
     return this.#plane.restart()
   }
 
-  /** What syncers made, by kind. */
+  /** Returns the synced host objects by kind. */
   async carried(): Promise<ReadonlyMap<string, readonly KubeObject[]>> {
     const labelSelector = 'tenantry.dev/managed-by=tenantry'
     const kinds = ['pods', 'services', 'configmaps', 'secrets', 'namespaces'] as const

@@ -4,7 +4,7 @@ const soon = globalThis.setTimeout
 let behind = 9 * 365 * 86_400_000
 Date.now = () => present() - behind
 process.on('SIGUSR2', () => (behind = 0))
-// What is looked at each minute is looked at ten times a second.
+// Timers of one minute fire ten times per second.
 const minute = (run: () => void, delay?: number, ...more: unknown[]): NodeJS.Timeout =>
   soon(run, delay === 60_000 ? 100 : delay, ...(more as []))
 globalThis.setTimeout = Object.assign(minute, soon)

@@ -10,7 +10,7 @@ import { subresources } from './subresources.ts'
 import { bodies, creates, fixtureObject, updates } from './writes.ts'
 
 export interface Plan {
-  /** Made first, in this order. */
+  /** Created first, in this order. */
   readonly fixtures: readonly Fixture[]
   readonly cases: readonly Case[]
 }
@@ -48,7 +48,7 @@ export function plan(seeds: readonly Seed[]): Plan {
   return { fixtures, cases }
 }
 
-/** Namespaces and their service accounts, which controllers would make. */
+/** Namespaces and their service accounts, which controllers would create. */
 function ground(seeds: readonly Seed[]): Fixture {
   const names = new Set([
     'default',

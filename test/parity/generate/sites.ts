@@ -10,19 +10,19 @@ export interface Site {
   /** `spec.containers[0].image` */
   readonly text: string
   readonly field: FieldInfo
-  /** Whether it stands for the field itself, not for an element of it. */
+  /** Whether this is the field itself rather than one of its elements. */
   readonly whole: boolean
   /** Absent: the field is not in the object. */
   readonly value: Json | undefined
 }
 
-/** A change of one place: `undefined` takes it away. */
+/** A change to one field. `undefined` removes the field. */
 export interface Mutation {
   /** `drop spec.replicas` */
   readonly label: string
   readonly path: Path
   readonly value: Json | undefined
-  /** Asked of every field; the others are chosen by the budget. */
+  /** Applied to every field; the others are chosen by the budget. */
   readonly always: boolean
 }
 
@@ -234,7 +234,7 @@ function sampleItem(field: FieldInfo, depth: number): Json {
   if (depth > 4) return {}
   const out: JsonObject = {}
   for (const inner of type.fields) if (inner.required) out[inner.name] = sample(inner, depth + 1)
-  // Something must be in it: an empty struct says little.
+  // The struct needs a field, because an empty one tests little.
   const first = type.fields[0]
   if (Object.keys(out).length === 0 && first !== undefined) out[first.name] = sample(first, depth + 1)
   return out

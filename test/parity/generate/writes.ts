@@ -10,7 +10,7 @@ import { mutate, mutationsOf, sitesOf, type Mutation } from './sites.ts'
 
 /** What every object under test is called where nothing is stored. */
 const NAME = 'x'
-/** Mutations of each object beside the full one. */
+/** The number of mutations for each seed other than the full one. */
 const OF_OTHERS = 15
 
 export const typeOf = ({ resource }: Seed): TypeInfo => typeTable.type(resource.type!)
@@ -51,7 +51,7 @@ export function creates(seed: Seed): Case[] {
   return out
 }
 
-/** Those that are asked of every field, and others up to the budget: always the same ones. */
+/** Selects the mutations that every field gets, and a deterministic sample of others up to the budget. */
 function chosen(seed: Seed, name: string, all: readonly Mutation[], budget: number, whole: boolean): Mutation[] {
   const must = (m: Mutation) => whole && m.always && !inTemplate(m)
   const rest = all
@@ -63,7 +63,7 @@ function chosen(seed: Seed, name: string, all: readonly Mutation[], budget: numb
   return all.filter((m) => picked.has(m))
 }
 
-/** Pods in templates are the pods that Pod has been asked of: a sample of them is enough. */
+/** The Pod cases already cover pod templates, so a sample is enough. */
 function inTemplate({ path }: Mutation): boolean {
   const at = path.indexOf('template')
   return at >= 0 && path.length > at + 3
@@ -146,7 +146,7 @@ export function fixtureObject(seed: Seed, name: string): JsonObject {
 const long = (length: number) => 'x'.repeat(length)
 const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'o', uid: '00000000-0000-0000-0000-000000000001' }
 
-/** Metadata that every kind is asked about. */
+/** Metadata that every kind is tested with. */
 const METADATA: readonly [string, JsonObject][] = [
   ['no name', { name: '' }],
   ['upper case name', { name: 'Upper' }],

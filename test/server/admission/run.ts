@@ -16,7 +16,7 @@ export interface Answer {
 
 const GROUP = '/apis/admissionregistration.k8s.io/v1'
 
-/** Answers by scenario. All policies are made first; then it is waited until the server heeds them. */
+/** Returns responses by scenario. Creates all policies first, then waits until the server enforces them. */
 export async function runScenarios(ask: Ask, all: readonly Scenario[]): Promise<Record<string, readonly Answer[]>> {
   for (const scenario of all) {
     const name = slug(scenario.name)
@@ -74,7 +74,7 @@ async function makePolicies(ask: Ask, { name, validating, mutating, loose }: Sce
   }
 }
 
-/** Policies that are made last, and refuse or change what nobody else does. */
+/** Waits for sentinel policies, which are created last and have effects that no other policy has. */
 async function heeded(ask: Ask): Promise<void> {
   const match = {
     matchConstraints: { resourceRules: RULES, objectSelector: { matchLabels: { marker: 'true' } } },
@@ -152,7 +152,7 @@ const VOLATILE = new Set(
 const UUID = /\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b/g
 const GENERATED = /\b(generated|kube-api-access)-[a-z0-9]{5}\b/g
 
-/** An answer without what differs from run to run, and without the status of objects, which is no matter of policies. */
+/** Returns a response without the parts that vary between runs, and without status, which policies do not affect. */
 function stable(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(stable)
   if (typeof value === 'string') return value.replaceAll(GENERATED, '$1-xxxxx').replaceAll(UUID, 'UUID')

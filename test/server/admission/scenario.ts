@@ -10,7 +10,7 @@ type Json = Record<string, unknown>
 
 /** A request; `$ns` in paths and bodies is the scenario's namespace. */
 export interface Request {
-  /** @default POST, or as `patch` and `delete` say */
+  /** @default POST, unless `patch` or `delete` is set */
   readonly method?: string
   /** Below the namespace: `configmaps/x`; with a leading slash, from the root. @default configmaps */
   readonly path?: string

@@ -24,7 +24,7 @@ export interface SampleApiServer extends AsyncDisposable {
 export interface SampleOptions {
   /** Directory with the programs. */
   readonly programs: string
-  /** By which it asks the cluster who may do what. */
+  /** The kubeconfig for delegated authentication and authorization. */
   readonly kubeconfig: string
 }
 

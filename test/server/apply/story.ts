@@ -7,7 +7,7 @@ interface Step {
   readonly stdin?: unknown
 }
 
-/** What kubectl said and how it ended, without what differs from run to run. */
+/** kubectl's output and exit code, without the parts that vary between runs. */
 export interface Answer {
   readonly run: string
   readonly code: number
@@ -42,7 +42,7 @@ function sorted(text: string): string {
 function ordered(value: unknown): unknown {
   if (Array.isArray(value)) {
     const items = value.map(ordered)
-    // Entries of managers stand by their seconds.
+    // managedFields entries are ordered by their timestamps, which vary.
     return items.some(isManager) ? items.map((item) => JSON.stringify(item)).sort((a, b) => (a < b ? -1 : 1)) : items
   }
   if (typeof value !== 'object' || value === null) return value

@@ -43,7 +43,7 @@ function wire(kind: string, object: Record<string, unknown>): Buffer {
   return encodeBody({ ...object, apiVersion: 'v1', kind }, typeTable.kind('', 'v1', kind)!)
 }
 
-/** Some bytes changed, taken away, doubled. */
+/** Changes, removes or duplicates some bytes. */
 function mutated(random: Random, bytes: Buffer): Buffer {
   let out: Buffer = Buffer.from(bytes)
   for (let i = random.int(6); i >= 0; i--) {
@@ -103,7 +103,7 @@ const deployment = (name: string) => ({
 })
 
 let serial = 0
-/** A definition with one property's schema; a new name each time. */
+/** A CRD with one property's schema; a new name each time. */
 function definition(schema: unknown, rules?: unknown): Buffer {
   const plural = `things${serial++}`
   return json({
@@ -204,7 +204,7 @@ const FIELDS: readonly (() => object)[] = [
   () => ({ texts: times(300_000, () => 'a') }), () => ({ objects: times(200_000, () => ({})) }), () => ({ set: times(80_000, (n) => `s${n}`) }), () => ({ keyed: times(60_000, (n) => ({ a: `s${n}` })) }), () => ({ keyed: times(60_000, () => ({ a: 's' })) }), () => ({ map: members(120_000) }),
   () => ({ free: { a: times(500_000, () => ({})) } }), () => ({ free: { a: times(300, () => JSON.parse(nested('{"a":', '}', 900, '{}'))) } }), () => ({ texts: times(200_000, () => 1) }), () => members(120_000), () => ({ metadata: { name: 'b', labels: members(60_000), annotations: members(60_000) } }), () => ({ free: Object.fromEntries(times(60_000, (n) => [`f${n}`, { [`g${n}`]: {} }])) }),
 ] // prettier-ignore
-/** Objects that huge requests are about, by where they are made. */
+/** The objects that huge requests target, by collection path. */
 export const HUGE: readonly (readonly [string, Buffer])[] = [
   [`${NAMESPACE}/configmaps`, json(hugeMap('huge', members(60_000)))],
   [BIGS, json(big('huge', { keyed: times(15_000, (n) => ({ a: `s${n}` })), free: { a: times(100_000, () => ({})) } }))],

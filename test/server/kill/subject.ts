@@ -13,7 +13,7 @@ export interface Subject {
   readonly resource: string
   /** Path of the collection. */
   readonly collection: string
-  /** Of an object, for JSON patches, where the mark stands. */
+  /** The JSON pointer to the mark, for JSON patches. */
   readonly pointer: string
   /** What JSON patches are sent to. */
   readonly patched: 'object' | 'status'

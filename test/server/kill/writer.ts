@@ -68,7 +68,7 @@ interface Partial {
   readonly metadata?: { readonly resourceVersion?: string }
 }
 
-/** Goes on until the connection breaks. `done` hears of each step whose answer has come whole. */
+/** Writes until the connection breaks. `done` is called for each step whose response arrived in full. */
 export async function write(
   session: Session,
   writer: Writer,

@@ -161,7 +161,7 @@ const collection = (kind: string): string =>
     .replace(/binding$/, 'bindings')
     .replace(/configuration$/, 'configurations')}`
 
-/** By label `hook`: which webhook path is asked, and how. */
+/** By label `hook`: which webhook path is called, and how. */
 const HOOKS: readonly (readonly [kind: 'Mutating' | 'Validating', word: string, path: string, more: object])[] = [
   ['Mutating', 'm-label', 'label', {}],
   ['Mutating', 'm-deny', 'deny-reason', {}],
@@ -303,7 +303,7 @@ export interface StoryOptions {
 
 export interface Told {
   readonly families: ReadonlyMap<string, Family>
-  /** What each request made counters grow by. */
+  /** The counter increments caused by each request. */
   readonly counted: readonly {
     readonly line: string
     readonly code: number
@@ -334,7 +334,7 @@ export async function runStory({ kubeconfig, hooks, settle }: StoryOptions): Pro
   try {
     const token = await prepare(send, hooks)
     await sleep(settle)
-    // The first reading makes series, those behind it only count themselves.
+    // The first scrape creates series; later scrapes only count themselves.
     await read()
     const counted: { line: string; code: number; grown: Map<string, number> }[] = []
     const readings = [await read(), await read(), await read()] as const
@@ -344,7 +344,7 @@ export async function runStory({ kubeconfig, hooks, settle }: StoryOptions): Pro
       const { authorization } = request.headers ?? {}
       const shown = authorization === undefined ? {} : { authorization: authorization.replace('TOKEN', token) }
       const { code } = await send({ ...request, headers: { ...request.headers, ...shown } })
-      // What is counted behind the answer.
+      // Some metrics are recorded after the response.
       await sleep(20)
       const after = await read()
       counted.push({ line: request.line, code, grown: without(growth(before, after), own) })

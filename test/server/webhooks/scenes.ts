@@ -48,7 +48,7 @@ const apply = { 'content-type': 'application/apply-patch+yaml' }
 const maps = 'CREATE,UPDATE,DELETE core/v1/configmaps'
 const pods = 'CREATE,UPDATE core/v1/pods'
 
-/** Webhook answers that are wrong in some way; each is tried as a mutating webhook that must not fail. */
+/** Invalid webhook responses. Each is tried as a mutating webhook that must not fail. */
 const WRONG = [
   'no-type', 'no-patch', 'empty-type', 'other-type', 'bad-base64', 'bad-patch', 'object-patch', 'bad-allowed', 'bad-status', 'bad-warnings', 'wrong-uid',
   'no-response', 'no-kind', 'old-version', 'garbage', 'list', 'empty', 'error-text', 'error-json', 'error-status', 'not-found', 'reset',
@@ -72,7 +72,7 @@ const configuration = (kind: string, name: string, webhooks: readonly object[]) 
 
 const rule = (more: object) => ({ ...valid, rules: [{ ...valid.rules[0], ...more }] })
 
-/** Configurations that are refused, or taken with a warning. */
+/** Configurations that are rejected, or accepted with a warning. */
 const CONFIGURATIONS: readonly (readonly object[])[] = [
   [valid],
   [{ ...valid, name: 'short' }],
@@ -131,7 +131,7 @@ const CONFIGURATIONS: readonly (readonly object[])[] = [
   [{ ...valid, rules: undefined }],
 ]
 
-/** What the conditions say, under which failure policy, and their expressions. */
+/** Match conditions: their result, the failure policy and the expressions. */
 const CONDITIONS = [
   ['true', 'Fail', "object.metadata.name == 'conditioned'", "request.operation == 'CREATE'"],
   ['false', 'Fail', "object.metadata.name != 'conditioned'"],

@@ -25,7 +25,7 @@ export interface Review {
 
 const base64 = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString('base64')
 
-/** What `response` is, beside the uid. */
+/** Returns `response` without its uid. */
 type Respond = (review: Review) => Record<string, unknown>
 
 const patch = (...operations: readonly object[]): Respond => {
@@ -176,7 +176,7 @@ export async function startWebhooks(): Promise<WebhookServer> {
       })
     })
   })
-  // No connection ends while somebody is about to use it again.
+  // Connections stay open, so that none closes just as a client reuses it.
   server.keepAliveTimeout = 0
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
   return {

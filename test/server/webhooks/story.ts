@@ -16,7 +16,7 @@ export interface Told {
   readonly code: number
   readonly warnings?: string
   readonly body: unknown
-  /** What webhooks were asked: address and review. */
+  /** The calls that webhooks received: address and review. */
   readonly asked?: readonly unknown[]
 }
 
@@ -79,7 +79,7 @@ export async function runStory(options: StoryOptions): Promise<readonly Told[]> 
   return told
 }
 
-/** Validating webhooks are asked at the same time: theirs come last, by address. */
+/** Validating webhooks are called concurrently, so their calls are sorted last, by address. */
 function inOrder<T extends { readonly path: string }>(asked: readonly T[]): readonly T[] {
   const validating = asked.filter(({ path }) => path.startsWith('/validating/'))
   return [
@@ -152,7 +152,7 @@ async function prepare(send: Send): Promise<void> {
   await eventually('widgets are served', async () => (await send(widgets)).code === 200)
 }
 
-/** Paths of what was made. */
+/** Returns the paths of the created objects. */
 async function configure(send: Send, scene: Scene, server: WebhookServer): Promise<string[]> {
   const made: string[] = []
   for (const [list, kind, plural] of [
@@ -201,7 +201,7 @@ function webhookOf({ path, client, rules = '', more = {} }: Hook, index: number,
   }
 }
 
-/** Differences that have their place elsewhere: zero values of conversions, what is filled into a TokenRequest. */
+/** Differences that other tests cover: zero values from conversions, and TokenRequest defaults. */
 function isKnown(kind: unknown, name: string, item: unknown, whole: object): boolean {
   if (kind === 'HorizontalPodAutoscaler') return name === 'status'
   if (kind === 'Event') return item === ''
@@ -216,7 +216,7 @@ const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z$/
 function steady(value: unknown, server: WebhookServer, key = ''): unknown {
   if (Array.isArray(value)) {
     const items = value.map((item) => steady(item, server))
-    // Entries of managers stand by their seconds.
+    // managedFields entries are ordered by their timestamps, which vary.
     return key === 'managedFields' ? items.toSorted((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1)) : items
   }
   if (typeof value === 'object' && value !== null) {

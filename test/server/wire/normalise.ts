@@ -36,7 +36,7 @@ export function shown(answered: Answered, head: boolean, pretty: boolean): Shown
   const type = headers['content-type'] ?? ''
   if (type.includes('protobuf')) return { status: answered.status, headers, body: binary(answered.body) }
   let body = answered.body.toString()
-  // Members in any order, but for those who asked for text to read; blanks of errors are upstream's whim.
+  // Member order is ignored unless pretty output was requested. Upstream's whitespace in errors is arbitrary.
   if (type.includes('yaml')) body = sorted(JSON.stringify(load(body)))
   else if (type.includes('json') && (!pretty || /^\{\s*"kind": ?"Status"/.test(body))) {
     if (body.startsWith('{\n')) body = `${JSON.stringify(JSON.parse(body))}\n`
@@ -61,7 +61,7 @@ function sorted(line: string): string {
 /** Prose and hashes are not compared, managers in the order of their names. */
 function reviver(key: string, value: unknown): unknown {
   if (key === 'description') return ''
-  // What both servers make for themselves they make in ways of their own.
+  // Each server creates its own built-in objects with different field managers.
   if (key === 'managedFields' && !JSON.stringify(value).includes('"wire"')) return undefined
   if (key === 'continue' && typeof value === 'string' && value !== '') return token(value)
   if (value === null || typeof value !== 'object' || Array.isArray(value)) return value

@@ -12,13 +12,13 @@ export interface WireRequest {
   readonly compacted?: true
   /** Only status and headers are compared: the body is of the server itself. */
   readonly head?: true
-  /** Not compared: it makes what others ask for. */
+  /** Not compared: the request creates objects for other requests. */
   readonly setup?: true
-  /** A watch without an end: what has come after some seconds is the answer. */
+  /** An endless watch, whose response is whatever has arrived after a few seconds. */
   readonly endless?: true
 }
 
-/** How long watches last. Those that follow each other are asked for together. */
+/** The duration of watches. Consecutive watches are sent concurrently. */
 const SECONDS = 10
 export const lasts = ({ path }: WireRequest): boolean => path.includes(`timeoutSeconds=${SECONDS}`)
 

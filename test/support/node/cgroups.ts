@@ -9,7 +9,7 @@ export interface Hierarchies {
   readonly version: 1 | 2
   /** Where they are mounted. */
   readonly dirs: readonly string[]
-  /** One of version 2 beside those of version 1: it has no controllers, but runc makes groups there, too. */
+  /** A v2 hierarchy mounted alongside v1. It has no controllers, but runc creates cgroups in it too. */
   readonly beside: readonly string[]
 }
 
@@ -62,7 +62,7 @@ function delegate(dir: string): void {
   }
 }
 
-/** Takes the groups away once their processes have ended, with all in them. */
+/** Removes the cgroups recursively once their processes have exited. */
 export async function removeCgroups(name: string): Promise<void> {
   const { dirs, beside } = hierarchies()
   for (const dir of [...dirs, ...beside]) await remove(join(dir, name))

@@ -12,7 +12,7 @@ export const CLASS = 'memory'
 const DEFINITIONS = 'github.com/kubernetes-csi/external-snapshotter/client/v8'
 const module = join(import.meta.dirname, '../../../tools/csi')
 
-/** What runs beside the driver. */
+/** The driver's sidecars. */
 const BESIDE = ['csi-provisioner', 'csi-resizer', 'csi-snapshotter'] as const
 const PROGRAMS = ['csi-driver', 'snapshot-controller', ...BESIDE] as const
 
@@ -42,7 +42,7 @@ const objects = [
   },
 ]
 
-/** Starts it. Its volumes and snapshots are directories in what it answers; all of it ends with the node. */
+/** Starts the driver and returns the directory that holds its volumes and snapshots. It stops with the node. */
 export async function startCsi(node: RealNode): Promise<string> {
   await installDefinitions(node)
   const dir = join(node.logs, 'csi')

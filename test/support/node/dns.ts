@@ -15,7 +15,7 @@ const COREFILE = `.:53 {
 }
 `
 
-/** The objects that make it, a List for `kubectl create`. */
+/** Returns the CoreDNS objects as a List for `kubectl create`. */
 export function dnsObjects(address: string): object {
   const metadata = { name: 'coredns', namespace: 'kube-system' }
   const labels = { 'k8s-app': 'kube-dns' }

@@ -35,10 +35,10 @@ export const images = {
   pause: 'registry.k8s.io/pause:3.10.2',
 } as const
 
-/** What shells in images are made of beside their own: from PATH, with the libraries that they load. */
+/** Extra tools for the shells in images, taken from PATH with their libraries. */
 const TOOLS = { busybox: 'busybox', curl: 'curl', dig: 'dig', nslookup: 'nslookup', nc: 'nc.openbsd', getent: 'getent' }
 
-/** What an archive is made of. */
+/** The inputs of an archive. */
 export interface Recipe {
   /** Of the archive's file. */
   readonly name: string
@@ -87,12 +87,12 @@ export const addOnImages: Recipe = {
   },
 }
 
-/** What programs call that make rules, links and routes. */
+/** The tools for creating rules, links and routes. */
 function rulesLayer(): Layer {
   const multi = tool('xtables-nft-multi')
   const programs = { 'xtables-nft-multi': multi, ip: tool('ip'), ipset: tool('ipset'), nft: tool('nft') }
   const needed = libraries(Object.values(programs))
-  // iptables loads one for each kind of match, from beside its library.
+  // iptables loads one extension per match type, from a directory next to its library.
   const extensions = join(dirname(realpathSync(needed.find((path) => path.includes('libxtables'))!)), 'xtables')
   const found = globSync('lib{xt,ipt,ip6t}_*.so', { cwd: extensions }).map((name) => join(extensions, name))
   return layer([
@@ -107,7 +107,7 @@ function rulesLayer(): Layer {
   ])
 }
 
-/** The file of an archive: the one in the cache, or made now. */
+/** Returns the path of an archive, and builds it if it is not cached. */
 export function archiveOf({ name, module, programs, images: make }: Recipe): string {
   const hash = createHash('sha256')
   const sources = ['images.ts', 'archive.ts', '../../../scripts/image/tar.ts']
@@ -168,7 +168,7 @@ export function shellLayer(): Layer {
   ])
 }
 
-/** The shared libraries and the loader that programs ask for, by the paths at which they look. */
+/** Returns the paths of the shared libraries and the loader that the programs need. */
 function libraries(programs: readonly string[]): string[] {
   const { stdout } = spawnSync('ldd', programs, { encoding: 'utf8' })
   return [...new Set(stdout.matchAll(/(?:^\s+|=> )(\/\S+) \(0x/gm).map(([, path]) => path!))]

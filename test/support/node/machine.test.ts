@@ -11,7 +11,10 @@ import { programOf } from './proc.ts'
 
 const skip = process.platform === 'linux' && process.getuid?.() === 0 ? false : 'needs Linux and root'
 
-/** Makes two connected machines, has a program on the second that ignores being asked to end, and says what is to be gone later. */
+/**
+ * Creates two connected machines, starts a program that ignores SIGTERM on the second, and prints what must be gone
+ * later.
+ */
 const OWNER = `
 import { Machine } from ${JSON.stringify(join(import.meta.dirname, 'machine.ts'))}
 import { bringUp, connect } from ${JSON.stringify(join(import.meta.dirname, 'network.ts'))}

@@ -69,7 +69,7 @@ export class Machine implements Launcher, AsyncDisposable {
     }
   }
 
-  /** The words before a command line that make it run on this machine. */
+  /** The command prefix that runs a command on this machine. */
   get entry(): readonly string[] {
     return ['nsenter', '--target', `${this.#first}`, '--mount', '--uts', '--ipc', '--net', '--pid', '--']
   }
@@ -77,7 +77,7 @@ export class Machine implements Launcher, AsyncDisposable {
   /** A program on this machine, by default in its root directory. Signals reach it by `signal` only. */
   spawn(program: string, args: readonly string[], { cwd, ...options }: SpawnOptions = {}): ChildProcess {
     const [enter, ...words] = this.entry
-    // Whoever enters other mounts loses his directory.
+    // Entering another mount namespace resets the working directory.
     if (cwd !== undefined) words.push('env', `--chdir=${cwd.toString()}`)
     return spawn(enter!, [...words, program, ...args], options)
   }

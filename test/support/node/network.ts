@@ -20,7 +20,7 @@ interface Plan {
   readonly nodes: readonly [Place, Place]
   /** Length of the prefix of the nodes' network. */
   readonly prefix: number
-  /** Where packets for elsewhere go: nobody has it. */
+  /** The default gateway, an address that no interface has. */
   readonly gateway: string
   /** Of all nodes' pods. */
   readonly pods: string
@@ -95,7 +95,7 @@ export async function connect(
   }
 }
 
-/** @param links what makes the link `node0`, for `ip` */
+/** @param links the `ip` commands that create the link `node0` */
 async function addresses(
   machine: Machine,
   families: readonly Family[],
@@ -108,7 +108,7 @@ async function addresses(
     'link set node0 up',
     ...families.flatMap((family) => {
       const { nodes, prefix, gateway } = NETWORK[family]
-      // Nobody else can have it: it need not be asked for first.
+      // The address cannot be in use, so duplicate address detection is skipped.
       const sure = family === 'IPv6' ? ' nodad' : ''
       return [
         `address add ${nodes[position].address}/${prefix} dev node0${sure}`,

@@ -39,7 +39,9 @@ export interface NodeOptions {
 export interface Plane {
   /** The admin's, for this machine. */
   readonly kubeconfig: string
-  /** With what the kubelet asks for a certificate, on the node's machine. @default as the admin */
+  /**
+   * The bootstrap kubeconfig with which the kubelet requests a certificate, on the node's machine. @default the admin's
+   */
   readonly bootstrap?: string
   /** The cluster IP of its name server. @default that of all clusters here */
   readonly dns?: string
@@ -48,8 +50,8 @@ export interface Plane {
 }
 
 /**
- * Starts one; resolves when it is Ready and pods can look names up.
- * @throws Error when this machine cannot have one; it says why
+ * Starts a node, and resolves when it is Ready and pods can resolve names.
+ * @throws Error with the reason if this machine cannot run a node
  */
 export async function startNode(options: NodeOptions = {}): Promise<RealNode> {
   const reason = obstacle(options.addOns)
@@ -63,7 +65,7 @@ export async function startNode(options: NodeOptions = {}): Promise<RealNode> {
   }
 }
 
-/** What a node is made of. */
+/** The components of a node. */
 interface Parts {
   readonly machine: Machine
   readonly processes: Processes
@@ -143,10 +145,11 @@ export class RealNode implements AsyncDisposable {
   }
 
   /**
-   * Starts a second node, on a machine of its own beside the first one's; resolves when it is Ready. It ends with the first.
-   * @param other a control plane on the first one's machine that it joins, which brings it its network. @default that of the first
-   * @param kubeadm a `kubeadm join` command that configures its kubelet; needs `addOns`. @default the fixture configures it
-   * @throws Error when there is one already
+   * Starts a second node on its own machine, and resolves when it is Ready. It stops with the first node.
+   * @param other a control plane on the first machine to join, which provides the network. @default the first node's
+   * @param kubeadm a `kubeadm join` command that configures its kubelet; needs `addOns`. @default the fixture
+   * configures it
+   * @throws Error if a second node already exists
    */
   async join(name = 'node-2', other?: Plane, kubeadm?: string): Promise<RealNode> {
     const { machine: first, door, position } = this.#parts
@@ -248,7 +251,7 @@ export class RealNode implements AsyncDisposable {
       join(kubernetesDir(), 'kubelet'),
       [
         `--config=${join(dir, 'kubelet.json')}`,
-        // It asks for a certificate of its own, and writes the other file with it.
+        // The kubelet requests its own certificate and writes it to the other kubeconfig.
         `--bootstrap-kubeconfig=${join(dir, 'bootstrap.kubeconfig')}`,
         `--kubeconfig=${join(dir, 'kubelet.kubeconfig')}`,
         `--node-ip=${this.#families.map((family) => NETWORK[family].nodes[this.#parts.position].address).join()}`,
@@ -259,7 +262,7 @@ export class RealNode implements AsyncDisposable {
     )
   }
 
-  /** Kills the kubelet at once; containers go on. */
+  /** Kills the kubelet at once; containers keep running. */
   async killKubelet(): Promise<void> {
     if (this.#kubelet !== undefined) await this.#parts.processes.kill(this.#kubelet)
     this.#kubelet = undefined
@@ -285,7 +288,7 @@ export class RealNode implements AsyncDisposable {
     return this.#parts.machine.run(program, args, { ...options, env: this.#environment(options.env) })
   }
 
-  /** For other processes: the words before a command line, and the environment, that make it run as `run` does. */
+  /** The command prefix and environment with which other processes can run a command as `run` does. */
   get entry(): { readonly words: readonly string[]; readonly env: NodeJS.ProcessEnv } {
     const { PATH, KUBECONFIG } = this.#environment()
     return { words: this.#parts.machine.entry, env: { PATH, KUBECONFIG } }

@@ -85,7 +85,7 @@ export async function ownNodes(site: Site, engine: string): Promise<OwnPlane> {
 /** An address that routes there from this machine, where other tests may run such nodes too. */
 async function nodePort(site: Site): Promise<number> {
   for (;;) {
-    // Services get one of these last, if they ask for none.
+    // These ports are allocated last to Services that do not request one.
     const port = randomInt(30_000, 30_086)
     try {
       await site.open(port)

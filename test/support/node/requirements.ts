@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { findControlPlane, kubernetesDir, LATER } from '../kubernetes.ts'
 
-/** Beside those of a control plane; scripts/kubernetes.ts builds them. */
+/** Needed in addition to a control plane. scripts/kubernetes.ts builds them. */
 const PROGRAMS = [
   'kubectl', 'kubelet', 'kube-proxy', 'agnhost', 'cluster-dns', 'pause', 'sh', 'containerd', 'containerd-shim-runc-v2', 'ctr', 'runc',
   'bridge', 'loopback', 'host-local', 'portmap',
@@ -21,7 +21,7 @@ const TOOLS = {
   'nc.openbsd': 'netcat-openbsd',
 }
 
-/** Beside these, for nodes that get their network as add-ons. */
+/** Also needed for nodes whose network is installed as add-ons. */
 const ADD_ONS = { programs: ['kube-router', 'kubeadm'], tools: { 'xtables-nft-multi': 'iptables', ipset: 'ipset' } }
 
 /** Where a program is on PATH. */

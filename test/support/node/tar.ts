@@ -2,7 +2,7 @@
 
 const BLOCK = 512
 
-/** Where the files of an archive that `writeTar` made are in it. */
+/** Returns the positions of the files in an archive written by `writeTar`. */
 export function tarFiles(
   read: (offset: number, length: number) => Buffer,
 ): Map<string, { offset: number; size: number }> {
