@@ -4,6 +4,7 @@
 import { hash } from 'node:crypto'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
+import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 
 export interface CertificateUse {
   readonly namespace: string
@@ -36,7 +37,7 @@ export function certificateSecretName(cluster: string, { pod, volume, source }: 
 export function certificateUses(pod: KubeObject): CertificateUse[] {
   const { namespace, name, uid } = pod.metadata as { namespace: string; name: string; uid: string }
   const out: CertificateUse[] = []
-  for (const volume of pod['spec'].volumes ?? [])
+  for (const volume of (pod as Pod).spec.volumes ?? [])
     for (const [source, { podCertificate }] of (volume.projected?.sources ?? []).entries())
       if (podCertificate !== undefined) out.push({ namespace, pod: { name, uid }, volume: volume.name, source })
   return out
@@ -45,7 +46,7 @@ export function certificateUses(pod: KubeObject): CertificateUse[] {
 /** Returns the volume source for a use, or undefined if this pod does not have it. */
 export function certificateOf(pod: KubeObject, { pod: { uid }, volume, source }: CertificateUse) {
   if (pod.metadata.uid !== uid) return undefined
-  const found = (pod['spec'].volumes ?? []).find(({ name }: { name: string }) => name === volume)
+  const found = ((pod as Pod).spec.volumes ?? []).find(({ name }) => name === volume)
   return found?.projected?.sources?.[source]?.podCertificate as PodCertificate | undefined
 }
 

@@ -8,6 +8,7 @@
 import { hash } from 'node:crypto'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
+import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 
 /** Key of the first token in a Secret. Most Secrets hold only one. */
 const FIRST = 'token'
@@ -53,7 +54,7 @@ export function tokenAt(pod: KubeObject, source: Source): { readonly use: TokenU
 }
 
 function useOf(pod: KubeObject, source: Source): TokenUse {
-  const account = (pod['spec'].serviceAccountName as string | undefined) ?? COMMON
+  const account = (pod as Pod).spec.serviceAccountName ?? COMMON
   const { audience, seconds } = askedBy(source)
   const { name, namespace, uid } = pod.metadata as { name: string; namespace: string; uid: string }
   if (account === COMMON && seconds === USUAL_SECONDS) return { namespace, account, audience }
@@ -83,7 +84,7 @@ export function tokensOf(pod: KubeObject): PodToken[] {
 
 function sourcesOf(pod: KubeObject): Source[] {
   const out: Source[] = []
-  for (const volume of pod['spec'].volumes ?? [])
+  for (const volume of (pod as Pod).spec.volumes ?? [])
     for (const { serviceAccountToken } of volume.projected?.sources ?? [])
       if (serviceAccountToken !== undefined) out.push(serviceAccountToken)
   return out

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { LabelSelectorObject } from '../../../machinery/selector/labels.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
+import type { ClusterTrustBundleProjection, Pod } from '../../../machinery/types/generated/kinds.ts'
 
 /** A volume source's selection: one bundle by name, or a signer's bundles by label selector. */
 export interface TrustUse {
@@ -50,7 +51,7 @@ export function parseTrustKey(text: string): TrustUse {
 }
 
 /** Returns the use for a `clusterTrustBundle` volume source. */
-export function trustUse(namespace: string, projection: KubeObject['spec']): TrustUse {
+export function trustUse(namespace: string, projection: ClusterTrustBundleProjection): TrustUse {
   const { name, signerName, labelSelector, optional = false } = projection
   return {
     namespace,
@@ -63,7 +64,7 @@ export function trustUse(namespace: string, projection: KubeObject['spec']): Tru
 
 export function trustUses(pod: KubeObject): TrustUse[] {
   const out: TrustUse[] = []
-  for (const volume of pod['spec'].volumes ?? [])
+  for (const volume of (pod as Pod).spec.volumes ?? [])
     for (const source of volume.projected?.sources ?? [])
       if (source.clusterTrustBundle !== undefined)
         out.push(trustUse(pod.metadata.namespace!, source.clusterTrustBundle))
