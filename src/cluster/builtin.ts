@@ -1,10 +1,10 @@
-/** What every embedded cluster serves beside custom resources, for controllers that would else ask discovery. */
+/** The built-in resources of every embedded cluster, so that controllers need no discovery request. */
 import type { DiscoveredResource } from '../controllers/discovery.ts'
 import { typeTable } from '../machinery/types/index.ts'
 
 let made: readonly DiscoveredResource[] | undefined
 
-/** Each resource once, in the version that comes first in discovery. One array for the process. */
+/** Returns each resource once, in the version that discovery lists first. All clusters share the array. */
 export function builtinResources(): readonly DiscoveredResource[] {
   if (made !== undefined) return made
   const found = new Map<string, DiscoveredResource>()

@@ -1,4 +1,6 @@
-/** How full the cgroup of this process is. A manager and its dedicated control planes share one, and its limit. */
+/**
+ * Measures the memory use of this process's cgroup. A manager and its dedicated control planes share one cgroup limit.
+ */
 import { readFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -24,7 +26,7 @@ export function findCgroupGauge(
     v1 === undefined
       ? [ROOT, 'memory.max', /^(?:anon|shmem|sock) (\d+)$/gm]
       : [join(ROOT, 'memory'), 'memory.limit_in_bytes', /^total_(?:rss|shmem) (\d+)$/gm]
-  // A container sees its own cgroup as the root, whatever path it is said to have.
+  // A container sees its own cgroup as the root, whatever path /proc reports.
   for (let dir = join('/', path); ; dir = dirname(dir)) {
     const limitBytes = Number.parseInt(read(join(base, dir, limitFile)), 10)
     const stat = join(base, dir, 'memory.stat')

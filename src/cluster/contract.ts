@@ -1,4 +1,4 @@
-/** An embedded cluster, as those who start one see it. */
+/** The options and the interface of an embedded cluster. */
 import type { Readable } from 'node:stream'
 import type { ConnectorOptions } from '../apiserver/connect/connectors.ts'
 import type { Elsewhere } from '../apiserver/connect/elsewhere.ts'
@@ -26,101 +26,102 @@ import type { About } from './backup/create.ts'
 import type { Seen } from './storage/revision-check.ts'
 import type { Runtime } from './runtime/runtime.ts'
 
-/** Of service account tokens. Others may not have it. */
+/** The issuer of service account tokens. An external OIDC issuer must not use this URL. */
 export const ISSUER = 'https://kubernetes.default.svc.cluster.local'
 
 export interface ClusterOptions {
   readonly runtime: Runtime
-  /** The range's id in the store. */
+  /** The id of the cluster's keyspace in the store. */
   readonly id: string
-  /** What others have seen of its state already. @default nothing */
+  /** The highest revision of this state that was observed before. @default no check */
   readonly seen?: Seen
-  /** A backup that its state is made of before anything else. @default the state as it is */
+  /** A backup to restore before the cluster starts. @default the stored state is used */
   readonly incoming?: Incoming
   /** The cluster resumes from a pause that began at this time, in milliseconds since the epoch: see storage/resume.ts. */
   readonly pausedAt?: number
-  /** Name in certificates and kubeconfigs. */
+  /** The cluster's name in certificates and kubeconfigs. */
   readonly name: string
-  /** Address to listen on and to tell clients; all addresses are told as this machine's own. @default '127.0.0.1' */
+  /** The listen address, which clients also dial. For a wildcard address they dial loopback. @default '127.0.0.1' */
   readonly address?: string
-  /** Where its pods reach the server: the endpoint of the service `kubernetes`. @default `address` */
+  /** The address at which pods reach the API server: the endpoint of the `kubernetes` Service. @default `address` */
   readonly advertiseAddress?: string
-  /** The port there. @default the one that it listens on */
+  /** The port at `advertiseAddress`. @default the listen port */
   readonly advertisePort?: number
-  /** More names and addresses for the server's certificate. */
+  /** Additional DNS names and IP addresses for the serving certificate. */
   readonly names?: readonly string[]
-  /** The cluster IP of the service `kubernetes`. @default the first address of `serviceCidr` */
+  /** The cluster IP of the `kubernetes` Service. @default the first address of `serviceCidr` */
   readonly serviceIp?: string
-  /** 0: the one used before, else a free one. @default 0 */
+  /** With 0, the cluster uses its previous port, or else a free one. @default 0 */
   readonly port?: number
-  /** Ranges of cluster IPs, with commas between them; one of IPv4 unless `serviceHost` gives them. @default '10.96.0.0/16' */
+  /** Comma-separated CIDRs for cluster IPs. Without `serviceHost`, exactly one IPv4 CIDR. @default '10.96.0.0/16' */
   readonly serviceCidr?: string
-  /** The cluster whose its Services are in truth, and which gives their addresses. @default the cluster gives them itself */
+  /** The host cluster that implements the Services and assigns their addresses. @default the cluster assigns them */
   readonly serviceHost?: ServiceHost
   /**
-   * Whether its API and its controllers begin with the first request: until then it is a port and an identity. One that was
-   * used before begins without, too, in its turn. @default false
+   * Whether the API server and controllers start with the first request. Until then the cluster has only a port and an
+   * identity. A cluster that was used before is also started by the startup queue.
+   * @default false
    */
   readonly rests?: boolean
-  /** What runs in it. Called once the cluster's facts are known. */
+  /** Returns the controllers that start with the cluster. Called once. */
   controllers?(facts: ClusterFacts): readonly ControllerFactory[]
-  /** Others, which begin when there is something for them. One array serves all clusters. */
+  /** Controllers that start when the first object that concerns them appears. All clusters can share one array. */
   readonly sleepers?: readonly Sleeper<ClusterFacts>[]
-  /** Whether `/metrics` shows the whole process: for its operator's cluster only. @default false */
+  /** Whether `/metrics` includes the metrics of the whole process. Never set it for a tenant. @default false */
   readonly processMetrics?: boolean
-  /** Answers `pods/log` in the place of kubelets. */
+  /** Serves `pods/log` instead of a kubelet. */
   readonly logs: LogSource
-  /** Why nobody answers on nodes that run nothing. @default all nodes have kubelets */
+  /** Explains why a node has no kubelet to connect to. @default all nodes have kubelets */
   readonly absent?: ConnectorOptions['absent']
-  /** Where its pods are, if they are pods of another cluster. @default on its own nodes */
+  /** Access to pods that run on a host cluster. @default pods run on the cluster's own nodes */
   readonly elsewhere?: Elsewhere
-  /** Whether it has nodes of its own, too, for pods that stay at home: see apiserver/home.ts. @default false */
+  /** Whether some pods run on the cluster's own nodes and the others on the host. @default false */
   readonly mixed?: boolean
-  /** Where Services of webhooks and aggregated servers answer. @default at the ready endpoints that the cluster holds */
+  /** Resolves the Services of webhooks and aggregated servers. @default their ready endpoints in this cluster */
   readonly services?: ServiceResolver
   /**
-   * Addresses that the API server may call on behalf of those who configure webhooks and aggregated servers.
-   * @default all: for clusters whose users may reach what the process reaches
+   * The egress policy: the addresses at which the API server may call webhooks and aggregated servers.
+   * @default all addresses, which is safe only if the cluster's users may reach everything that the process can
    */
   readonly reach?: ReachOptions
-  /** Whether nobody is at an address, as simulations know; `nodes` are this cluster's. @default see Dialler */
+  /** Whether an address belongs to a simulated pod or node, so that nothing listens there. @default see Dialler */
   readonly vacant?: (address: string, nodes: () => readonly KubeObject[]) => boolean | Promise<boolean>
-  /** Who is let in beside certificates and tokens of the cluster itself. @default nobody */
+  /** Authentication in addition to the cluster's own certificates and tokens. @default none */
   readonly authentication?: CheckedAuthentication
-  /** What its pods may not be, whatever its own policies say. @default they decide */
+  /** Restrictions on pods that the cluster's own policies cannot lift. @default none */
   readonly podGuard?: PodGuard
-  /** How much it may store. @default any amount */
+  /** Limits on the size of the stored state. @default no limit */
   readonly storeLimits?: StoreLimits
-  /** By which the syncer of an engine in another process is known: see authn/engine.ts. @default there is none */
+  /** The key with which the syncer authenticates to a dedicated control plane: see authn/engine.ts. @default none */
   readonly engineKey?: string
-  /** Fixed tokens; see staticTokens. @default none */
+  /** Static bearer tokens. @default none */
   readonly staticTokens?: PlainTokenSource
-  /** What is logged of which requests, and where. @default nothing */
+  /** The audit policy and the output of the audit log. @default no audit log */
   readonly audit?: { readonly policy: AuditPolicy; readonly output: AuditOutput } | undefined
-  /** Proxies in front of this server that say who asks. @default none but this server itself, towards others */
+  /** Authenticating proxies in front of this API server. @default only its own aggregation proxy is trusted */
   readonly frontProxy?: FrontProxyOptions & {
-    /** PEM of the authorities of their certificates. */
+    /** The PEM of the CAs that sign the proxies' client certificates. */
     readonly ca: string
   }
 }
 
-/** The first use of a cluster ever, the first one of this process, or one that has been. */
+/** `first`: the cluster's first use ever. `again`: its first use in this process. `now`: it has already started. */
 export type Use = 'first' | 'again' | 'now'
 
-/** Does what a use waits for. */
+/** Work that must finish before the cluster serves its first request. */
 export type Preparation = (use: Use) => Promise<void>
 
-/** What controllers of a cluster may have to know. */
+/** The information about a cluster that its controllers need. */
 export interface ClusterFacts {
   readonly ca: Authority
-  /** Signs tokens that stand in Secrets. */
+  /** Signs a legacy service account token for a Secret. */
   accountToken(account: LegacyAccount): string
   readonly endpoint: { readonly host: string; readonly port: number }
-  /** The first address of the service range. */
+  /** The cluster IP of the `kubernetes` Service. */
   readonly serviceIp: string
-  /** What is served beside custom resources. */
+  /** The built-in resources. */
   readonly builtin: readonly DiscoveredResource[]
-  /** What other servers serve. */
+  /** The resources of aggregated API servers. */
   readonly aggregated: AggregatedResources
 }
 
@@ -129,40 +130,43 @@ export interface Cluster extends AsyncDisposable {
   /** `https://127.0.0.1:7443` */
   readonly url: string
   /**
-   * Resolves when the store has what it is made of. One that rests does not wait for that before it is there: until then, a
-   * restart may make another one.
+   * Resolves when the cluster's identity is stored. A new cluster with `lazyStart` is returned before that, and a
+   * restart before this promise resolves may create a different identity.
    */
   readonly kept: Promise<void>
-  /** The admin's, as text: another one after a renewal. Those from before work until they end. */
+  /** The admin kubeconfig. It changes when certificates are renewed; earlier ones work until they expire. */
   readonly kubeconfig: string
-  /** Calls back when the certificates were renewed. */
+  /** Registers a listener that is called after each certificate renewal. */
   onRenewal(run: () => void): void
-  /** Newest revision of its state. */
+  /** The latest revision of the cluster's state. */
   readonly revision: number
-  /** The size of its state. */
+  /** The size of the cluster's state. */
   readonly range: Pick<Range, 'usage' | 'observeUsage'>
-  /** In-process, as a member of system:masters. */
+  /** An in-process client in the group system:masters. */
   readonly client: Client
-  /** Whether nobody is at an address, as its simulated nodes know. */
+  /** Whether an address belongs to a simulated pod or node, so that nothing listens there. */
   vacant(address: string): boolean | Promise<boolean>
-  /** In-process, as another user. The caller closes it. */
+  /** Returns an in-process client for the user. The caller closes it. */
   clientAs(user: UserInfo): Client
-  /** Lets others in from now on: replaces what the cluster was started with. */
+  /** Replaces the authentication configuration. */
   setAuthentication(authentication: CheckedAuthentication | undefined): void
-  /** Another one, where there was one at the start. */
+  /** Replaces the pod guard. A cluster that started without a guard does not enforce the new one. */
   setPodGuard(guard: PodGuard | undefined): void
-  /** Logs other requests from now on, or none. */
+  /** Replaces the audit configuration, or disables the audit log. */
   setAudit(audit: ClusterOptions['audit']): void
-  /** Sees that the server's certificate is good for these names and addresses, too. */
+  /** Ensures that the serving certificate is also valid for these DNS names and IP addresses. */
   setNames(names: readonly string[]): Promise<void>
-  /** All its state as it is now, as a file. */
+  /** Returns a backup file of the current state. */
   backup(about: About): Readable
-  /** What the first use of this process waits for, in the place of what was said before; done at once when there has been one. */
+  /**
+   * Sets the work that the first request waits for, replacing any earlier callback. Runs it now if the cluster has
+   * started.
+   */
   beforeUse(prepare: Preparation): Promise<void>
-  /** Whether it is new, and nobody has used it yet. */
+  /** Whether this process created the cluster and no client has used it yet. */
   readonly isAwaited: boolean
-  /** Begins although nobody uses it yet. Never throws. */
+  /** Starts the cluster before its first use. Never throws. */
   begin(): void
-  /** Ends serving and controllers; the state stays in the store. */
+  /** Stops the API server and the controllers. The state stays in the store. */
   stop(): Promise<void>
 }

@@ -4,7 +4,7 @@ import type { Log } from '../controllers/contract.ts'
 const LEVELS = ['debug', 'info', 'warn', 'error'] as const
 export type Level = (typeof LEVELS)[number]
 
-/** @param least messages below this level are dropped */
+/** @param least the minimum level that is written */
 export function jsonLog(write: (line: string) => void, least: Level = 'info', now: () => number = Date.now): Log {
   const at = (level: Level) => {
     if (LEVELS.indexOf(level) < LEVELS.indexOf(least)) return () => {}
@@ -14,5 +14,5 @@ export function jsonLog(write: (line: string) => void, least: Level = 'info', no
   return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
 }
 
-/** A log that says nothing. */
+/** A log that discards all messages. */
 export const silent: Log = { debug() {}, info() {}, warn() {}, error() {} }

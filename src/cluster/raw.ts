@@ -1,4 +1,7 @@
-/** Requests to a cluster's own HTTP handler without a socket, for parts of this process: discovery, and what other servers serve. */
+/**
+ * Sends requests to a cluster's HTTP handler without a socket. In-process clients use this for discovery and aggregated
+ * APIs.
+ */
 import { Readable } from 'node:stream'
 import type { UserInfo } from '../apiserver/contract.ts'
 import type { AnswerStream, Exchange, Handler } from '../apiserver/exchange.ts'
@@ -7,14 +10,14 @@ import type { Call, Wire } from '../client/transport.ts'
 import { StatusError, type Status } from '../machinery/status.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 
-/** Who asks, for exchanges that were made here. */
+/** The user of each in-process request. */
 export type Identities = WeakMap<Exchange, UserInfo>
 
-/** What a handler answers, as it comes. */
+/** Receives a response as the handler produces it. */
 interface Sink {
   head(status: number): void
   piece(piece: Buffer): void
-  /** @param whole whether the answer is complete */
+  /** @param whole whether the response is complete */
   end(whole: boolean): void
 }
 
@@ -65,7 +68,7 @@ function ask(
 
 const UNBOUNDED = { buffered: () => 0, drained: () => Promise.resolve() }
 
-/** Short calls: the whole answer as text. */
+/** Returns the whole response body as a string. */
 async function answerOf(
   handler: Handler,
   identities: Identities,
@@ -113,17 +116,19 @@ export function rawHandler(handler: () => Handler, identities: Identities): RawH
 const anyOf = (one: AbortSignal | undefined, other: AbortSignal): AbortSignal =>
   one === undefined ? other : AbortSignal.any([one, other])
 
-/** Bytes of a stream that wait for its reader before the handler is held up. */
+/** The number of unread bytes of a stream at which the handler is paused. */
 const AHEAD = 1024 * 1024
-/** What a server that anybody may have registered can make this process hold: bytes of an answer, of a stream, pages. */
+/** Any tenant can register an aggregated server, so its responses, streams and list pages are limited. */
 const MOST_ANSWER = 4 * 1024 * 1024
 const MOST_STREAM = 16 * 1024 * 1024
 const MOST_PAGES = 4
 const REMEMBERED = 1000
 
-/** The handler as a client's way to servers behind it, which are not trusted with this process's memory. */
+/**
+ * Returns a transport that reaches aggregated servers through the handler, and limits the memory that they can consume.
+ */
 export function handlerWire(handler: () => Handler, identities: Identities, user: UserInfo): Wire {
-  // Pages that were asked for one after the other, by path.
+  // The number of consecutive list pages per path.
   const pages = new Map<string, number>()
   const page = ({ method, path }: Call): void => {
     if (method !== 'GET') return

@@ -1,4 +1,4 @@
-/** What API servers say of pods on simulated nodes, in the place of kubelets. */
+/** The API server's responses for pods on simulated nodes, which have no kubelet. */
 import type { ConnectorOptions } from '../apiserver/connect/connectors.ts'
 import { isSimulated } from '../controllers/simulation/annotations.ts'
 import { nothingRuns, simulatedLog } from '../controllers/simulation/log.ts'
@@ -7,7 +7,7 @@ import type { ClusterOptions } from './contract.ts'
 
 type Simulated = Required<Pick<ConnectorOptions, 'logs' | 'absent'>> & Required<Pick<ClusterOptions, 'vacant'>>
 
-/** `now`: milliseconds since the epoch. */
+/** @param now returns milliseconds since the epoch */
 export function simulatedNodes(now: () => number): Simulated {
   return {
     logs: (pod, query, node) => (node !== undefined && isSimulated(node) ? simulatedLog(pod, query, now()) : undefined),

@@ -1,4 +1,7 @@
-/** The bearer tokens of one cluster, of all kinds, in upstream's order. What outsiders' tokens count can be changed. */
+/**
+ * Authenticates all kinds of bearer tokens of one cluster, in kube-apiserver's order. The OIDC settings can change at
+ * run time.
+ */
 import {
   forAudiences,
   tokenUnion,
@@ -21,7 +24,7 @@ export interface BearerOptions {
   readonly tokens: ServiceAccountTokens
   readonly dialler: Pick<Dialler, 'call'>
   readonly fixed: PlainTokenSource | undefined
-  /** What becomes of the use of tokens that stand in Secrets. */
+  /** Records the use of legacy service account tokens, which are stored in Secrets. */
   readonly legacy: LegacyUse
   readonly authentication: CheckedAuthentication | undefined
   readonly clock: Pick<Clock, 'now' | 'steady'>
@@ -47,7 +50,9 @@ export class BearerTokens implements TokenSource {
     this.#union = this.#made()
   }
 
-  /** Everywhere, unless the configuration limits it to some paths or forbids it. */
+  /**
+   * Anonymous requests are allowed on every path, unless the configuration disables them or limits them to some paths.
+   */
   mayBeAnonymous(path: string): boolean {
     const anonymous = this.#authentication?.config.anonymous
     if (anonymous === undefined) return true

@@ -20,9 +20,9 @@ rules: [{level: Metadata, nonResourceURLs: [/version]}]
 const where = { namespace: 'default' }
 const DAY = 86_400_000
 
-test('tokens in Secrets: uses are noted, counted, and labelled by day; what is marked invalid does not count', async () => {
+test('legacy Secret tokens are counted and labelled with their last day of use, and rejected once marked invalid', async () => {
   const lines: string[] = []
-  // From a noon that is over: no day ends meanwhile, and certificates are good already.
+  // The clock starts at a past noon, so that no day ends during the test and the certificates are already valid.
   let ahead = (Math.floor(Date.now() / DAY) - 0.5) * DAY - Date.now()
   const now = () => Date.now() + ahead
   const runtime = new Runtime({ log: silent, store: memoryStore(), clock: { ...systemClock, now } })

@@ -7,7 +7,7 @@ import { StatusError } from '../../machinery/status.ts'
 
 const USER: UserInfo = { name: 'system:apiserver', groups: ['system:masters', 'system:authenticated'] }
 
-/** A write for each Secret and day, however many requests come meanwhile; nobody waits for it. */
+/** Returns a function that labels a Secret in the background. Concurrent uses of one Secret cause a single write. */
 export function lastUses(api: () => Api, log: Log): (secret: KubeObject, day: string) => void {
   const under = new Set<string>()
   return ({ metadata }, day) => {
@@ -21,7 +21,7 @@ export function lastUses(api: () => Api, log: Log): (secret: KubeObject, day: st
     api()
       .patch(call, { resource, namespace, name }, 'merge', patch)
       .catch((error: unknown) => {
-        // It is gone, or another one by now.
+        // The Secret was deleted or replaced.
         if (error instanceof StatusError && (error.code === 404 || error.code === 409)) return
         log.warn('the last use of a token is not noted', { secret: key, error: String(error) })
       })

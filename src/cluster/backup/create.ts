@@ -1,4 +1,4 @@
-/** Writes the state of a cluster down as it is at one revision, while it goes on. */
+/** Creates a backup of a cluster at one revision, while the cluster keeps accepting writes. */
 import type { Readable } from 'node:stream'
 import { bootstrapEntries } from '../../apiserver/bootstrap/entries.ts'
 import type { Entry, Range, Store } from '../../store/contract.ts'
@@ -8,21 +8,21 @@ import { openRange } from '../storage/keyspace.ts'
 import { compressed } from './file.ts'
 import { endLine, headLine, itemLine, type Head } from './format.ts'
 
-/** What only the manager knows of a backup. */
+/** The fields of a backup header that only the manager knows. */
 export type About = Pick<Head, 'taken' | 'virtualCluster'> & { readonly id: string }
 
-/** Bytes that are handed on at a time, or one object. */
+/** The size of an output chunk in bytes. A chunk always ends after a whole object. */
 const CHUNK = 256 << 10
 
-/** Entries that nobody has written: the range of any release has them. */
+/** Whether the entry is an unmodified bootstrap object, which every release provides by itself. */
 export const isBase = ({ revision }: Entry): boolean => revision === 1
 
-/** The file of a range as it is now. */
+/** Returns a backup of the keyspace at its current revision. */
 export function saved(range: Range, about: About): Readable {
   return compressed(linesOf(range, about))
 }
 
-/** The same of a cluster that does not run. */
+/** Returns a backup of a cluster that is not running. */
 export async function savedAtRest(
   store: Store,
   id: string,
@@ -32,10 +32,10 @@ export async function savedAtRest(
   return saved(await openRange(store, id, serviceCidr), about)
 }
 
-/** Must be read to its end, or returned from. */
+/** The caller must exhaust or return the generator, which releases its snapshot. */
 function* linesOf(range: Range, about: About): Generator<Buffer, void, undefined> {
   using frozen = new Frozen(range)
-  // Its keys are those of all clusters.
+  // Only the keys are used, and they are the same for all clusters.
   const base = bootstrapEntries()
   const { seed, createdAt } = range.identity
   const { id, ...head } = about
@@ -55,7 +55,7 @@ function* linesOf(range: Range, about: About): Generator<Buffer, void, undefined
     bytes = 0
     return chunk
   }
-  // Base entries come in the order of keys, too: what is passed over was deleted.
+  // Base entries are sorted by key too, so a base key that the snapshot skips was deleted.
   let next = 0
   for (let page; (page = frozen.page()) !== undefined; yield taken()) {
     for (const entry of page) {

@@ -1,25 +1,31 @@
-/** Backups as files: their lines, compressed by gzip. Files that are put together are one that has all of them. */
+/**
+ * Reads and writes backup files: gzip-compressed lines. Concatenated files form one valid file with all their backups.
+ */
 import { pipeline, Readable } from 'node:stream'
 import { createGunzip, createGzip } from 'node:zlib'
 import { broken, cut, foreign, Lines, type Part } from './format.ts'
 
-/** Costs half the time of the usual one, for a twentieth more. */
+/** Takes half the time of gzip's default level, and the output is 5% larger. */
 const LEVEL = 3
-/** Longer than any object that a store takes. */
+/** In bytes. Exceeds the largest object that a store accepts. */
 const MAX_LINE = 80 << 20
 
-/** The bytes of a file with these lines. Reads on only as fast as it is read. */
+/** Compresses the lines into a backup file. The stream applies backpressure to `lines`. */
 export function compressed(lines: Iterable<Buffer> | AsyncIterable<Buffer>): Readable {
   const gzip = createGzip({ level: LEVEL, chunkSize: 64 << 10 })
   return pipeline(Readable.from(lines, { objectMode: false, highWaterMark: 1 }), gzip, () => undefined)
 }
 
-/** What the bytes of a file hold. @throws BackupError when they are no backup, or no whole one */
+/**
+ * Parses a backup file.
+ *
+ * @throws BackupError if the file is not a backup, or is truncated or corrupt
+ */
 export async function* partsOf(source: AsyncIterable<Uint8Array>): AsyncGenerator<Part> {
   const gunzip = createGunzip({ chunkSize: 64 << 10 })
   const lines = new Lines()
   const bytes = pipeline(source, gunzip, () => undefined)
-  // The beginning of a line whose end has not come yet.
+  // The chunks of a line that is not complete yet.
   let begun: Buffer[] = []
   let length = 0
   let empty = true
@@ -47,7 +53,7 @@ export async function* partsOf(source: AsyncIterable<Uint8Array>): AsyncGenerato
   lines.finish()
 }
 
-/** What zlib says of a file. */
+/** Translates a zlib error into a BackupError. */
 function explained(error: unknown): unknown {
   const { code } = error as NodeJS.ErrnoException
   if (code === 'Z_BUF_ERROR') return cut()

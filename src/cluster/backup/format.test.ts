@@ -21,7 +21,7 @@ function line(key: string, object: object | null = {}): string {
 
 async function read(...files: Buffer[]): Promise<string[]> {
   const found: string[] = []
-  // Pieces end anywhere.
+  // Chunk boundaries may fall anywhere.
   const bytes = Buffer.concat(files)
   const pieces = Array.from({ length: Math.ceil(bytes.length / 7) }, (_, i) => bytes.subarray(i * 7, i * 7 + 7))
   for await (const part of partsOf(pieces as unknown as AsyncIterable<Buffer>))
@@ -29,14 +29,14 @@ async function read(...files: Buffer[]): Promise<string[]> {
   return found
 }
 
-test('what is written is read, also of files that were put together', async () => {
+test('the backup format round-trips, including concatenated files', async () => {
   const one = gzipSync(headLine(head) + line('core/configmaps/d/a') + line('core/configmaps/d/ü', null) + endLine(2))
   const whole = ['a', 'core/configmaps/d/a', 'core/configmaps/d/ü', '2']
   assert.deepEqual(await read(one), whole)
   assert.deepEqual(await read(one, one), [...whole, ...whole])
 })
 
-test('what is not as it should be is refused, and why is said', async () => {
+test('the backup reader rejects an invalid file and names the cause', async () => {
   const a = line('core/configmaps/d/a')
   const whole = headLine(head) + a + endLine(1)
   const stored = gunzipSync(readFileSync(join(import.meta.dirname, 'testdata/version-1.backup'))).toString()

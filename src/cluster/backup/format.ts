@@ -1,6 +1,6 @@
 /**
- * Backups as text: for each virtual cluster a head, a line for each object in the order of keys, an end that counts them.
- * docs/operations/backup-and-restore.md promises this form; what is read and written of it stands here.
+ * The backup format. Each virtual cluster has a header line, one line per object in key order, and a trailer with the
+ * object count. docs/operations/backup-and-restore.md documents this format as stable.
  */
 import { normalize } from '../../machinery/codec/normalize.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
@@ -10,13 +10,13 @@ import { checkIdentity, IDENTITY } from '../pki/identity.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 const FORMAT = 'tenantry-backup'
-/** Grows when releases from before cannot read what is written. */
+/** Incremented when earlier releases can no longer read the format. */
 const VERSION = 1
 
 export interface Head {
-  /** When it was taken, as Kubernetes writes times. */
+  /** When the backup was taken, in RFC 3339. */
   readonly taken: string
-  /** Of the VirtualCluster object. */
+  /** Fields of the VirtualCluster object. */
   readonly virtualCluster: {
     readonly namespace: string
     readonly name: string
@@ -24,7 +24,7 @@ export interface Head {
     readonly annotations?: StringMap
     readonly spec: object
   }
-  /** The state that it is of: its id, what its bootstrap objects have their uids from, the revision that it had. */
+  /** The saved state: its id, the seed from which bootstrap objects derive their uids, and its revision. */
   readonly state: {
     readonly id: string
     readonly seed: string
@@ -34,7 +34,7 @@ export interface Head {
   }
 }
 
-/** An object by its key in the store. `null`: a bootstrap object that was deleted. */
+/** An object and its store key. `object` is null for a deleted bootstrap object. */
 export interface Item {
   readonly key: string
   readonly object: KubeObject | null
@@ -44,9 +44,9 @@ export interface Item {
 
 export type Part = { readonly head: Head } | { readonly item: Item } | { readonly end: number }
 
-/** A file that is no backup, or no whole one. */
+/** A file is not a backup, or is truncated or corrupt. */
 export class BackupError extends Error {
-  /** What to do about it, a sentence of its own. */
+  /** A sentence that tells the user what to do. */
   readonly hint: string
 
   constructor(message: string, hint: string) {
@@ -60,7 +60,7 @@ export function headLine(head: Head): string {
   return `${JSON.stringify({ format: FORMAT, version: VERSION, ...head })}\n`
 }
 
-/** @param value the object's text; undefined: see Item */
+/** @param value the object's JSON, or undefined for a deleted bootstrap object */
 export function itemLine(key: string, value: Buffer | undefined): Buffer {
   return Buffer.concat([Buffer.from(`[${JSON.stringify(key)},`), value ?? Buffer.from('null'), Buffer.from(']\n')])
 }
@@ -69,16 +69,16 @@ export function endLine(objects: number): string {
   return `{"objects":${objects}}\n`
 }
 
-/** Leaves room for all that come after it. */
+/** Leaves enough safe integers for the revisions after a restore. */
 const MAX_REVISION = 2 ** 52
 
-/** Where keys begin that no API path leads to. */
+/** The prefix of keys that the API cannot reach. */
 export const INTERNAL = 'tenantry.internal/'
 
 export const broken = (what: string): BackupError =>
   new BackupError(`the backup is broken: ${what}`, 'Take another copy of it, or the backup before.')
 
-/** Reads backups line by line. */
+/** Parses and validates backups line by line. */
 export class Lines {
   #last: string | undefined
   #count = 0
@@ -105,7 +105,7 @@ export class Lines {
     return { item }
   }
 
-  /** There are no more lines. @throws BackupError */
+  /** Called after the last line. @throws BackupError if the trailer is missing */
   finish(): void {
     if (this.#last !== undefined) throw cut()
   }
@@ -166,7 +166,7 @@ function checkInternal(key: string, value: object | null): void {
 
 const OBJECT_META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'
 
-/** Everything that reads the state trusts that its objects are what their kinds say. */
+/** Validates an object against the schema of its kind, because all readers of the store rely on that. */
 function check(key: string, [, , namespace, name]: readonly string[], object: KubeObject): void {
   const { kind, apiVersion, metadata } = object
   if (!isText(kind) || !isText(apiVersion) || metadata?.name !== name || (metadata?.namespace ?? '') !== namespace)

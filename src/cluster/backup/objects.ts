@@ -1,25 +1,24 @@
-/** Objects of a backup as they go back into a cluster: what the host has of them decides how they are. */
+/** Adapts the objects of a backup for a restore, depending on what exists on the host cluster. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { INTERNAL, type Item } from './format.ts'
 import { withoutAddresses } from './services.ts'
 import { findVolumeKind, isRetainedVolume, keepExpansion, restoreVolume } from './storage.ts'
 
 export interface Manner {
-  /** Another cluster than the one that was saved: with keys of its own. */
+  /** Whether the target is a different cluster than the saved one, and so has its own keys. */
   readonly copy: boolean
-  /** Claims whose volumes the host does not have get new ones. */
+  /** Whether claims get new volumes if the host does not have their saved ones. */
   readonly newVolumes: boolean
-  /** Pods that the cluster has now run on the host. */
+  /** Whether the cluster's current pods are running on the host. */
   readonly running: boolean
   /** Whether the host assigns the addresses of Services. @default false */
   readonly hostedServices?: boolean
 }
 
 /**
- * The very same object where nothing is to be changed.
+ * Returns the object to store, which is the saved object itself if it needs no change, or null if it is not restored.
  *
- * @param now what is there in its place
- * @returns null: it stays away
+ * @param now returns the object that is currently stored under the key
  */
 export function broughtBack(
   { key, object }: Item,
@@ -45,8 +44,8 @@ export function survivesRestore(key: string, current: () => KubeObject): boolean
 }
 
 /**
- * A pod that runs goes on where it is. Any other waits for its node again: the host may have it, and says so, or it is started
- * anew. One that has ended does not begin again.
+ * A running pod stays on its node. Any other pod becomes unscheduled: the syncer binds it again if its host pod exists,
+ * and creates a new host pod otherwise. A finished pod keeps its status, so it does not run again.
  */
 function pod(saved: KubeObject, now: KubeObject | undefined): KubeObject {
   const { nodeName: _, ...spec } = saved['spec']
@@ -59,10 +58,10 @@ function pod(saved: KubeObject, now: KubeObject | undefined): KubeObject {
   return { ...saved, spec, status: { phase: 'Pending', ...(qosClass !== undefined && { qosClass }) } }
 }
 
-/** What binders say of a claim. */
+/** The annotations that volume binders set on a claim. */
 const BINDING = /^(pv\.kubernetes\.io\/|volume\.(beta\.)?kubernetes\.io\/(selected-node|storage-provisioner)$)/
 
-/** The host binds a claim that it has to its volume again, and makes a volume for any other. */
+/** Unbinds a claim. The host binds it again if it still has the volume, and provisions a new volume otherwise. */
 function unbound(saved: KubeObject): KubeObject {
   const { volumeName: _, ...spec } = saved['spec']
   const { annotations = {}, ...metadata } = saved.metadata
@@ -70,7 +69,7 @@ function unbound(saved: KubeObject): KubeObject {
   return { ...saved, metadata: { ...metadata, annotations: kept }, spec, status: { phase: 'Pending' } }
 }
 
-/** Tokens are signed with the keys of the cluster that was saved; controllers make others. */
+/** Removes a token that the saved cluster's key has signed. The token controller issues a new one. */
 function withoutToken(saved: KubeObject): KubeObject {
   if (saved['type'] !== 'kubernetes.io/service-account-token') return saved
   const { token: _, 'ca.crt': _ca, ...data } = saved['data'] ?? {}

@@ -39,7 +39,7 @@ async function fileOf(range: Range, name: string): Promise<string> {
   return file
 }
 
-/** Everything but revisions. */
+/** Returns the keys and values without their revisions. */
 function contents(range: Range): string[] {
   return range.list('').entries.map((entry) => {
     if (entry.key.startsWith('tenantry.internal/')) return `${entry.key} ${entry.bytes.toString()}`
@@ -49,7 +49,7 @@ function contents(range: Range): string[] {
   })
 }
 
-test('a range goes back to what it was, at new revisions, and whoever watches hears of it', async () => {
+test('restore returns a keyspace to its saved state at new revisions, and notifies watchers', async () => {
   const store = memoryStore()
   const range = await store.open('a', { base })
   await range.write(Array.from({ length: 1200 }, (_, i) => settings(`s-${i}`, 'before')))
@@ -85,7 +85,7 @@ test('a range goes back to what it was, at new revisions, and whoever watches he
   assert.ok(made.revision > 5000 + 1e9, 'nobody has seen its revisions')
 })
 
-test('what was cut short is begun anew', async () => {
+test('restore completes after an interrupted attempt', async () => {
   const store = memoryStore()
   const range = await store.open('a', { base })
   await range.write(Array.from({ length: 1000 }, (_, i) => settings(`s-${i}`, 'before')))
@@ -103,7 +103,7 @@ test('what was cut short is begun anew', async () => {
   assert.deepEqual(contents(await restore(target, { file, ...same })), before)
 })
 
-test('a file of the first version opens', async () => {
+test('restore reads a backup of format version 1', async () => {
   const file = join(import.meta.dirname, 'testdata/version-1.backup')
   const range = await restore({ store: memoryStore(), id: 'a', base, seen: 0 }, { file, ...same, running: false })
   const read = (key: string) => range.get(key) && objectOf(range.get(key)!)
@@ -113,13 +113,13 @@ test('a file of the first version opens', async () => {
   assert.equal(read('core/persistentvolumeclaims/default/data')!['status'].phase, 'Bound')
   const { spec, status } = read('core/pods/default/alone') as KubeObject
   assert.deepEqual([spec.nodeName, status], [undefined, { phase: 'Pending', qosClass: 'BestEffort' }])
-  // The uid of a bootstrap object comes from the range's seed.
+  // The uid of a bootstrap object is derived from the keyspace's seed.
   assert.equal(read('core/namespaces//kube-system')!.metadata.uid, 'ae83de66-efe9-461e-803e-30a97ea6f5e6')
   const { changed } = readIdentity(range, { name: 'fix', addresses: [], now: Date.parse('2026-12-24') })
   assert.equal(changed, false, 'its keys are there')
 })
 
-test('a copy has neither keys nor volumes of the other', async () => {
+test('restore into a copy leaves out the keys and volumes of the original', async () => {
   const file = join(import.meta.dirname, 'testdata/version-1.backup')
   const copy = { file, copy: true, newVolumes: true, running: false }
   const range = await restore({ store: memoryStore(), id: 'a', base, seen: 0 }, copy)

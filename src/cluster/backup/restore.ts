@@ -1,7 +1,7 @@
 /**
- * Makes a range what a backup says, while nothing else works with it. Only what differs is written, at new revisions, as if
- * somebody had changed it back: whoever watched goes on. Done twice, it changes nothing more, so that what was cut short is
- * begun anew.
+ * Restores a keyspace from a backup while nothing else uses it. Only differences are written, at new revisions, like
+ * ordinary updates, so clients can resume their watches. A restore is idempotent, so an interrupted one can be
+ * repeated.
  */
 import { createReadStream } from 'node:fs'
 import { encoder, reencoder } from '../../apiserver/registry/stored.ts'
@@ -17,27 +17,27 @@ import { isBase } from './create.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 export interface Incoming extends Manner {
-  /** One backup, which was found whole. */
+  /** The path of a file with one backup, which has already been validated. */
   readonly file: string
-  /** Called when the state is there and nobody has written to it yet: the backup must not come again. */
+  /** Called after the restore and before any other write. From then on the backup must not be applied again. */
   done?(): Promise<void>
 }
 
-/** So far ahead goes a state that others may have seen later than it was saved, as Kubernetes recommends for etcd. */
+/** The revision bump for a state of which clients may have seen later revisions, as Kubernetes recommends for etcd. */
 const AHEAD = 1_000_000_000
-/** Of one transaction. */
+/** The limits of one transaction. */
 const MOST = { items: 250, bytes: 512 << 10 }
 
 export interface Target {
   readonly store: Store
-  /** Of the range. */
+  /** The id of the keyspace. */
   readonly id: string
   readonly base: readonly BaseEntry[]
-  /** The newest revision that others have seen of it. */
+  /** The highest revision that clients have seen. */
   readonly seen: number
 }
 
-/** Answers the range, which is there then. @throws BackupError, StoreError */
+/** Returns the restored keyspace. @throws BackupError, StoreError */
 export async function restore(target: Target, incoming: Incoming): Promise<Range> {
   const parts = partsOf(createReadStream(incoming.file))
   const { value: first } = await parts.next()
@@ -52,7 +52,7 @@ export async function restore(target: Target, incoming: Incoming): Promise<Range
   return range
 }
 
-/** The range as it is, if it is the one that was saved; else an empty one. */
+/** Opens the existing keyspace if it is the saved one, and otherwise replaces it with an empty one. */
 async function openFor({ store, id, base }: Target, born: { seed: string; createdAt: number } | undefined) {
   const range = await store.open(id, { base, ...(born && { born }) })
   if (born === undefined || range.identity.seed === born.seed) return range
@@ -68,7 +68,7 @@ class Return {
   readonly #manner: Manner
   #items: Item[] = []
   #bytes = 0
-  /** All keys before this one are as they should be. */
+  /** All keys before this one are restored. */
   #next = ''
 
   constructor(range: Range, base: readonly BaseEntry[], manner: Manner) {
@@ -87,7 +87,7 @@ class Return {
     await this.#flush(undefined)
   }
 
-  /** Puts everything right up to a key, or to the end. */
+  /** Restores all keys up to and including `last`, or all remaining keys. */
   async #flush(last: string | undefined): Promise<void> {
     const items = new Map(this.#items.map((item) => [item.key, item]))
     this.#items = []
@@ -136,7 +136,7 @@ function put(key: string, object: KubeObject): Write {
   return { type: 'put', key, encode: encoder(object) }
 }
 
-/** What is no object has no revision in it. */
+/** Internal entries are not API objects and have no resourceVersion to update. */
 function asSaved({ key, bytes }: Item): Write {
   const own = ownBytes(bytes.toString())
   return { type: 'put', key, encode: () => ({ bytes: own }) }

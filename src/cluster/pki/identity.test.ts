@@ -6,7 +6,7 @@ import { ownCertificates, readIdentity, writeIdentity } from './identity.ts'
 
 const YEAR = 365 * 24 * 3_600_000
 
-test('certificates are renewed years before they end, and those of before go on working', async () => {
+test('certificates are renewed years before they expire, and the previous ones stay valid', async () => {
   const range = await memoryStore().open('a')
   const began = Date.UTC(2030, 0)
   const at = (years: number) => readIdentity(range, { name: 'a', addresses: ['127.0.0.1'], now: began + years * YEAR })

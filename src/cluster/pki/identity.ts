@@ -1,7 +1,6 @@
 /**
- * What makes a cluster itself: its certificate authority, its keys, its port. Kept in the
- * cluster's own range under a key that no API path leads to, so that it goes where the
- * range goes.
+ * A cluster's identity: its CAs, keys and port. It is stored in the cluster's keyspace, under a key that the API cannot
+ * reach, so that it moves with the keyspace.
  */
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto'
 import { FRONT_PROXY_NAME } from '../../apiserver/authn/front-proxy.ts'
@@ -22,24 +21,24 @@ import { parseJson } from '../../machinery/codec/json.ts'
 
 export const IDENTITY = 'tenantry.internal/identity//cluster'
 
-/** As stored: PEM texts. */
+/** The stored format. Certificates and keys are PEM. */
 export interface ClusterIdentity {
   readonly ca: Issued
   readonly server: Issued & { readonly addresses: readonly string[] }
   readonly admin: Issued
-  /** Another authority, for proxies that say who asks. */
+  /** A separate CA for authenticating proxies. */
   readonly frontProxy: { readonly ca: Issued }
   /** Signs service account tokens. PKCS #8 PEM of a P-256 key. */
   readonly serviceAccountKey: string
-  /** The port the cluster answered on last; 0: none yet. */
+  /** The port on which the cluster last listened, or 0. */
   readonly port: number
 }
 
-/** What is made before anybody uses a cluster: enough for its admin's kubeconfig. The rest comes with the first use. */
+/** The part that is created before the first use: enough for the admin kubeconfig. The first use creates the rest. */
 export type NewIdentity = Pick<ClusterIdentity, 'ca' | 'admin' | 'port'>
 
 export interface IdentityOptions {
-  /** Name in certificates. */
+  /** The cluster's name in certificates. */
   readonly name: string
   /** Addresses that clients dial. */
   readonly addresses: readonly string[]
@@ -47,12 +46,13 @@ export interface IdentityOptions {
   readonly now: number
 }
 
-/** Milliseconds before its end at which an authority is renewed, with all that it has signed: time to fetch kubeconfigs. */
+/** How long before its expiry a CA is renewed, with all its certificates. This leaves time to fetch new kubeconfigs. */
 const EARLY = 2 * 365 * 24 * 3_600_000
 
 /**
- * Reads the identity of a range, or makes one. A server certificate without the asked addresses is issued anew; certificates
- * that end in the next years are, by the same authorities, so that kubeconfigs work on until they end themselves.
+ * Reads or creates the identity of a keyspace. The serving certificate is reissued if it lacks one of the addresses.
+ * Certificates that expire within two years are renewed with the same CA keys, so existing kubeconfigs work until they
+ * expire.
  */
 export function readIdentity(
   range: Range,
@@ -62,7 +62,7 @@ export function readIdentity(
   const stored: Stored = entry === undefined ? create(options) : (parseJson(entry.bytes.toString('utf8')) as Stored)
   const whole = {
     ...stored,
-    // The first clusters have none.
+    // The stored identity may lack these parts.
     frontProxy: stored.frontProxy ?? frontProxy(options),
     server: stored.server ?? serverCertificate(loadCa(stored.ca), options),
     serviceAccountKey: stored.serviceAccountKey ?? newKeyPair().key,
@@ -74,7 +74,10 @@ export function readIdentity(
 
 type Stored = NewIdentity & Partial<ClusterIdentity>
 
-/** The same for a cluster that nobody has used yet; undefined: somebody has. */
+/**
+ * Reads or creates the partial identity of an unused cluster. Returns undefined if the cluster was used or needs a
+ * renewal.
+ */
 export function readNewIdentity(
   range: Range,
   options: IdentityOptions,
@@ -85,14 +88,17 @@ export function readNewIdentity(
   return identity.server !== undefined || dueOf(identity) <= options.now ? undefined : { identity, changed: false }
 }
 
-/** When its certificates want to be renewed, in milliseconds since the epoch. Nothing ends before the authority, the oldest. */
+/**
+ * Returns when the certificates must be renewed, in milliseconds since the epoch. The CA is the oldest and expires
+ * first.
+ */
 export function dueOf({ ca }: Pick<ClusterIdentity, 'ca'>): number {
   return periodIn(derOf(ca.certificate)).notAfter - EARLY
 }
 
 /**
- * All certificates for a new time. Keys of authorities and of accounts stay: who knows the authority as it was believes
- * the new certificates until it ends.
+ * Reissues all certificates with a new validity period. The CA keys and the service account key stay, so a client that
+ * has the previous CA certificate trusts the new certificates until that one expires.
  */
 export function renewed(identity: ClusterIdentity, options: IdentityOptions): ClusterIdentity {
   const ca = renewCa(identity.ca, options)
@@ -106,7 +112,7 @@ export function renewed(identity: ClusterIdentity, options: IdentityOptions): Cl
   }
 }
 
-/** Of an identity that somebody brings. @throws Error when a cluster cannot start with it */
+/** Validates the identity in a backup. @throws Error if a cluster cannot start with it */
 export function checkIdentity(value: unknown): void {
   const { ca, server, admin, frontProxy: proxy, serviceAccountKey: key, port } = value as Stored
   loadCa(ca)
@@ -121,7 +127,7 @@ export function checkIdentity(value: unknown): void {
     throw new Error('addresses or port are missing')
 }
 
-/** The same with a server certificate that is good for all the addresses. */
+/** Returns an identity whose serving certificate is valid for all the addresses. */
 export function withNames(identity: ClusterIdentity, options: IdentityOptions): ClusterIdentity {
   if (options.addresses.every((a) => identity.server.addresses.includes(a))) return identity
   return { ...identity, server: serverCertificate(loadCa(identity.ca), options) }
@@ -141,13 +147,13 @@ function adminClient(ca: Ca, { now }: IdentityOptions): Issued {
   })
 }
 
-/** What the server shows when it is the client itself. Made when it is first needed, anew by each process. */
+/** The API server's client certificates. Each process issues them on first use. */
 export interface OwnCertificates {
-  /** To aggregated servers. */
+  /** For aggregated servers. */
   readonly frontProxy: Issued
-  /** To kubelets. */
+  /** For kubelets. */
   readonly kubelets: Issued
-  /** Others from now on, for as long as the authorities are good. */
+  /** Discards the certificates, so that the next use issues new ones. */
   renew(): void
 }
 
@@ -155,7 +161,7 @@ export function ownCertificates({ ca, frontProxy: proxy }: ClusterIdentity, now:
   const frontProxy = new OnDemand(() =>
     issueCertificate(loadCa(proxy.ca), { commonName: FRONT_PROXY_NAME, usage: 'client', now: now() }),
   )
-  // As kubeadm names it.
+  // kubeadm uses the same name.
   const kubelets = new OnDemand(() =>
     issueCertificate(loadCa(ca), {
       commonName: 'kube-apiserver-kubelet-client',
@@ -195,7 +201,7 @@ class OnDemand implements Issued {
   }
 }
 
-/** `more` is written with it, or not at all. */
+/** Writes the identity and `more` in one transaction. */
 export async function writeIdentity(range: Range, identity: NewIdentity, more: readonly Write[] = []): Promise<void> {
   const bytes = ownBytes(JSON.stringify(identity))
   await range.write([{ type: 'put', key: IDENTITY, encode: () => ({ bytes }) }, ...more])

@@ -1,16 +1,16 @@
-/** A kubeconfig as text, with everything inline. */
+/** Formats a kubeconfig with inline certificates. */
 export interface KubeconfigParts {
-  /** Name of cluster, user and context. */
+  /** The name of the cluster, user and context. */
   readonly name: string
   /** `https://127.0.0.1:7443` */
   readonly server: string
-  /** PEM texts. */
+  /** PEM, like `certificate` and `key`. */
   readonly ca: string
   readonly certificate: string
   readonly key: string
 }
 
-/** The same with another address of the server. */
+/** Returns the kubeconfig with a different server URL. */
 export function withServer(text: string, server: string): string {
   return text.replace(/^( {4}server: ).*$/m, (_, head: string) => head + server)
 }

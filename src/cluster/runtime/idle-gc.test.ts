@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Rest } from './idle-gc.ts'
 
-test('a load is many requests at a time, and begins once', () => {
+test('IdleGc calls onLoad once when many requests arrive together', () => {
   const rest = new Rest()
   let loads = 0
   rest.onLoad = () => loads++

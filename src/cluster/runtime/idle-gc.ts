@@ -1,36 +1,36 @@
 /**
- * Gives memory back after a load has passed. V8 keeps the room that a burst of requests took, and collects only when it
- * is asked for more: a process at rest would hold twice what it needs for ever.
+ * Returns memory to the operating system after a load. V8 keeps the heap that a burst of requests needed and collects
+ * only when it needs more, so an idle process would otherwise hold twice its working set forever.
  *
- * There is a timer only behind requests, and at most one in the process.
+ * The process has at most one timer for this, and only after requests.
  */
 import { performance, type EventLoopUtilization } from 'node:perf_hooks'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { restDecoded } from '../../store/decoded.ts'
 
-/** Milliseconds between looks while requests come. */
+/** The interval between checks while requests arrive. */
 const PAUSE = 5000
-/** Requests between two looks that are a load. */
+/** The number of requests between two checks that counts as a load. */
 const LOAD = 200
-/** A loop that is busy for less than this share is at rest: nobody waits for a collection. */
+/** Below this event-loop utilization the process is idle, so a collection delays no request. */
 const BUSY = 0.05
-/** Bytes of unused heap that are worth a collection. */
+/** The unused heap that is worth a collection. */
 const SLACK = 24 << 20
-/** Bytes of heap for each byte of an entry that has its decoded form. */
+/** Heap bytes per stored byte of an entry that is cached in decoded form. */
 const DECODED = 3
-/** Bytes of used heap up to which a collection is short. */
+/** Above this used heap, a collection would pause the process for too long. */
 const LARGEST = 256 << 20
 
 export class Rest {
-  /** Called when a load begins. */
+  /** Called when a load starts. */
   onLoad: (() => void) | undefined
   #requests = 0
   #timer: NodeJS.Timeout | undefined
   #before: EventLoopUtilization | undefined
   #collect: ((how: object) => void) | undefined
 
-  /** A request has come. */
+  /** Records a request. */
   readonly touch = (): void => {
     if (++this.#requests === LOAD) this.onLoad?.()
     if (this.#timer !== undefined) return
@@ -50,7 +50,7 @@ export class Rest {
     this.collect()
   }
 
-  /** Gives back what is unused now. */
+  /** Runs a full collection and shrinks the heap. */
   collect(): void {
     this.#collect ??= collector()
     this.#collect({ type: 'major', flavor: 'last-resort' })

@@ -19,7 +19,7 @@ import { Runtime } from './runtime.ts'
 const DAY = 86_400_000
 const YEAR = 365 * DAY
 
-/** What the server shows, once a real client has found nothing wrong with it. */
+/** Returns the server's certificate after a real TLS client has verified it. */
 async function shown(
   kubeconfig: string,
 ): Promise<{ readonly socket: TLSSocket; readonly certificate: X509Certificate }> {
@@ -31,8 +31,8 @@ async function shown(
   return { socket, certificate: socket.getPeerX509Certificate()! }
 }
 
-test('a cluster that runs for years renews its certificates; connections and kubeconfigs from before work on', async () => {
-  // All that happens is past, so that TLS itself finds these certificates good.
+test('a cluster that runs for years renews its certificates, and existing connections and kubeconfigs keep working', async () => {
+  // All simulated times are in the past, so that TLS accepts the certificates.
   const clock = new JumpingClock(Date.now() - 9 * YEAR)
   await using ends = new AsyncDisposableStack()
   const runtime = ends.adopt(new Runtime({ log: silent, store: memoryStore(), clock }), (one) => one.close())
@@ -80,7 +80,7 @@ test('a cluster that runs for years renews its certificates; connections and kub
     await client.close()
   }
 
-  // Who was connected stays so.
+  // The existing connection stays open.
   const answer = new Promise<string>((resolve) => first.socket.once('data', (bytes) => resolve(bytes.toString())))
   first.socket.write('GET /api/v1/namespaces/default HTTP/1.1\r\nhost: old\r\n\r\n')
   assert.match(await answer, /^HTTP\/1\.1 200 /)
@@ -90,7 +90,7 @@ test('a cluster that runs for years renews its certificates; connections and kub
   await eventually('what the watch tells', async () => heard.includes('marker'))
   await user.close()
 
-  // A restart goes on with what was renewed.
+  // A restart uses the renewed certificates.
   const kept = cluster.kubeconfig
   await cluster.stop()
   const again = await startCluster({ runtime, id: 'old', name: 'old', controllers: () => [], logs: () => '' })
@@ -98,7 +98,7 @@ test('a cluster that runs for years renews its certificates; connections and kub
   assert.equal(again.kubeconfig, kept)
 })
 
-test('events go an hour after they were last seen, in a cluster where nothing else happens', async () => {
+test('an idle cluster deletes events an hour after they were last seen', async () => {
   const clock = new JumpingClock(Date.now())
   await using ends = new AsyncDisposableStack()
   const runtime = ends.adopt(new Runtime({ log: silent, store: memoryStore(), clock }), (one) => one.close())

@@ -1,12 +1,14 @@
-/** What clusters want done years or hours from now, without a timer for each: at rest a chore is one number to be compared. */
+/**
+ * Runs the clusters' periodic tasks without a timer for each. A task that is not due costs one comparison per check.
+ */
 import { setImmediate as yieldToOthers } from 'node:timers/promises'
 import type { Log } from '../../controllers/contract.ts'
 
 export interface Chore {
-  /** What it does, for logs: `renew certificates`. */
+  /** A verb phrase for log messages, such as `renew certificates`. */
   readonly name: string
   readonly cluster: string
-  /** Milliseconds since the epoch; Infinity: there is nothing to do. */
+  /** Milliseconds since the epoch, or Infinity if there is nothing to do. */
   readonly due: number
   run(): Promise<void>
 }
@@ -14,7 +16,7 @@ export interface Chore {
 export class Upkeep {
   readonly #chores = new Set<Chore>()
   readonly #log: Log
-  /** When the last look was. */
+  /** The time of the latest check. */
   #looked = 0
   #working: Promise<void> | undefined
 
@@ -22,13 +24,13 @@ export class Upkeep {
     this.#log = log
   }
 
-  /** The returned function takes it out again. */
+  /** Returns a function that removes the task. */
   add(chore: Chore): () => void {
     this.#chores.add(chore)
     return () => void this.#chores.delete(chore)
   }
 
-  /** Does what is due, one after the other: what fails is tried again by a later look. */
+  /** Runs the due tasks one at a time. A later call retries a task that fails. */
   look(now: number): Promise<void> {
     this.#looked = now
     return (this.#working ??= this.#work().finally(() => (this.#working = undefined)))

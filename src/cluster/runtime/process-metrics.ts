@@ -1,4 +1,4 @@
-/** What a process says of itself, under the names that Prometheus' own libraries use. */
+/** Registers the process metrics, under the names that the Prometheus client libraries use. */
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Registry } from '../../apiserver/metrics/registry.ts'
 
@@ -14,7 +14,7 @@ export function processMetrics(registry: Registry): void {
   gauge('process_start_time_seconds', 'When the process started, since the epoch.', () => started)
   gauge('process_open_fds', 'Open file descriptors.', openFiles)
   gauge('process_max_fds', 'File descriptors that may be open.', () => limit('Max open files'))
-  // The 23rd word of the line, of which the second is a name in parentheses.
+  // The 23rd field of the line. The second field is a name in parentheses, which may contain spaces.
   gauge('process_virtual_memory_bytes', 'Virtual memory.', () =>
     number(
       read('stat')
@@ -27,7 +27,7 @@ export function processMetrics(registry: Registry): void {
   counter('process_network_transmit_bytes_total', 'Bytes sent over the network.', () => octets('OutOctets'))
 }
 
-/** A file of Linux about this process; '' elsewhere. */
+/** Returns the content of a file in /proc/self, or '' on systems without it. */
 function read(name: string): string {
   try {
     return readFileSync(`/proc/self/${name}`, 'utf8')
@@ -36,10 +36,10 @@ function read(name: string): string {
   }
 }
 
-/** -1 for what the system does not tell. */
+/** Returns -1 if the system does not report the value. */
 const number = (text: string | undefined): number => (text !== undefined && /^[0-9]+$/.test(text) ? Number(text) : -1)
 
-/** The soft limit; upstream shows no limit as the largest number. */
+/** Returns the soft limit. Like Kubernetes, it reports "unlimited" as the largest 64-bit number. */
 function limit(name: string): number {
   const text = new RegExp(`^${name} +(\\S+)`, 'm').exec(read('limits'))?.[1]
   return text === 'unlimited' ? 2 ** 64 : number(text)

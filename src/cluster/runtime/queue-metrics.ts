@@ -1,11 +1,11 @@
-/** The controllers' queue, under the names of client-go's work queues. */
+/** Metrics of the controllers' queue, under the names of client-go's work queue metrics. */
 import type { Registry } from '../../apiserver/metrics/registry.ts'
 import type { EngineMetrics } from '../../controllers/engine.ts'
 
-/** Seconds, as client-go computes them. */
+/** Bucket bounds in seconds, with the rounding errors that client-go's have. */
 const DURATIONS = [1e-8, 1e-7, 1e-6, 9.999999999999999e-6, 9.999999999999999e-5, 1e-3, 1e-2, 1e-1, 1, 10] as const
 
-/** @param backlog keys that wait, of all controllers */
+/** @param backlog returns the number of queued keys of all controllers */
 export function queueMetrics(registry: Registry, backlog: () => number): EngineMetrics {
   const shared = { labels: ['name'], stability: 'BETA' } as const
   const name = (rest: string): string => `workqueue_${rest}`

@@ -1,4 +1,4 @@
-/** What all embedded clusters of a process share. */
+/** The services that all embedded clusters of a process share. */
 import { DialPools } from '../../apiserver/dial/dialler.ts'
 import { findCgroupGauge } from '../cgroup-memory.ts'
 import { processMetrics } from './process-metrics.ts'
@@ -19,15 +19,15 @@ import { Upkeep } from './maintenance.ts'
 export interface RuntimeOptions {
   readonly log: Log
   readonly store: Store
-  /** @default the process's clock */
+  /** @default the system clock */
   readonly clock?: Clock
-  /** A number in [0, 1). @default Math.random */
+  /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number
 }
 
-/** History older than this is forgotten (milliseconds), as etcd under a kube-apiserver does. */
+/** Older history is compacted, as kube-apiserver does with etcd. */
 export const HISTORY = 5 * 60_000
-/** Milliseconds between looks at what grows old. */
+/** The interval of compaction and periodic tasks. */
 const LOOK = 60_000
 /** The history that each cluster keeps when memory is short. */
 const SHORT_HISTORY_BYTES = 256 << 10
@@ -35,7 +35,7 @@ const SHORT_HISTORY_BYTES = 256 << 10
 const CGROUP_SHARE = 0.85
 
 export class Runtime {
-  /** One timer for what grows old in all clusters of the process. */
+  /** Stops the one maintenance timer of the process. */
   readonly #endLooks: () => void
   #stopMonitor: (() => void) | undefined
   readonly log: Log
@@ -45,16 +45,16 @@ export class Runtime {
   readonly now: () => number
   readonly random: () => number
   readonly engine: ControllerEngine
-  /** Of this process, for its operator. Tenants see their own cluster's requests only. */
+  /** The metrics of this process, for the host administrator. Tenants see only the requests of their own cluster. */
   readonly registry: Registry = new Registry()
-  /** Waits for the fair share, by cluster. */
+  /** The time that each cluster's requests wait for their fair share. */
   readonly metrics: WaitMetrics = waitMetrics(this.registry)
   readonly fairShare: FairShare
-  /** To be told of requests. */
+  /** Must be notified of each request. */
   readonly rest: Rest = new Rest()
-  /** For clusters that run here. */
+  /** Runs the periodic tasks of all clusters. */
   readonly upkeep: Upkeep
-  /** For clusters that were used before this process. */
+  /** Staggers the start of clusters that an earlier process has used. */
   readonly risers: Risers
   /** Connections to webhooks and aggregated servers. */
   readonly dials: DialPools
@@ -71,7 +71,7 @@ export class Runtime {
     this.risers = new Risers((error) => options.log.error('a cluster does not begin yet', { error: String(error) }))
     this.#endLooks = every(this.clock, LOOK, () => {
       this.store.compact(HISTORY)
-      // Scans read all that there is, whether or not there are requests.
+      // Periodic resyncs read every object, so they produce garbage even without requests.
       this.rest.touch()
       void this.upkeep.look(this.now())
     })
@@ -98,7 +98,7 @@ export class Runtime {
     this.#stopMonitor = () => stops.forEach((stop) => stop())
   }
 
-  /** Ends the controllers and the store. Clusters must have been stopped. */
+  /** Stops the controllers and closes the store. All clusters must be stopped first. */
   async close(): Promise<void> {
     this.#endLooks()
     this.#stopMonitor?.()

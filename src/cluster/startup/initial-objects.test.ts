@@ -9,7 +9,7 @@ import { Runtime } from '../runtime/runtime.ts'
 
 const IDENTITY = 'tenantry.internal/identity//cluster'
 
-/** What a new virtual cluster has in its store, without what is another one in each. */
+/** Returns the stored objects of a new virtual cluster, without the fields that differ between clusters. */
 async function stored(rests: boolean, endpoint: string, serviceIp: string): Promise<Record<string, string>> {
   const complaints: string[] = []
   const complain = (text: string, fields?: object): void => void complaints.push(`${text} ${JSON.stringify(fields)}`)
@@ -62,7 +62,7 @@ for (const [what, endpoint, serviceIp, count] of [
   ['an address that no endpoint may have', '127.0.0.1', '10.96.0.9', 10],
   ['a name', 'tenants.example', '10.96.0.9', 10],
 ] as const)
-  test(`what is there from the first use on is what controllers make: ${what}`, async () => {
+  test(`the initial objects equal those that the controllers create: ${what}`, async () => {
     const made = await stored(false, endpoint, serviceIp)
     assert.equal(Object.keys(made).length, count)
     assert.deepEqual(await stored(true, endpoint, serviceIp), made)

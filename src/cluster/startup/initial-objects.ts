@@ -1,6 +1,7 @@
 /**
- * What controllers make in every new virtual cluster: accounts and trust of its namespaces, and the Service `kubernetes`. It is
- * stored in one write, as the bytes that their own writes leave (initial-objects.test.ts), so that none of them has to begin for it.
+ * The objects that controllers create in every new cluster: each namespace's default ServiceAccount and root CA
+ * ConfigMap, and the `kubernetes` Service. They are stored in one transaction, with the same bytes that the controllers
+ * would write (initial-objects.test.ts), so that those controllers need not start.
  */
 import { isIP } from 'node:net'
 import { BOOTSTRAP_NAMESPACES } from '../../apiserver/bootstrap/entries.ts'
@@ -13,19 +14,19 @@ import type { Write } from '../../store/contract.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface FurnitureFacts {
-  /** PEM of the cluster's authority. */
+  /** The PEM of the cluster's CA. */
   readonly ca: string
-  /** Data of the ConfigMap that tells whom the server trusts. */
+  /** The data of the ConfigMap that lists the CAs that the API server trusts. */
   readonly trust: object
   readonly serviceIp: string
-  /** Where pods reach the server. */
+  /** The address at which pods reach the API server. */
   readonly endpoint: { readonly host: string; readonly port: number }
   /** Milliseconds since the epoch. */
   readonly now: number
   uuid(): string
 }
 
-/** The writes; nothing of it may be there yet. */
+/** Returns the writes. They fail if one of the objects already exists. */
 export function furniture({ ca, trust, serviceIp, endpoint, now, uuid }: FurnitureFacts): Write[] {
   const time = timestamp(now)
   const put = (prefix: string, object: KubeObject, manager?: string, fieldsV1?: object): Write => {
@@ -58,7 +59,7 @@ export function furniture({ ca, trust, serviceIp, endpoint, now, uuid }: Furnitu
   writes.push(put('core/configmaps', trusted, 'kube-apiserver', managedTrust(trust)))
   const { host, port } = endpoint
   writes.push(put('core/services', service(serviceIp, port), CONTROLLERS, MANAGED.service))
-  // What servers refuse in endpoints, the Service stays without.
+  // The Service gets no endpoints if validation would reject the address.
   if (isIP(host) === 0 || !mayBeEndpoint(host)) return writes
   return [
     ...writes,
@@ -111,7 +112,7 @@ function slice(ip: string, port: number): KubeObject {
 
 const family = (ip: string): string => (ip.includes(':') ? 'IPv6' : 'IPv4')
 
-/** `{"f:a": {}, …}`, as managed fields say who owns what. */
+/** Builds `{"f:a": {}, …}`, the form in which managed fields record ownership. */
 const owned = (names: readonly string[], more: object = {}): object => ({
   ...Object.fromEntries(names.map((name) => [`f:${name}`, {}])),
   ...more,

@@ -18,7 +18,7 @@ const ALL = [
 const put = (range: Range, key: string, text = '{}') =>
   range.write([{ type: 'put', key, encode: () => ({ bytes: Buffer.from(text) }) }])
 
-test('a controller begins once, with the first object that gives it work', async () => {
+test('LazyControllers starts a controller once, with the first object that concerns it', async () => {
   const range = await memoryStore().open('one')
   await put(range, 'core/pods/a/old')
   const awake: string[] = []
@@ -36,7 +36,7 @@ test('a controller begins once, with the first object that gives it work', async
   assert.deepEqual(awake, ['jobs', 'garbage', 'claims'])
 })
 
-test('what is there at the start may give work; nobody begins after the end', async () => {
+test('LazyControllers starts a controller for existing objects, and none after stop', async () => {
   const range = await memoryStore().open('one')
   await put(range, 'core/pods/a/old')
   const awake: string[] = []
@@ -48,7 +48,7 @@ test('what is there at the start may give work; nobody begins after the end', as
   assert.equal(awake.length, 2)
 })
 
-test('of a kind only objects with the words may count, at the start, too', async () => {
+test("LazyControllers matches only objects that contain a controller's words, including existing objects", async () => {
   const range = await memoryStore().open('one')
   const seats = [sleeper('seats', { kinds: new Set(['core/nodes/']), words: ['"seats"'] })]
   const awake: string[] = []
@@ -65,7 +65,7 @@ test('of a kind only objects with the words may count, at the start, too', async
   assert.deepEqual(awake, ['seats', 'seats'])
 })
 
-test('after a restart a controller begins for what somebody has written, not for what every cluster has', async () => {
+test('LazyControllers starts a controller after a restart for written objects, but not for bootstrap objects', async () => {
   const base = ['core/pods/a/shared', 'core/secrets/a/shared'].map((key) => ({
     key,
     render: () => ({ bytes: Buffer.from('{"ownerReferences":[]}') }),

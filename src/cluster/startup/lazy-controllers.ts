@@ -1,6 +1,6 @@
 /**
- * Controllers that begin when there is something for them. Most virtual clusters have no job, no claim and no certificate
- * request, and all their controllers together hold more memory than the rest of the cluster.
+ * Starts each controller when the first object that concerns it appears. Most virtual clusters have no Job, claim or
+ * certificate request, and all controllers together use more memory than the rest of the cluster.
  */
 import type { Sleeper } from '../../controllers/contract.ts'
 import type { Entry, Range } from '../../store/contract.ts'
@@ -11,7 +11,7 @@ export class Sleepers<Facts> {
   #asleep: readonly Sleeper<Facts>[]
   #stop: (() => void) | undefined
 
-  /** `after`: what was written up to this revision gives nobody work. Absent: what somebody has written may. */
+  /** @param after writes up to this revision start no controller. If undefined, existing objects can start one. */
   constructor(
     range: Range,
     controllers: readonly Sleeper<Facts>[],
@@ -27,7 +27,7 @@ export class Sleepers<Facts> {
     })
   }
 
-  /** All begin. */
+  /** Starts all remaining controllers. */
   end(): void {
     this.#rouse(() => true)
   }
@@ -54,7 +54,7 @@ export class Sleepers<Facts> {
   }
 }
 
-/** What every cluster has from the start gives none. */
+/** Whether a stored object concerns the controller. Unmodified bootstrap objects do not count. */
 function hasWork<Facts>(range: Range, { kinds, words }: Sleeper<Facts>): boolean {
   for (const kind of kinds ?? ['']) {
     const { entries } = range.list(kind, { written: true, ...(words === undefined && { limit: 1 }) })
@@ -63,7 +63,7 @@ function hasWork<Facts>(range: Range, { kinds, words }: Sleeper<Facts>): boolean
   return false
 }
 
-/** The words of controllers as bytes: there are few, and each write is looked through. */
+/** Caches the controllers' words as bytes, because every write is searched for them. */
 const encoded = new WeakMap<readonly string[], readonly Buffer[]>()
 
 function says({ bytes }: Entry, words: readonly string[]): boolean {

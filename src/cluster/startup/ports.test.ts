@@ -3,12 +3,12 @@ import { test } from 'node:test'
 import { createCluster } from '../../index.ts'
 import { portsFor } from './ports.ts'
 
-test('a cluster tries its own port first', () => {
+test("candidatePorts yields the cluster's previous port first", () => {
   assert.deepEqual([...portsFor(40_123, () => 0.5)].slice(0, 2), [40_123, 25_000])
   assert.equal([...portsFor(0, () => 0)][0], 20_000)
 })
 
-test('it has none that the system gives to connections', async () => {
+test('candidatePorts yields no ephemeral port', async () => {
   await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
   const port = Number(new URL(cluster.url).port)
   assert.ok(port >= 20_000 && port < 30_000, cluster.url)

@@ -1,17 +1,17 @@
 /**
- * The port of a cluster that asks for none. It comes back to the one that it had, by which its clients know it. So that is none
- * of those that systems give to connections: any program may get one of them while the cluster is away.
+ * Chooses the port of a cluster that has none configured. The cluster reuses its previous port, which its clients know.
+ * That port must not be an ephemeral one, or any outgoing connection could take it while the cluster is down.
  */
 
-/** Below these, and below node ports. */
+/** Below the ephemeral ports and the node ports. */
 const [FIRST, COUNT] = [20_000, 10_000]
 const TRIES = 10
 
 /**
- * Those to be tried in turn, before any that the system gives.
+ * Yields the ports to try before falling back to an ephemeral one.
  *
- * @param before the one that it had; 0: it is new
- * @param random a number in [0, 1)
+ * @param before the previous port, or 0 for a new cluster
+ * @param random returns a number in [0, 1)
  */
 export function* portsFor(before: number, random: () => number): Generator<number, void> {
   if (before !== 0) yield before

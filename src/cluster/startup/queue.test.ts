@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Risers } from './queue.ts'
 
-test('one rises after the other, each in a turn of its own; one that fails holds nobody up', async () => {
+test('StartupQueue runs one task per event-loop tick, and continues after a failure', async () => {
   const errors: unknown[] = []
   const risers = new Risers((error) => errors.push(error))
   const risen: string[] = []
@@ -36,7 +36,7 @@ function work(milliseconds: number): void {
   for (const end = performance.now() + milliseconds; performance.now() < end;);
 }
 
-test('while others keep the event loop busy, the next one waits longer', async () => {
+test('StartupQueue pauses longer while the event loop is busy', async () => {
   const risers = new Risers((error) => assert.ifError(error))
   const second = Promise.withResolvers<number>()
   let isBusy = true
@@ -56,7 +56,7 @@ test('while others keep the event loop busy, the next one waits longer', async (
   assert.ok(waited > 60, `it waited for ${waited} ms`)
 })
 
-test('what is urgent begins at once, other things later where it takes long', async () => {
+test('StartupQueue starts urgent items at once, and defers the others when starting is slow', async () => {
   const risers = new Risers((error) => assert.ifError(error))
   const begun: string[] = []
   const all = Promise.withResolvers<void>()

@@ -1,17 +1,17 @@
 /**
- * Clusters that were used before a restart begin again by themselves: their controllers have work, whoever asks for it. They do
- * so one after the other, and most of the time is left to those that somebody uses already. So do controllers of a cluster that
- * has much for them to look at, but for those without which no pod runs.
+ * Staggers startup. After a restart, clusters that were in use start without waiting for a request, because their
+ * controllers have work. They start one at a time, which leaves most of the CPU to clusters that are already serving.
+ * The controllers of a large cluster are staggered in the same way, except those that pods need in order to run.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 
-/** So many times as long as one has taken the next one waits. */
+/** After a task, the queue pauses for this multiple of the task's duration. */
 const REST = 3
-/** The same at most, while others keep the event loop busy. */
+/** The maximum multiple, reached while other work keeps the event loop busy. */
 const LONGEST_REST = 15
-/** Milliseconds in which all may begin that belongs together. */
+/** The time budget for starting a group of items at once. */
 const QUICK = 50
-/** Milliseconds at least from one to the next: the event loop looks at its sockets. */
+/** The minimum pause between tasks, which lets the event loop poll its sockets. */
 const PAUSE = 1
 
 export class Risers {
@@ -23,14 +23,14 @@ export class Risers {
     this.#onError = onError
   }
 
-  /** Calls `rise` in its turn. The returned function takes it out again. */
+  /** Queues a task. Returns a function that removes it. */
   add(rise: () => void): () => void {
     this.#waiting.add(rise)
     if (!this.#running) void this.#run()
     return () => void this.#waiting.delete(rise)
   }
 
-  /** Calls `start` for the urgent ones, and for others as long as that is quick. The rest has its turn later. */
+  /** Starts the urgent items, and then the others while the time budget lasts. The remaining items are queued. */
   begin<T extends { readonly urgent?: boolean }>(ones: readonly T[], start: (one: T) => void): void {
     const began = performance.now()
     for (const one of ones) if (one.urgent === true) start(one)
@@ -43,7 +43,7 @@ export class Risers {
 
   async #run(): Promise<void> {
     this.#running = true
-    // What began to be waited for in this turn comes first.
+    // Work that was scheduled in this tick goes first.
     await pause(PAUSE)
     for (const rise of this.#waiting) {
       this.#waiting.delete(rise)

@@ -1,11 +1,11 @@
 /**
- * The range of a cluster. Its base is the same whoever opens it first: who runs the cluster, who expects it, and who saves it at
- * rest.
+ * Opens a cluster's keyspace. Starting, prewarming and backing up a cluster all use this function, so the keyspace has
+ * the same base entries whichever of them opens it first.
  */
 import { bootstrapEntries } from '../../apiserver/bootstrap/entries.ts'
 import type { Range, Store } from '../../store/contract.ts'
 
-/** @param serviceCidr @default see ClusterOptions */
+/** @param serviceCidr see `ClusterOptions.serviceCidr` */
 export function openRange(store: Store, id: string, serviceCidr: string | undefined): Promise<Range> {
   return store.open(id, { base: bootstrapEntries({ serviceCidr }) })
 }

@@ -1,13 +1,15 @@
-/** Whether a cluster's state is as new as what others have seen of it: a restored copy from before is not. */
+/**
+ * Detects a state that is older than a revision that was already observed, such as a volume restored from a snapshot.
+ */
 import type { Range } from '../../store/contract.ts'
 
 export interface Seen {
   readonly revision: number
-  /** What to do with a state that is older: refuse it, or go on with it at this revision. */
+  /** Whether an older state is rejected, or accepted and advanced to this revision. */
   readonly older: 'refuse' | 'accept'
 }
 
-/** The state is older than what others have seen of it. */
+/** The stored state is older than a revision that was already observed. */
 export class OutdatedError extends Error {
   constructor(seen: number) {
     super(`the state is older than revision ${seen}, which was seen before`)
@@ -15,10 +17,14 @@ export class OutdatedError extends Error {
   }
 }
 
-/** What a process of its own ends with for that reason. */
+/** The exit code of a dedicated control plane whose state is stale. */
 export const OUTDATED_EXIT = 6
 
-/** Answers whether the range goes on at another revision now, which the next write keeps. @throws OutdatedError */
+/**
+ * Returns whether the keyspace's revision was advanced. The next write persists the new revision.
+ *
+ * @throws StaleStateError
+ */
 export function catchUp(range: Range, { revision, older }: Seen): boolean {
   if (range.revision >= revision) return false
   if (older === 'refuse') throw new OutdatedError(revision)

@@ -1,24 +1,24 @@
-/** The store of a process. */
+/** Opens the store of a process. */
 import { mkdirSync, readFileSync, statSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import type { Store } from '../../store/contract.ts'
 
-/** The range of the one cluster that a process of its own has. */
+/** The keyspace id in a process that runs a single cluster. */
 export const ONLY_CLUSTER = 'cluster'
 
 export interface StoreChoice {
-  /** 'sqlite' keeps everything in `dataDir`, 'memory' nothing. */
+  /** 'sqlite' persists the state in `dataDir`; 'memory' persists nothing. */
   readonly store: 'sqlite' | 'memory'
-  /** Directory for state; made if it is not there. */
+  /** The directory of the state. It is created if it does not exist. */
   readonly dataDir: string
   /** See SqliteOptions. */
   readonly loopCommits?: number
 }
 
 /**
- * Where the state of an open store is, on a machine that has run since: one process at a time can have it open there.
- * Undefined: in memory, or nobody can say.
+ * Identifies the file of an open store and the current boot of its machine. Only one process at a time can have the
+ * store open at that location. Returns undefined for a memory store, or if the boot cannot be identified.
  */
 export function placeOf({ store, dataDir }: StoreChoice): string | undefined {
   if (store === 'memory') return undefined
