@@ -1,7 +1,7 @@
 import type { BaseEntry, Entry, RangeIdentity } from './contract.ts'
 import { checkKey, compareKeys, isBefore, isNotBehind, partition } from './key.ts'
 
-/** A base array with its keys in order; one for all ranges that share the array. */
+/** A base array and its sorted keys. All keyspaces that share the array share one index. */
 interface BaseIndex {
   readonly entries: readonly BaseEntry[]
   readonly keys: readonly string[]
@@ -24,8 +24,8 @@ function indexOf(entries: readonly BaseEntry[]): BaseIndex {
 }
 
 /**
- * Rendered base entries of all ranges of a store, the most recently used ones. Rendering is repeatable, so that
- * forgetting one costs time only; keeping all would cost each idle range as much as its own copy of the base.
+ * An LRU cache of rendered base entries for all keyspaces of a store. Rendering is deterministic, so an eviction costs
+ * only time. Keeping every entry would cost each idle keyspace as much as its own copy of the base.
  */
 export class RenderCache {
   readonly #limit: number
@@ -41,7 +41,7 @@ export class RenderCache {
     if (entries === undefined) return undefined
     const entry = entries.get(position)
     if (entry !== undefined) {
-      // Maps keep the order of insertion: a used layer moves to the end.
+      // A Map keeps insertion order, so this marks the layer as the most recently used.
       this.#ranges.delete(layer)
       this.#ranges.set(layer, entries)
     }
@@ -68,7 +68,7 @@ export class RenderCache {
   }
 }
 
-/** The base as one range sees it: without the keys that the range wrote or deleted. */
+/** One keyspace's view of the base entries, without the keys that the keyspace has written or deleted. */
 export class BaseLayer {
   readonly #index: BaseIndex
   readonly #identity: RangeIdentity
@@ -96,7 +96,7 @@ export class BaseLayer {
     return position === undefined || this.#isHidden(position) ? undefined : this.render(position)
   }
 
-  /** From now on the range has its own word on this key. */
+  /** Hides a base entry, because the keyspace has written or deleted its key. */
   hide(key: string): void {
     const position = this.#index.positions.get(key)
     if (position === undefined || this.#isHidden(position)) return
@@ -115,7 +115,7 @@ export class BaseLayer {
     return this.#index.keys[position]!
   }
 
-  /** The first position from this one on that is not hidden. */
+  /** Returns the first visible position at or after this one. */
   visible(position: number): number {
     if (this.#hidden.length === 0) return position
     for (let i = this.#hiddenBefore(position); this.#hidden[i] === position; i++) position++

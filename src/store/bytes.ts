@@ -1,6 +1,6 @@
 /**
- * A text as bytes in memory of its own. `Buffer.from` puts small texts into shared slabs, and an entry that lives for long
- * would keep the whole slab of short-lived neighbours: measured, three times the memory after some churn.
+ * Encodes a string into a buffer with its own memory. `Buffer.from` puts small strings into shared slabs, and a
+ * long-lived entry would keep its whole slab alive, which triples memory use after some churn.
  */
 export function ownBytes(text: string): Buffer {
   const bytes = Buffer.allocUnsafeSlow(Buffer.byteLength(text, 'utf8'))

@@ -42,9 +42,9 @@ function story(event: StoreEvent): string {
   return `${revision} ${type} ${entry.key} ${text(entry)} (was ${text(previous) ?? 'nothing'})`
 }
 
-/** Every guarantee of the contract; `make` gives an empty store. */
+/** Tests every guarantee of the contract. `make` returns an empty store. */
 export function contractSuite(name: string, make: (options?: StoreOptions) => Promise<Store>): void {
-  describe(`${name} keeps the store's contract`, () => {
+  describe(`${name} satisfies the store contract`, () => {
     let store: Store
     let serial = 0
     const fresh = (entries?: readonly BaseEntry[]) =>
@@ -55,7 +55,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
     after(() => store.close())
 
     describe('advance', () => {
-      it('goes on behind what was seen, never back', async () => {
+      it('moves the revision forward, never back', async () => {
         const range = await fresh()
         await range.write([put('core/pods/d/a', '1')])
         range.advance(100)
@@ -74,8 +74,8 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
       })
     })
 
-    describe('frozen', () => {
-      it('is read as it was, whatever is written meanwhile', async () => {
+    describe('snapshot', () => {
+      it('is unaffected by concurrent writes', async () => {
         const range = await fresh(base('core/nodes//a', 'core/nodes//b'))
         const key = (i: number) => `core/pods/d/${String(i).padStart(2, '0')}`
         await range.write(Array.from({ length: 20 }, (_, i) => put(key(i * 2), 'old')))
@@ -95,7 +95,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
     })
 
     describe('changed', () => {
-      it('tells of every change under a prefix, and mostly of no other', async () => {
+      it('reports every change under a prefix, and rarely any other', async () => {
         const range = await fresh(base('core/nodes/a'))
         const pods = range.changed('core/pods/')
         const nodes = range.changed('core/nodes/')
@@ -106,7 +106,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         assert.notEqual(range.changed('core/nodes/'), nodes)
       })
 
-      it('holds for any number of prefixes', async () => {
+      it('works for any number of prefixes', async () => {
         const range = await fresh()
         const seen = new Map<string, { mark: number; list: string }>()
         for (let i = 0; i < 400; i++) {
@@ -125,7 +125,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
     })
 
     describe('revisions', () => {
-      it('begin at 1 and grow by one with each write', async () => {
+      it('start at 1 and increase by one with each write', async () => {
         const range = await fresh()
         assert.deepEqual([range.revision, range.compacted], [1, 1])
         const [a] = await range.write([put('core/pods/d/a', '1')])
@@ -136,7 +136,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         assert.equal(range.revision, 5)
       })
 
-      it('are handed to encode, and created stays over updates but not over a delete', async () => {
+      it('are passed to encode; created survives updates but not a delete', async () => {
         const range = await fresh()
         const key = 'core/pods/d/a'
         const write: Write = { type: 'put', key, encode: (n) => ({ bytes: Buffer.from(`at ${n}`), object: { n } }) }
@@ -154,7 +154,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         assert.deepEqual(range.get(key)?.object, { n: 5 })
       })
 
-      it('of one range do not move another', async () => {
+      it('are independent between keyspaces', async () => {
         const [one, other] = [await fresh(), await fresh()]
         await one.write([put('core/pods/d/a', '1')])
         assert.deepEqual([one.revision, other.revision, other.count('')], [2, 1, 0])
@@ -177,7 +177,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         assert.equal(range.revision, 4)
       })
 
-      it('sees writes whose commit is under way', async () => {
+      it('sees pending writes', async () => {
         const range = await fresh()
         const first = range.write([put(key, '1', 0)])
         const second = range.write([put(key, '2', 0)])
@@ -226,14 +226,14 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         assert.deepEqual([entry!.revision, range.count(''), text(range.latest(key))], [3, 1, '2'])
       })
 
-      it('lets later writes of a transaction stand on earlier ones', async () => {
+      it('lets later writes of a transaction see earlier ones', async () => {
         const range = await fresh()
         await range.write([put(key, '1', 0), put(key, '2', 2), del(key, 3), put(key, '3', 0)])
         assert.deepEqual([text(range.get(key)), range.get(key)?.created], ['3', 5])
         await assert.rejects(range.write([del(key), del(key)]), { expected: -1, actual: 0 })
       })
 
-      it('refuses a write inside an encode, and keys that are none', async () => {
+      it('rejects a write inside encode, and invalid keys', async () => {
         const range = await fresh()
         let inner: Promise<void> | undefined
         const encode = () => {
@@ -250,7 +250,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
     })
 
     describe('reading', () => {
-      it('pages in byte order, with what remains', async () => {
+      it('returns pages in byte order with the remaining count', async () => {
         const range = await fresh()
         const order = ['a', 'a-b', 'a.b', 'aa', 'b', '\u{ffee}', '\u{1f600}']
         await range.write(order.toReversed().map((name) => put(`core/pods/d/${name}`, name)))
@@ -275,7 +275,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         assert.equal(range.list('core/pods/', { start: 'a' }).entries.length, 9)
       })
 
-      it('at a revision shows the range as it was', async () => {
+      it('at a revision returns the keyspace as it was', async () => {
         const range = await fresh()
         const at = (revision: number) =>
           range.list('core/pods/', { revision }).entries.map((entry) => `${names([entry]).join()}=${text(entry)}`)
@@ -295,7 +295,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         assert.deepEqual(at(6).join(' '), 'a=2 c=1')
       })
 
-      it('gives names from Object.prototype no meaning', async () => {
+      it('treats names from Object.prototype as ordinary keys', async () => {
         const range = await fresh()
         for (const name of ['__proto__', 'constructor', 'toString']) {
           assert.equal(range.get(`core/pods/${name}/${name}`), undefined)
@@ -306,7 +306,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
     })
 
     describe('watching', () => {
-      it('replays from a revision, then goes on, for its prefix only', async () => {
+      it('replays from a revision and continues, for its prefix only', async () => {
         const range = await fresh()
         await range.write([put('core/pods/d/a', '1'), put('core/secrets/d/a', '1'), put('core/pods/e/a', '1')])
         await range.write([put('core/pods/d/a', '2')])
@@ -348,7 +348,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         }
       })
 
-      it('waits for a revision that is not there yet', async () => {
+      it('waits for a future revision', async () => {
         const range = await fresh()
         const seen: number[] = []
         range.watch('core/pods/', 3, (event) => seen.push(event.revision))
@@ -356,7 +356,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         assert.deepEqual(seen, [4, 5])
       })
 
-      it('holds its order when listeners watch, stop, write and compact', async () => {
+      it('keeps the order when listeners watch, stop, write and compact', async () => {
         const range = await fresh()
         const inner: number[] = []
         const outer: number[] = []
@@ -376,7 +376,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         assert.deepEqual([outer, inner, stopped], [[2, 3, 4, 5], [3, 4, 5], [2]])
       })
 
-      it('throws Compacted when the past is gone', async () => {
+      it('throws CompactedError for a compacted revision', async () => {
         const range = await fresh()
         for (let i = 0; i < 5; i++) await range.write([put('core/pods/d/a', String(i))])
         assert.throws(() => range.watch('core/pods/', 0, () => undefined), new Compacted(0, 1))
@@ -392,10 +392,10 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
       })
     })
 
-    describe('the base', () => {
+    describe('base entries', () => {
       const entries = base('core/namespaces//default', 'rbac/clusterroles//admin', 'rbac/clusterroles//edit')
 
-      it('is read like anything else, at revision 1', async () => {
+      it('are read like other entries, at revision 1', async () => {
         const range = await fresh(entries)
         assert.equal(text(range.get('core/namespaces//default')), `core/namespaces//default of ${range.identity.id}`)
         await range.write([put('rbac/clusterroles//custom', 'mine')])
@@ -413,7 +413,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         assert.deepEqual(names(range.list('', { written: true }).entries), ['custom'])
       })
 
-      it('is hidden by writes and deletes, and seen below them', async () => {
+      it('are hidden by writes and deletes, and visible at earlier revisions', async () => {
         const range = await fresh(entries)
         const seen: string[] = []
         range.watch('', 1, (event) => seen.push(story(event)))
@@ -432,7 +432,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         assert.deepEqual([range.get('rbac/clusterroles//edit')?.created, range.count('')], [5, 2])
       })
 
-      it('must be sorted and stay the same while the range is open', async () => {
+      it('must be sorted and must not change while the keyspace is open', async () => {
         await assert.rejects(fresh(base('b/b//b', 'a/a//a')), /not sorted/)
         const range = await fresh(entries)
         assert.equal(await store.open(range.identity.id, { base: entries }), range)
@@ -442,21 +442,21 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
     })
 
     describe('the store', () => {
-      it('opens a range once and lists what it has', async () => {
+      it('opens a keyspace once and lists its keyspaces', async () => {
         const [one, same] = await Promise.all([store.open('twice'), store.open('twice')])
         assert.equal(one, same)
         assert.match(one.identity.seed, /^[0-9a-f]{32}$/)
         assert.ok((await store.ids()).includes('twice'))
       })
 
-      it('makes a range as one that was before', async () => {
+      it('creates a keyspace with a given seed and creation time', async () => {
         const born = { seed: '0123456789abcdef0123456789abcdef', createdAt: 1 }
         const range = await store.open('born', { born })
         assert.deepEqual(range.identity, { id: 'born', ...born })
         assert.equal(await store.open('born', { born: { ...born, createdAt: 2 } }), range)
       })
 
-      it('drops a range with all its state', async () => {
+      it('drops a keyspace with all its state', async () => {
         const old = await store.open('fleeting')
         await old.write([put('core/pods/d/a', '1')])
         const pending = old.write([put('core/pods/d/a', '2')])
@@ -473,7 +473,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         await store.drop('never-made')
       })
 
-      it('finishes pending writes when closing, and then refuses', async () => {
+      it('finishes pending writes on close, and rejects later ones', async () => {
         const own = await make()
         const range = await own.open('a')
         const writes = [1, 2, 3].map((i) => range.write([put(`core/pods/d/${i}`, '')]))
@@ -511,7 +511,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         await own.close()
       })
 
-      it('reports what a listener throws and goes on', async () => {
+      it("reports a listener's exception and continues", async () => {
         const errors: unknown[] = []
         const own = await make({ onError: (error) => errors.push(error) })
         const range = await own.open('a')
@@ -528,7 +528,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
       })
     })
 
-    it('does what a naive twin does', async () => {
+    it('matches a naive reference model', async () => {
       await fc.assert(
         fc.asyncProperty(fc.array(step, { maxLength: 60, size: 'max' }), fc.boolean(), async (steps, withBase) => {
           const range = await fresh(withBase ? twinBase : undefined)
@@ -540,7 +540,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
   })
 }
 
-// The twin keeps a copy of everything for each revision.
+// The model keeps a full copy of the state for each revision.
 
 const keys = ['a/x/n/a', 'a/x/n/b', 'a/x/m/a', 'a/y//a', 'a/y//b', 'b/x/n/\u{fffd}', 'b/x/n/\u{1f600}', 'b/x/n/z']
 const prefixes = ['', 'a/x/', 'a/x/n/', 'a/y/', 'a/y//a', 'b/x/', 'b/x/n/']
@@ -587,7 +587,7 @@ interface Fact {
 
 class Twin {
   readonly #range: Range
-  /** The state at each revision; the first one is at revision 1. */
+  /** The state at each revision, starting at revision 1. */
   readonly #states: ReadonlyMap<string, Fact>[]
   readonly #events: { readonly key: string; readonly story: string }[] = []
   readonly #watches: { readonly prefix: string; readonly from: number; readonly seen: string[] }[] = []

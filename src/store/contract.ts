@@ -1,21 +1,24 @@
 /**
- * The store: revisioned key-value ranges, one for each cluster.
+ * The store: revisioned key-value data, with one keyspace (`Range`) per cluster.
  *
- * Guarantees, for every implementation (contract.suite.ts holds them):
- *  1. One revision per range. It grows by one with each committed write and never goes
- *     back, also not after a kill: a revision that anybody has seen is on disk.
- *  2. Compare-and-swap: a write with `expect` happens only if the key's newest revision,
- *     committed or pending, is that one (0: the key does not exist).
- *  3. Acknowledged means synced: the promise of a write resolves after its commit is on
- *     disk. Readers and watchers see a write only then, all in the same order.
- *  4. A watch from revision N delivers every event > N once, in order, or throws Compacted.
- *  5. `list` at a revision shows the range exactly as it was then, or throws Compacted.
- *  6. Entries are immutable; a reader may keep them for ever.
- *  7. Nothing here blocks the event loop on a sync or a checkpoint, and a range at rest owns no timer.
+ * Every implementation guarantees the following, which contract.suite.ts tests:
+ *  1. A keyspace has one revision. It increases by one with each committed write and never decreases, even after a
+ *     crash: a revision that a reader has seen is on disk.
+ *  2. Compare-and-swap: a write with `expect` succeeds only if that is the key's latest revision, committed or pending
+ *     (0: the key does not exist).
+ *  3. A write's promise resolves after its commit is synced to disk. Readers and watchers see a write only then, all in
+ *     the same order.
+ *  4. A watch from revision N delivers every event after N once and in order, or throws CompactedError.
+ *  5. `list` at a revision returns the keyspace exactly as it was then, or throws CompactedError.
+ *  6. Entries are immutable, so a reader may keep them.
+ *  7. An idle keyspace owns no timer.
+ *
+ * Syncs and checkpoints run in a worker thread, with one exception: with `loopCommits`, the SQLite store runs them on
+ * the event loop, and blocks it, until the commit rate exceeds that number.
  */
 import type { Usage } from './usage.ts'
 
-/** What a write stores. `object` is the decoded form of `bytes`, kept for readers if given. */
+/** The value of a write. `object` is the decoded form of `bytes`, and is cached for readers if it is given. */
 export interface Encoded {
   readonly bytes: Buffer
   readonly object?: unknown
@@ -30,11 +33,11 @@ export interface Entry {
   readonly revision: number
   /** The revision that created the key. */
   readonly created: number
-  /** Decoded form of `bytes`, filled by a reader that needs it, and dropped again (decoded.ts). Never mutate what it refers to. */
+  /** The decoded form of `bytes`. A reader sets it on demand, and decoded.ts evicts it. Never mutate the object. */
   object?: unknown
 }
 
-/** `entry` of a delete is the last state re-encoded by the deleter, at the deletion's own revision. */
+/** For a delete, `entry` is the last state, re-encoded by the deleter with the revision of the deletion. */
 export interface StoreEvent {
   readonly type: 'put' | 'delete'
   readonly revision: number
@@ -42,19 +45,19 @@ export interface StoreEvent {
   readonly previous: Entry | undefined
 }
 
-/** One write of a transaction. `encode` gets the revision that the write will have. */
+/** One write of a transaction. `encode` receives the revision that the write will have. */
 export type Write =
   | { readonly type: 'put'; readonly key: string; readonly expect?: number; encode(revision: number): Encoded }
   | { readonly type: 'delete'; readonly key: string; readonly expect?: number; encode(revision: number): Encoded }
 
 export interface ListOptions {
-  /** At most so many entries. @default all */
+  /** The maximum number of entries. @default all */
   readonly limit?: number
   /** Start at this key (inclusive). @default the prefix */
   readonly start?: string
-  /** As of this revision. @default the newest committed */
+  /** The revision to read at. @default the latest committed revision */
   readonly revision?: number
-  /** Without what only the base has; of the newest revision. @default false */
+  /** Whether to leave out unmodified base entries. Only for the latest revision. @default false */
   readonly written?: boolean
 }
 
@@ -62,97 +65,102 @@ export interface ListResult {
   readonly entries: readonly Entry[]
   /** The revision that the entries belong to. */
   readonly revision: number
-  /** Entries behind the limit. */
+  /** The number of entries beyond the limit. */
   readonly remaining: number
 }
 
-/** A shared object that a range has before anything is written: bootstrap roles and the like. */
+/** A shared object that a keyspace has before any write, such as a bootstrap role. */
 export interface BaseEntry {
   readonly key: string
-  /** Rendered for one range when somebody reads it; `identity` makes uid and times of their own. */
+  /** Renders the entry for one keyspace when it is read. Its uid and timestamps are derived from `identity`. */
   render(identity: RangeIdentity): Encoded
 }
 
 export interface RangeIdentity {
   readonly id: string
-  /** Random 16 bytes in hex, made with the range. */
+  /** 16 random bytes in hex, generated when the keyspace is created. */
   readonly seed: string
   /** Milliseconds since the epoch. */
   readonly createdAt: number
 }
 
-/** All state of one cluster. Keys are `<group or core>/<resource>/<namespace or empty>/<name>`. */
+/** A keyspace: all state of one cluster. Keys are `<group or core>/<resource>/<namespace or empty>/<name>`. */
 export interface Range {
   readonly identity: RangeIdentity
-  /** Newest committed revision. At least 1. */
+  /** The latest committed revision. At least 1. */
   readonly revision: number
-  /** Watches and lists below this revision throw Compacted. */
+  /** Watches and lists below this revision throw CompactedError. */
   readonly compacted: number
-  /** The size of all entries, including writes whose commit is under way. Unwritten base entries cost nothing. */
+  /** The size of all entries, including pending writes. Unmodified base entries do not count. */
   readonly usage: Usage
   /** Sets the one listener that is called whenever `usage` has changed. */
   observeUsage(listener: (() => void) | undefined): void
-  /** Newest committed value. */
+  /** Returns the latest committed value. */
   get(key: string): Entry | undefined
-  /** Newest value, also one whose commit is under way: the base of a read-modify-write. */
+  /** Returns the latest value, committed or pending. A read-modify-write starts from this value. */
   latest(key: string): Entry | undefined
-  /** Keys that begin with `prefix`, in byte order. */
+  /** Returns the entries whose keys start with `prefix`, in byte order. */
   list(prefix: string, options?: ListOptions): ListResult
   /** Number of committed keys with this prefix. */
   count(prefix: string): number
   /**
-   * Writes all or none, at consecutive revisions. Rejects with RevisionMismatch, also when a delete finds no key,
-   * or with what `encode` threw, or with a StoreError; nothing is written then.
+   * Applies all writes at consecutive revisions, or none. Rejects with RevisionMismatchError (also if a deleted key
+   * does not exist), with the error that `encode` threw, or with a StoreError.
    */
   write(writes: readonly Write[]): Promise<readonly Entry[]>
   /**
-   * A number that is another one after every committed change under this prefix; it may change without one. What was
-   * made of a `list` of the prefix is good as long as it stays the same. For a few prefixes, such as one of each kind.
+   * Returns a number that changes after every committed change under the prefix, and may also change without one. A
+   * result derived from a `list` of the prefix is valid while the number stays the same. Use it for a few prefixes
+   * only.
    */
   changed(prefix: string): number
   /**
-   * Calls `listener` for every committed event under `prefix` (`<group>/<resource>/` at least, or '' for all) with
-   * revision > `from`, first the past ones, in order and within the commit's turn. Returns the way to stop it.
-   * @throws Compacted
+   * Calls `listener` in order for every committed event under `prefix` after revision `from`: first for past events,
+   * then for new ones in the tick of their commit. Returns a function that stops the watch.
+   *
+   * @param prefix at least `<group>/<resource>/`, or '' for all keys
+   * @throws CompactedError
    */
   watch(prefix: string, from: number, listener: (event: StoreEvent) => void): () => void
-  /** Forgets history below `revision`. Current values stay. */
+  /** Discards history below `revision`. Current values stay. */
   compact(revision: number): void
   /**
-   * Goes on at this revision if the range is behind it, so that it is not taken for a later state that others saw and that
-   * is lost. History is forgotten; on disk with the next write. @throws Error while a write is under way
+   * Raises the revision to this one, so that clients do not confuse this state with a later, lost state that they have
+   * seen. History is discarded. The next write persists the new revision.
+   *
+   * @throws Error if a write is pending
    */
   advance(revision: number): void
 }
 
 export interface OpenOptions {
-  /** Sorted by key. One array is shared by all ranges that use it. A written or deleted key hides its base entry. */
+  /** Sorted by key. Keyspaces share the array. A written or deleted key hides its base entry. */
   readonly base?: readonly BaseEntry[]
-  /** What a range that is made by this call has, as one had before whose state it goes on with. @default its own */
+  /** The seed and creation time of a keyspace that this call creates, to continue a saved one. @default new values */
   readonly born?: Pick<RangeIdentity, 'seed' | 'createdAt'>
 }
 
 export interface Store {
-  /** Opens a range, making it if it does not exist. Opening twice gives the same range. */
+  /** Opens a keyspace, and creates it if it does not exist. Opening it twice returns the same object. */
   open(id: string, options?: OpenOptions): Promise<Range>
-  /** Ids of all ranges, open or not. */
+  /** Returns the ids of all keyspaces, open or not. */
   ids(): Promise<readonly string[]>
-  /** Returns the usage of a range without loading it. A range that does not exist uses nothing. */
+  /** Returns the usage of a keyspace without loading it. A keyspace that does not exist uses nothing. */
   measure(id: string): Promise<Usage>
   /**
-   * Frees the memory of an open range once its pending writes are committed; `open` loads it again. Writes to the released
-   * range are rejected. Returns false if the range stays in memory because the store has no other copy.
+   * Frees the memory of an open keyspace once its pending writes are committed; `open` loads it again. Writes to the
+   * released keyspace are rejected. Returns false if the keyspace stays in memory because the store has no other copy.
    */
   release(id: string): Promise<boolean>
-  /** Deletes a range and all its state, durably. */
+  /** Durably deletes a keyspace and all its state. */
   drop(id: string): Promise<void>
   /**
-   * Forgets, in every open range, history older than so many milliseconds. Ranges without history cost nothing;
-   * one owner in the process calls it now and then, for all ranges.
-   * With `maxBytes`, each range also forgets the oldest history beyond that size.
+   * Discards history older than `olderThan` milliseconds in every open keyspace. Keyspaces without history cost
+   * nothing. One caller per process runs this periodically. With `maxBytes`, each keyspace also discards its oldest
+   * history beyond that size.
    */
   compact(olderThan: number, maxBytes?: number): void
-  /** Finds out whether it can write, unless that is known already. Rejects with a StoreError. */
+  /** Verifies that the store is writable, unless a recent write has shown that. Rejects with a StoreError. */
   check(): Promise<void>
   /** Waits for pending commits, then frees everything. */
   close(): Promise<void>
@@ -161,9 +169,9 @@ export interface Store {
 /** A compare-and-swap failed. */
 export class RevisionMismatch extends Error {
   readonly key: string
-  /** The revision asked for; -1: any, as long as the key exists. */
+  /** The expected revision, or -1 if the key only had to exist. */
   readonly expected: number
-  /** The newest revision of the key, 0 if it does not exist. */
+  /** The key's latest revision, or 0 if the key does not exist. */
   readonly actual: number
 
   constructor(key: string, expected: number, actual: number) {
@@ -175,7 +183,7 @@ export class RevisionMismatch extends Error {
   }
 }
 
-/** History before `compacted` is gone. */
+/** The requested revision is older than the retained history. */
 export class Compacted extends Error {
   readonly revision: number
   readonly compacted: number

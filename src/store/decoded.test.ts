@@ -13,7 +13,7 @@ const entry = (key: string, megabytes: number): Entry => ({
   object: {},
 })
 
-test('the oldest decoded forms go first, and those of the past make room', () => {
+test('the decoded cache evicts the oldest entries first, and frees replaced entries', () => {
   const entries = ['a', 'b', 'c', 'd'].map((key) => entry(key, 6))
   for (const one of entries) keepDecoded(one)
   const decoded = () => entries.filter(({ object }) => object !== undefined).map(({ key }) => key)
@@ -33,7 +33,7 @@ test('the oldest decoded forms go first, and those of the past make room', () =>
   assert.deepEqual(decoded(), ['g'])
 })
 
-test('at rest only the newest decoded forms stay', () => {
+test('the decoded cache keeps only the newest entries when idle', () => {
   const entries = ['a', 'b', 'c', 'd'].map((key) => entry(key, 2))
   for (const one of entries) keepDecoded(one)
   assert.ok(restDecoded() >= 4 << 20)
@@ -44,7 +44,7 @@ test('at rest only the newest decoded forms stay', () => {
   assert.equal(restDecoded(), 0)
 })
 
-test('states of the past are not held, however many there were', () => {
+test('the decoded cache does not retain replaced entries, however many there are', () => {
   let before: Entry | undefined
   for (let i = 0; i < 100_000; i++) {
     const now: Entry = { key: 'lease', bytes: Buffer.from('x'), revision: i, created: 1, object: {} }
@@ -55,7 +55,7 @@ test('states of the past are not held, however many there were', () => {
   assert.ok(heldEntries() <= 2048, `${heldEntries()} entries`)
 })
 
-test('large states of the past are held for less long', () => {
+test('the decoded cache releases large replaced entries sooner', () => {
   let before: Entry | undefined
   for (let i = 0; i < 200; i++) {
     const now = entry('large', 1)

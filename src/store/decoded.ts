@@ -1,41 +1,43 @@
 /**
- * Decoded forms of entries are kept while they are new or were read lately: an object takes two to four times the memory
- * of its bytes, and most objects of a large cluster are at rest. One bound for the whole process, and a smaller one once
- * the process is at rest; what falls out is decoded again when somebody reads it.
+ * Caches the decoded forms of recently written or decoded entries. A decoded object takes two to four times the memory
+ * of its bytes, and most objects of a large cluster are rarely read. The cache has one limit for the whole process, and
+ * a lower one when the process is idle. An evicted entry is decoded again on its next read.
  *
- * A state that was replaced gives its own up. After a load, when the loop is at rest, one full collection gives the
- * heap's room back (`cluster/runtime/idle-gc.ts`).
+ * A replaced entry loses its decoded form at once. After a load, `cluster/runtime/idle-gc.ts` returns the freed heap.
  */
 import { getHeapStatistics } from 'node:v8'
 import type { Entry } from './contract.ts'
 import { memoryPressure } from './pressure.ts'
 
 /**
- * Bytes of the entries whose decoded forms are kept: these take a fifth of the heap at most. Whoever goes through more
- * objects than that again and again, as kubelets and a start do, decodes each one each time.
+ * The limit on the stored bytes of cached entries. Their decoded forms take at most a fifth of the heap. A client that
+ * repeatedly reads more than this, as kubelets and a cluster's start do, decodes every object each time.
  */
 const DEFAULT_BYTES = Math.max(24 << 20, getHeapStatistics().heap_size_limit / 16)
 let maxBytes = DEFAULT_BYTES
-/** Those that are kept at rest. */
+/** The limit when the process is idle. */
 const RESTING_BYTES = 4 << 20
 
-/** Bytes of entries of the past that the ring may still hold. */
+/** The bytes of replaced entries that the ring may still reference. */
 const PAST_BYTES = 8 << 20
 
-/** Places of the smallest ring. */
+/** The minimum size of the ring. */
 const SLOTS = 1024
 
-/** Entries that are counted, with their weights. */
+/** The cached entries and their weights. */
 const kept = new Map<Entry, number>()
-/** The order in which they came, with some that were dropped since. A ring that grows: the oldest is at `first`. */
+/**
+ * The entries in insertion order, including some that were dropped since. The ring grows; its oldest entry is at
+ * `first`.
+ */
 let ring: (Entry | undefined)[] = Array.from({ length: SLOTS })
 let first = 0
 let count = 0
 let bytes = 0
-/** Those of entries that were dropped and have their place still. */
+/** The bytes of dropped entries that still occupy a slot. */
 let past = 0
 
-/** Says that an entry has got its decoded form. */
+/** Records that an entry has a decoded form. */
 export function keepDecoded(entry: Entry): void {
   if (kept.has(entry)) return
   if (count === ring.length) makeRoom()
@@ -77,9 +79,9 @@ export function weighDecoded(json: Buffer): number {
 }
 
 /**
- * Nobody is in a hurry: most decoded forms make room. Gives the bytes of the entries that lost theirs.
+ * Shrinks the cache, for example when the process is idle. Returns the bytes of the evicted entries.
  *
- * @param most bytes of entries that keep theirs
+ * @param most the bytes of entries that stay cached
  */
 export function restDecoded(most: number = RESTING_BYTES): number {
   const before = bytes
@@ -88,7 +90,7 @@ export function restDecoded(most: number = RESTING_BYTES): number {
   return before - bytes
 }
 
-/** Says that an entry is of the past: its decoded form makes room for others. */
+/** Evicts an entry that was replaced or deleted. */
 export function dropDecoded(entry: Entry): void {
   if (!take(entry)) return
   past += entry.bytes.length
@@ -104,7 +106,10 @@ function take(entry: Entry): boolean {
   return true
 }
 
-/** Takes the oldest away. One that was dropped and came again leaves with its first place, which is early but right. */
+/**
+ * Evicts the oldest entry. An entry that was dropped and cached again is evicted at its first slot, which is early but
+ * safe.
+ */
 function forget(): void {
   const oldest = ring[first]!
   ring[first] = undefined
@@ -113,7 +118,9 @@ function forget(): void {
   if (!take(oldest)) past -= oldest.bytes.length
 }
 
-/** Leaves out what was dropped: without that, updates of a few objects would fill the ring with states of the past. */
+/**
+ * Rebuilds the ring without dropped entries. Otherwise updates of a few objects would fill it with replaced entries.
+ */
 function makeRoom(): void {
   const live = [...kept.keys()]
   ring = Array.from({ length: Math.max(SLOTS, 2 ** Math.ceil(Math.log2(live.length + 1)) * 2) })
@@ -128,7 +135,7 @@ export function limitDecoded(most: number): void {
   maxBytes = Math.min(most, DEFAULT_BYTES)
 }
 
-/** Entries that are held here, with those that were dropped since. For tests. */
+/** Returns the number of occupied slots, including dropped entries. For tests. */
 export function heldEntries(): number {
   return count
 }

@@ -1,14 +1,15 @@
 /**
  * - `closed`: the store was closed.
- * - `dropped`: the range was dropped.
- * - `locked`: another process holds the file.
- * - `full`: no room on the disk or under the file's limit. The store stays usable.
- * - `failed`: the disk or the worker failed. The store refuses all writes from then on; what it acknowledged is on disk.
- * - `format`: the file is no store, or of a newer version.
+ * - `dropped`: the keyspace was dropped.
+ * - `locked`: another process has the file open.
+ * - `full`: the disk is full, or the file has reached its size limit. The store stays usable.
+ * - `failed`: the disk or the worker failed. Acknowledged writes are on disk. Later writes can succeed once the disk
+ *   recovers, but not after the worker has exited.
+ * - `format`: the file is not a store, or has a newer version.
  */
 export type StoreErrorCode = 'closed' | 'dropped' | 'locked' | 'full' | 'failed' | 'format'
 
-/** A store cannot do what was asked, whatever the keys are. */
+/** A store operation failed for a reason that does not depend on the keys. */
 export class StoreError extends Error {
   readonly code: StoreErrorCode
 

@@ -1,4 +1,4 @@
-/** All of a range as it is at one moment, read a page at a time while the range goes on being written. */
+/** A consistent snapshot of a keyspace, read page by page while writes continue. */
 import type { Entry, Range } from './contract.ts'
 import { compareKeys } from './key.ts'
 
@@ -9,9 +9,9 @@ export class Frozen implements Disposable {
   readonly revision: number
   readonly #range: Range
   readonly #end: () => void
-  /** What keys that changed since were then, as far as they have not been read yet. */
+  /** The values that unread keys had at `revision`, for keys that have changed since. */
   readonly #past = new Map<string, Entry | undefined>()
-  /** Where the next page begins; undefined: all is read. */
+  /** The start of the next page, or undefined after the last page. */
   #next: string | undefined = ''
 
   constructor(range: Range) {
@@ -23,7 +23,7 @@ export class Frozen implements Disposable {
     })
   }
 
-  /** The next entries in the order of keys; undefined: there are no more. A page may be empty. */
+  /** Returns the next entries in key order, or undefined after the last page. A page may be empty. */
   page(limit = PAGE): readonly Entry[] | undefined {
     if (this.#next === undefined) return undefined
     const { entries, remaining } = this.#range.list('', { start: this.#next, limit })

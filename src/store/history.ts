@@ -2,15 +2,15 @@ import type { StoreEvent } from './contract.ts'
 import { dropDecoded } from './decoded.ts'
 
 export interface HistoryLimits {
-  /** Events kept for each range. @default 10,000 */
+  /** The number of events that each keyspace keeps. @default 10,000 */
   readonly events: number
-  /** Bytes kept for each range: values, keys and 256 for each event. @default 8 MiB */
+  /** The bytes that each keyspace keeps: values, keys and 256 per event. @default 8 MiB */
   readonly bytes: number
 }
 
 export const defaultLimits: HistoryLimits = { events: 10_000, bytes: 8 << 20 }
 
-/** The newest events of a range: one for each revision behind `compacted`. */
+/** The latest events of a keyspace: one for each revision after `compacted`. */
 export class History {
   readonly #limits: HistoryLimits
   /** Slots before `#head` are empty. */
@@ -33,7 +33,7 @@ export class History {
     return this.#events.length - this.#head
   }
 
-  /** `time` in milliseconds; a clock that goes back stands still here. */
+  /** @param time milliseconds; a time before the previous event's is treated as equal to it */
   push(event: StoreEvent, time: number): void {
     this.#events.push(event)
     this.#times.push(Math.max(time, this.#times.at(-1) ?? time))
@@ -42,18 +42,18 @@ export class History {
     this.#trim()
   }
 
-  /** Events behind a revision that is not compacted, oldest first. */
+  /** Returns the events after a revision, oldest first. The revision must not be compacted. */
   since(revision: number): readonly StoreEvent[] {
     return this.#events.slice(this.#head + (revision - this.#compacted)) as StoreEvent[]
   }
 
-  /** Forgets events up to this revision. */
+  /** Discards events up to this revision. */
   compact(revision: number): void {
     while (this.size > 0 && this.#compacted < revision) this.#shift()
     this.#trim()
   }
 
-  /** Forgets events from before this time, and the oldest ones beyond `maxBytes`. */
+  /** Discards events from before this time, and the oldest ones beyond `maxBytes`. */
   compactBefore(time: number, maxBytes = Infinity): void {
     while (this.size > 0 && (this.#times[this.#head]! < time || this.#bytes > maxBytes)) this.#shift()
     this.#trim()
@@ -64,12 +64,12 @@ export class History {
     this.#events[this.#head++] = undefined
     this.#bytes -= sizeOf(event)
     this.#compacted = event.revision
-    // Who decoded a state of the past, to compare or to tell it, has no more use for that.
+    // A watcher may have decoded the old state to compare or send it, and no longer needs it.
     if (event.previous !== undefined) dropDecoded(event.previous)
     if (event.type === 'delete') dropDecoded(event.entry)
   }
 
-  /** Frees what was shifted, at most one move of each event on average; an empty history holds nothing. */
+  /** Frees the discarded slots, with at most one move per event on average. An empty history holds no memory. */
   #trim(): void {
     if (this.#head * 2 < this.#events.length || this.#head === 0) return
     this.#events = this.#events.slice(this.#head)

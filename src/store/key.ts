@@ -1,15 +1,15 @@
 /**
- * Keys are `<group or core>/<resource>/<namespace or empty>/<name>`, ordered as their UTF-8 bytes are. A key's bucket
- * is everything up to the second slash, that slash included.
+ * Keys are `<group or core>/<resource>/<namespace or empty>/<name>`, ordered by their UTF-8 bytes. A key's bucket is
+ * its prefix up to and including the second slash.
  */
 
 const HIGH = /[\ud800-\uffff]/
-/** The key that was compared with last, and whether it has no unit of `HIGH`. */
+/** Caches the last right-hand key, and whether it is free of the code units in `HIGH`. */
 let [last, isLow] = ['', true]
 
-/** -1, 0 or 1: the order of the UTF-8 bytes, which is the order of code points and not of UTF-16 units. */
+/** Returns -1, 0 or 1 by UTF-8 byte order, which is the order of code points and not of UTF-16 code units. */
 export function compareKeys(a: string, b: string): number {
-  // Both orders are one unless both keys have such a unit at the same place. Searches compare many keys with one.
+  // The two orders differ only if both keys have a high unit at the same index. A search compares many keys with one.
   if (b !== last) [last, isLow] = [b, !HIGH.test(b)]
   if (isLow) return a < b ? -1 : a === b ? 0 : 1
   const length = Math.min(a.length, b.length)
@@ -21,12 +21,12 @@ export function compareKeys(a: string, b: string): number {
   return a.length === b.length ? 0 : a.length < b.length ? -1 : 1
 }
 
-/** Surrogates stand for code points above all other units. */
+/** Surrogates encode code points above all other units. */
 function rank(unit: number): number {
   return unit >= 0xd800 && unit <= 0xdfff ? unit + 0x10000 : unit
 }
 
-/** -1 before, 0 among, 1 behind the keys that begin with `prefix`. */
+/** Returns -1, 0 or 1 if the key sorts before, among or after the keys that start with `prefix`. */
 function comparePrefix(key: string, prefix: string): number {
   return key.startsWith(prefix) ? 0 : compareKeys(key, prefix)
 }
@@ -39,7 +39,7 @@ export function isNotBehind(key: string, prefix: string): boolean {
   return comparePrefix(key, prefix) <= 0
 }
 
-/** Index of the first key for which `test` no longer holds; it must hold for a leading part of `keys` only. */
+/** Returns the index of the first key that fails `test`. All keys that pass must precede all keys that fail. */
 export function partition(
   keys: readonly string[],
   test: (key: string, bound: string) => boolean,
@@ -55,7 +55,7 @@ export function partition(
   return low
 }
 
-/** The bucket of a key or of a prefix that reaches that far, else undefined. */
+/** Returns the bucket of a key or prefix, or undefined if it has fewer than two slashes. */
 export function bucketOf(key: string): string | undefined {
   const first = key.indexOf('/')
   const second = first < 0 ? -1 : key.indexOf('/', first + 1)
@@ -65,6 +65,6 @@ export function bucketOf(key: string): string | undefined {
 /** @throws TypeError */
 export function checkKey(key: string): void {
   if (bucketOf(key) === undefined) throw new TypeError(`key ${JSON.stringify(key)} has no group and resource`)
-  // Lone surrogates have no UTF-8 form: two such keys would be one on disk.
+  // Lone surrogates have no UTF-8 encoding, so two such keys could collide on disk.
   if (!key.isWellFormed()) throw new TypeError(`key ${JSON.stringify(key)} is not well-formed`)
 }

@@ -8,17 +8,18 @@ import { NO_USAGE, type Usage } from './usage.ts'
 
 /** Options that every store has. */
 export interface StoreOptions {
-  /** How much history each range keeps for watches and lists at older revisions. @default 10,000 events, 8 MiB */
+  /** How much history each keyspace keeps for watches and lists at older revisions. @default 10,000 events, 8 MiB */
   readonly history?: Partial<HistoryLimits>
   /** Milliseconds since the epoch. @default Date.now */
   readonly now?: () => number
-  /** 16 random bytes in hex, for a new range. @default from the system's generator */
+  /** Returns 16 random bytes in hex for a new keyspace. @default crypto.randomBytes */
   readonly seed?: () => string
-  /** Gets what a watch's listener threw, and failures that belong to no call. Must not throw. @default a process warning */
+  /**
+   * Receives exceptions of watch listeners, and background failures. Must not throw. @default emits a process warning
+   */
   readonly onError?: (error: unknown) => void
 }
 
-/** The options with their defaults. */
 export function withDefaults(options: StoreOptions): Required<StoreOptions> & { readonly history: HistoryLimits } {
   return {
     history: { ...defaultLimits, ...options.history },
@@ -28,7 +29,7 @@ export function withDefaults(options: StoreOptions): Required<StoreOptions> & { 
   }
 }
 
-/** A store that lives as long as its process: acknowledged means that all readers see it. */
+/** Creates a store that persists nothing. A write is acknowledged once all readers can see it. */
 export function memoryStore(options: StoreOptions = {}): Store {
   return new MemoryStore(options)
 }
@@ -40,7 +41,7 @@ class MemoryStore implements Store, Owner {
   readonly onError: (error: unknown) => void
   readonly #seed: () => string
   readonly #ranges = new Map<string, StoredRange>()
-  /** Ranges that have history. */
+  /** The keyspaces that have history. */
   readonly #remembering = new Set<StoredRange>()
   #waiting: Transaction[] = []
   #idle: PromiseWithResolvers<void> | undefined
@@ -110,7 +111,7 @@ class MemoryStore implements Store, Owner {
     this.#waiting.push(transaction)
     if (this.#idle !== undefined) return
     this.#idle = Promise.withResolvers()
-    // Not a microtask: writers that wait for each other in memory alone would keep the event loop from everything else.
+    // A microtask would let a chain of writers starve the event loop.
     setImmediate(() => this.#commit())
   }
 
@@ -131,13 +132,13 @@ class MemoryStore implements Store, Owner {
   }
 }
 
-/** A range has one base as long as it is open. */
+/** The base of a keyspace must not change while the keyspace is open. */
 export function checkBase(range: StoredRange, base: OpenOptions['base']): void {
   if (base === undefined || range.hasBase(base)) return
   throw new TypeError(`range ${range.identity.id} is open with another base`)
 }
 
-/** Forgets history from before a time; ranges without any leave the set. */
+/** Discards history from before a time, and removes keyspaces without history from the set. */
 export function compactAll(ranges: Set<StoredRange>, before: number, maxBytes?: number): void {
   for (const range of ranges) {
     range.compactBefore(before, maxBytes)

@@ -91,7 +91,7 @@ export class MemoryPressure {
     collect()
     if (read() > RELIEVED) {
       for (const shed of this.#listeners) shed()
-      // Aborted responses let go of their buffers when their sockets have closed.
+      // Aborted responses release their buffers once their sockets have closed.
       await nextTurn()
       await nextTurn()
       collect()

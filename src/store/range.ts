@@ -9,13 +9,13 @@ import { SortedKeys } from './sorted.ts'
 import { UsageCounter, type Usage } from './usage.ts'
 import { Watchers } from './watchers.ts'
 
-/** A write on its way to the disk. */
+/** A write that is not committed yet. */
 export interface Change {
   readonly type: 'put' | 'delete'
   readonly entry: Entry
 }
 
-/** What one call of `write` wrote. The owner of the range settles it: `committed`, or `aborted` for all of the range. */
+/** The changes of one `write` call. The store settles it with `committed`, or with `aborted` for the whole keyspace. */
 export interface Transaction {
   readonly range: StoredRange
   readonly changes: readonly Change[]
@@ -23,20 +23,21 @@ export interface Transaction {
   reject(error: Error): void
 }
 
-/** What the ranges of one store share. */
+/** The store, as its keyspaces see it. */
 export interface Owner {
   readonly limits: HistoryLimits
   readonly rendered: RenderCache
   /** Milliseconds since the epoch. */
   now(): number
   readonly onError: (error: unknown) => void
-  /** Takes a transaction to be committed; never in the caller's turn. */
+  /** Queues a transaction. It is never committed synchronously. */
   submit(transaction: Transaction): void
 }
 
 /**
- * A range in memory: the whole of a memory store's range, the readers' side of a file's. Committed state, pending
- * writes on top of it (seen by writers only), the newest history below it, the shared base under everything.
+ * A keyspace in memory. It is the only copy in a memory store, and serves all reads of a SQLite store. Its layers are,
+ * from the top: pending writes (visible to writers only), the committed state with its recent history, and the shared
+ * base.
  */
 export class StoredRange implements Range {
   readonly identity: RangeIdentity
@@ -47,7 +48,7 @@ export class StoredRange implements Range {
   #history: History
   readonly #watchers: Watchers
   #revision: number
-  /** The newest change of each key that has changes under way. */
+  /** The latest pending change of each key. */
   #pending: Map<string, Change> | undefined
   #pendingRevision: number
   #closed: Error | undefined
@@ -65,7 +66,7 @@ export class StoredRange implements Range {
     this.#watchers = new Watchers(owner.onError)
   }
 
-  /** When something under a prefix changed last, for the prefixes that somebody asks about. */
+  /** The revision of the latest change under each prefix that was passed to `changed`. */
   readonly #changes = new Map<string, number>()
 
   get revision(): number {
@@ -113,7 +114,7 @@ export class StoredRange implements Range {
     const end = base?.end(prefix) ?? 0
     let total = cursor.until(this.#keys.seek(isNotBehind, prefix)) + (base?.count(position, end) ?? 0)
 
-    // States that later events replaced: put in the place of what is there now.
+    // Entries that changed after `revision` are substituted by their earlier values.
     const past = revision === this.#revision ? undefined : this.#past(revision, prefix, from)
     const restored: Entry[] = []
     if (past !== undefined) {
@@ -133,7 +134,8 @@ export class StoredRange implements Range {
       position = base?.visible(position) ?? 0
       const shared = position < end ? base!.key(position) : undefined
       const old = restored[back]
-      // `wanted` ends the loop before the cursor leaves the prefix, unless replaced keys are skipped behind the last one.
+      // `wanted` ends the loop before the cursor leaves the prefix, unless replaced keys are skipped after the last
+      // one.
       if (old !== undefined && isFirst(old.key, written) && isFirst(old.key, shared)) {
         entries.push(old)
         back++
@@ -198,9 +200,9 @@ export class StoredRange implements Range {
     this.#history = new History(revision, this.#owner.limits)
   }
 
-  // The owner's side.
+  // The members below are for the store.
 
-  /** Events of history. */
+  /** The number of events in the history. */
   get remembered(): number {
     return this.#history.size
   }
@@ -218,12 +220,12 @@ export class StoredRange implements Range {
     return this.#base?.is(base) ?? base.length === 0
   }
 
-  /** Whether a delete of this key must be remembered because a base entry would show up again. */
+  /** Whether the key has a base entry, so that its deletion must be stored as a tombstone. */
   covers(key: string): boolean {
     return this.#base?.has(key) ?? false
   }
 
-  /** Puts a stored entry in place while the range is being opened; `undefined` is a deleted base entry. */
+  /** Adds a stored entry while the keyspace is being opened. `undefined` is a deleted base entry. */
   load(key: string, entry: Entry | undefined): void {
     this.#base?.hide(key)
     if (entry === undefined) return
@@ -232,7 +234,7 @@ export class StoredRange implements Range {
     this.#keys.add(key)
   }
 
-  /** A transaction is on disk: from now on everybody sees it. Transactions arrive in the order of their revisions. */
+  /** Publishes a transaction that is on disk to readers and watchers. Transactions arrive in revision order. */
   committed(transaction: Transaction): void {
     const events: StoreEvent[] = []
     const time = this.#owner.now()
@@ -263,7 +265,7 @@ export class StoredRange implements Range {
     }
   }
 
-  /** Nothing that is pending will be committed. The owner rejects the transactions. */
+  /** Discards all pending writes. The store rejects their transactions. */
   aborted(): void {
     for (const [key, change] of this.#pending ?? [])
       this.#usage.replace(key, sizeOf(change), this.#entries.get(key)?.bytes.length)
@@ -272,7 +274,7 @@ export class StoredRange implements Range {
     this.#pendingRevision = this.#revision
   }
 
-  /** Refuses writes with this error from now on. Reads go on. */
+  /** Rejects later writes with this error. Reads still work. */
   close(error: Error): void {
     this.#closed = error
     if (this.#base !== undefined) this.#owner.rendered.forget(this.#base)
@@ -280,7 +282,7 @@ export class StoredRange implements Range {
 
   #encode(writes: readonly Write[]): readonly Change[] {
     if (writes.length === 1) return [this.#encodeOne(writes[0]!)]
-    // Later writes of the transaction stand on earlier ones; undefined is a key that an earlier one deleted.
+    // Later writes of a transaction see its earlier ones. Undefined marks a key that an earlier write deleted.
     const earlier = new Map<string, Entry | undefined>()
     const first = this.#pendingRevision + 1
     const created = writes.map((write, i) => {
@@ -295,7 +297,7 @@ export class StoredRange implements Range {
     return writes.map((write, i) => this.#changeOf(write, first + i, created[i]!))
   }
 
-  /** Most transactions are one write. */
+  /** The fast path: most transactions have one write. */
   #encodeOne(write: Write): Change {
     checkKey(write.key)
     const newest = this.latest(write.key)
@@ -321,7 +323,7 @@ export class StoredRange implements Range {
     if (revision < this.#history.compacted) throw new Compacted(revision, this.#history.compacted)
   }
 
-  /** What the keys from `from` on that changed after `revision` were then. */
+  /** Returns the values at `revision` of the keys, starting at `from`, that have changed since. */
   #past(revision: number, prefix: string, from: string): Map<string, Entry | undefined> {
     const past = new Map<string, Entry | undefined>()
     const events = this.#history.since(revision)
@@ -335,10 +337,10 @@ export class StoredRange implements Range {
 
 const nothing = Buffer.alloc(0)
 
-/** Prefixes whose last change is followed. Few are asked about often; the others are asked again. */
+/** The number of prefixes that `changed` tracks. Beyond it, tracking restarts and callers list again. */
 const MAX_CHANGES = 16
 
-/** Far above what an API server takes, far below what SQLite refuses: no value may be the reason of a failed commit. */
+/** Far above the API server's request limit and far below SQLite's, so that no value can make a commit fail. */
 const MAX_VALUE = 64 << 20
 
 /** Bytes of the value that a change leaves, or undefined for a delete. */

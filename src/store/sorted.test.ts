@@ -14,7 +14,7 @@ function all(keys: SortedKeys): string[] {
 const bytes = (a: string, b: string) => Buffer.compare(Buffer.from(a), Buffer.from(b))
 
 describe('SortedKeys', () => {
-  it('is a sorted set, over many chunks', () => {
+  it('behaves as a sorted set across many chunks', () => {
     const key = fc.nat(4000).map((n) => `core/pods/n${n % 7}/p${(n * 7919) % 4001}`)
     const steps = fc.array(fc.tuple(fc.integer({ min: 0, max: 3 }), key), { maxLength: 3000, size: 'max' })
     fc.assert(
@@ -43,7 +43,7 @@ describe('SortedKeys', () => {
     )
   })
 
-  it('takes 100,000 keys in any order without sorting again', () => {
+  it('adds 100,000 keys in any order without re-sorting', () => {
     let keys = new SortedKeys()
     const fill = () => {
       keys = new SortedKeys()

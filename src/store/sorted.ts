@@ -3,13 +3,13 @@ import { compareKeys, isBefore, partition } from './key.ts'
 const CHUNK = 256
 
 /**
- * A sorted set of keys in chunks of at most 256: adding and removing moves at most one chunk's keys, finding is binary,
- * and a rank costs one addition for each chunk before it (400 for 100,000 keys).
+ * A sorted set of keys in chunks of at most 256. An insertion or removal moves the keys of at most one chunk, a lookup
+ * is a binary search, and a rank costs one addition per preceding chunk (400 for 100,000 keys).
  */
 export class SortedKeys {
   #chunks: string[][] = []
 
-  /** Adds a key; one that is there already stays once. */
+  /** Adds a key unless it is already in the set. */
   add(key: string): void {
     const chunks = this.#chunks
     const tail = chunks.at(-1)
@@ -49,14 +49,14 @@ export class SortedKeys {
     }
   }
 
-  /** The place of the first key for which `test` no longer holds (see `partition`). */
+  /** Returns a cursor at the first key that fails `test` (see `partition`). */
   seek(test: (key: string, bound: string) => boolean, bound: string): Cursor {
     const at = this.#chunkOf(test, bound)
     const chunk = this.#chunks[at]
     return new Cursor(this.#chunks, at, chunk === undefined ? 0 : partition(chunk, test, bound))
   }
 
-  /** The first chunk whose last key does not pass. */
+  /** Returns the index of the first chunk whose last key fails `test`. */
   #chunkOf(test: (key: string, bound: string) => boolean, bound: string): number {
     let low = 0
     let high = this.#chunks.length
@@ -69,7 +69,7 @@ export class SortedKeys {
   }
 }
 
-/** A place between two keys. Valid until the set changes. */
+/** A position between two keys. It is valid until the set changes. */
 export class Cursor {
   readonly #chunks: readonly string[][]
   #chunk: number
@@ -81,7 +81,7 @@ export class Cursor {
     this.#index = index
   }
 
-  /** The key behind the place. */
+  /** The key after the position. */
   get key(): string | undefined {
     return this.#chunks[this.#chunk]?.[this.#index]
   }
@@ -93,7 +93,7 @@ export class Cursor {
     this.#index = 0
   }
 
-  /** Keys between this place and a later one, at least 0. */
+  /** Returns the number of keys between this position and a later one, or 0 for an earlier one. */
   until(end: Cursor): number {
     if (end.#chunk <= this.#chunk) return end.#chunk < this.#chunk ? 0 : Math.max(0, end.#index - this.#index)
     let count = end.#index - this.#index

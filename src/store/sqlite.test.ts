@@ -22,12 +22,12 @@ const newFile = () => join(directory, `${serial++}`, 'store.db')
 contractSuite('sqlite', (options) => sqliteStore({ ...options, file: newFile() }))
 contractSuite('sqlite on the event loop', (options) => sqliteStore({ ...options, file: newFile(), loopCommits: 1e9 }))
 
-/** What a reader can see of a range. */
+/** Returns everything that a reader can see of a keyspace. */
 function dump(range: Range): string[] {
   return range.list('').entries.map((e) => `${e.key}=${e.bytes.toString()} ${e.revision}/${e.created}`)
 }
 
-/** Rows of a closed store's file. */
+/** Counts the rows of a table in a closed store's file. */
 function count(file: string, table: string): unknown {
   const db = new DatabaseSync(file)
   try {
@@ -37,8 +37,8 @@ function count(file: string, table: string): unknown {
   }
 }
 
-describe('a sqlite store', () => {
-  it('gets a thread under way, and loses nothing by that', async () => {
+describe('sqliteStore', () => {
+  it('switches to a worker thread under load without losing writes', async () => {
     const file = newFile()
     let store = await sqliteStore({ file, loopCommits: 1 })
     const [one, other] = [await store.open('a'), await store.open('b')]
@@ -54,7 +54,7 @@ describe('a sqlite store', () => {
     await store.close()
   })
 
-  it('opens large ranges at once, whole, and the first ones early', async () => {
+  it('opens several large keyspaces completely, and returns the first ones early', async () => {
     const file = newFile()
     const ids = Array.from({ length: 8 }, (_, i) => `large-${i}`)
     const large = 'x'.repeat(300_000)
@@ -79,7 +79,7 @@ describe('a sqlite store', () => {
     await store.close()
   })
 
-  it('is the same after it was closed', async () => {
+  it('has the same state after it is reopened', async () => {
     const file = newFile()
     const entries = base('rbac/clusterroles//admin', 'rbac/clusterroles//edit', 'rbac/clusterroles//view')
     let store = await sqliteStore({ file })
@@ -111,7 +111,7 @@ describe('a sqlite store', () => {
     await store.close()
   })
 
-  it('does not go back when the last write was a delete, nor give a dropped range its keys again', async () => {
+  it('keeps its revision after a final delete, and does not revive the keys of a dropped keyspace', async () => {
     const file = newFile()
     let store = await sqliteStore({ file })
     let range = await store.open('a')
@@ -129,7 +129,7 @@ describe('a sqlite store', () => {
     await store.close()
   })
 
-  it('loads a range of many pages, without losing a key between them', async () => {
+  it('loads a keyspace of many pages without losing a key', async () => {
     const file = newFile()
     let store = await sqliteStore({ file })
     const range = await store.open('big')
@@ -144,7 +144,7 @@ describe('a sqlite store', () => {
     await store.close()
   })
 
-  it('removes what a dropped range left, also after a restart', async () => {
+  it('removes the rows of a dropped keyspace, also after a restart', async () => {
     const file = newFile()
     let store = await sqliteStore({ file })
     const range = await store.open('a')
@@ -155,7 +155,7 @@ describe('a sqlite store', () => {
     }
     await store.drop('a')
     await store.close()
-    // In the background, as far as each life comes.
+    // Each process removes some rows in the background.
     await eventually('nothing is left of it', async () => {
       store = await sqliteStore({ file })
       await delay(50)
@@ -165,7 +165,7 @@ describe('a sqlite store', () => {
     assert.equal(count(file, 'ranges'), 1)
   })
 
-  it('moves the log of a life that was cut off into the file', async () => {
+  it('checkpoints the log that a killed process left', async () => {
     const file = newFile()
     let store = await sqliteStore({ file })
     const range = await store.open('a')
@@ -182,7 +182,7 @@ describe('a sqlite store', () => {
     await store.close()
   })
 
-  it('can be read by its owner only', async () => {
+  it('creates a file that only its owner can read', async () => {
     const file = newFile()
     const store = await sqliteStore({ file })
     const range = await store.open('a')
@@ -192,7 +192,7 @@ describe('a sqlite store', () => {
     await store.close()
   })
 
-  it('refuses a file that is in use, here or in another process', async () => {
+  it('rejects a file that this or another process has open', async () => {
     const file = newFile()
     const store = await sqliteStore({ file })
     await assert.rejects(sqliteStore({ file }), {
@@ -210,7 +210,7 @@ describe('a sqlite store', () => {
     await (await sqliteStore({ file })).close()
   })
 
-  it("refuses a file that is none, another program's, or newer", async () => {
+  it('rejects a file that is no database, belongs to another program, or is newer', async () => {
     const text = newFile()
     await (await sqliteStore({ file: text })).close()
     writeFileSync(text, 'not a database '.repeat(100))
@@ -232,7 +232,7 @@ describe('a sqlite store', () => {
     await assert.rejects(sqliteStore({ file: newer }), { code: 'format', message: /version 99/ })
   })
 
-  it('stays usable when there is no room', async () => {
+  it('stays usable when it is full', async () => {
     const file = newFile()
     let store = await sqliteStore({ file, maxBytes: 256 * 1024 })
     const range = await store.open('a')
@@ -254,7 +254,7 @@ describe('a sqlite store', () => {
     await store.close()
   })
 
-  it('refuses writes while the disk fails, keeps what it acknowledged, and goes on when the disk does', async () => {
+  it('rejects writes while the disk fails, keeps acknowledged writes, and recovers with the disk', async () => {
     const file = newFile()
     const script = `
       import { spawnSync } from 'node:child_process'
@@ -273,7 +273,7 @@ describe('a sqlite store', () => {
       const later = [await tried(store.check()), await tried(write('core/pods/d/50')), await tried(store.open('b'))]
       await store.close()
       console.log(JSON.stringify({ codes: [...codes], count, during, later, revision: range.revision }))`
-    // No file may grow beyond 400 KiB: writing there fails as a broken disk does.
+    // A file size limit of 400 KiB makes writes fail as they would on a broken disk.
     const child = spawn(
       'sh',
       ['-c', 'ulimit -S -f 800; exec "$@"', 'sh', process.execPath, '--input-type=module', '-e', script, file],
@@ -295,7 +295,7 @@ describe('a sqlite store', () => {
     await store.close()
   })
 
-  it('lets ranges take turns', async () => {
+  it('schedules commits fairly between keyspaces', async () => {
     const store = await sqliteStore({ file: newFile() })
     const [busy, calm] = [await store.open('busy'), await store.open('calm')]
     const flood = Array.from({ length: 5000 }, (_, i) => busy.write([put(`core/pods/d/${i}`, '')]))
@@ -305,7 +305,7 @@ describe('a sqlite store', () => {
     await store.close()
   })
 
-  it('does not keep the process alive at rest', async () => {
+  it('does not keep an idle process alive', async () => {
     const script = `
       import { sqliteStore } from ${JSON.stringify(new URL('./sqlite.ts', import.meta.url).href)}
       const range = await (await sqliteStore({ file: process.argv[1] })).open('a')
@@ -317,7 +317,7 @@ describe('a sqlite store', () => {
     assert.equal(stdout, 'written\n')
   })
 
-  it('says which file and why it cannot be opened', async () => {
+  it('names the file and the cause when it cannot be opened', async () => {
     const error: unknown = await sqliteStore({ file: fileURLToPath(import.meta.url) + '/store.db' }).catch(
       (e: unknown) => e,
     )

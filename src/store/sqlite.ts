@@ -14,22 +14,26 @@ import { DatabaseThread } from './sqlite/thread.ts'
 import type { Usage } from './usage.ts'
 
 export interface SqliteOptions extends StoreOptions {
-  /** The file; made if it is not there, its directory too. One process at a time may have it open. */
+  /** The path of the file. It is created with its directory if needed. Only one process may have it open. */
   readonly file: string
-  /** Largest size of the file in bytes, without its log; writes beyond it fail with code `full`. @default no limit */
+  /**
+   * The maximum size of the file in bytes, without its log. Writes beyond it fail with code `full`. @default no limit
+   */
   readonly maxBytes?: number
-  /** Size of the log in bytes at which it is moved into the file even under load. @default 32 MiB */
+  /** The size of the write-ahead log, in bytes, that forces a checkpoint even under load. @default 32 MiB */
   readonly maxLogBytes?: number
   /**
-   * Commits a second that the event loop does itself; with the first one above there is a thread for them from then on.
+   * Up to this many commits per second run on the event loop and block it. The first time that the rate is exceeded,
+   * the store moves to a worker thread for good.
    * @default 0
    */
   readonly loopCommits?: number
 }
 
 /**
- * A store in one SQLite file for all ranges. One worker thread owns the file; all that is written while a commit is
- * under way goes into the next one. docs/development/store.md says why.
+ * Opens a store that keeps all keyspaces in one SQLite file. One thread owns the file, and all writes that arrive
+ * during a commit are grouped into the next one. docs/development/store.md explains the design.
+ *
  * @throws StoreError (`locked`, `format`, `full`, `failed`)
  */
 export async function sqliteStore(options: SqliteOptions): Promise<Store> {
@@ -43,24 +47,24 @@ export async function sqliteStore(options: SqliteOptions): Promise<Store> {
   return new SqliteStore(thread, options)
 }
 
-/** Most writes and bytes in one commit: what one turn of the event loop can hand out again without being felt. */
+/** The limits of one commit, so that publishing it in one event-loop tick causes no noticeable delay. */
 const BATCH_WRITES = 1024
 const BATCH_BYTES = 4 << 20
-/** Memory for the rows of a commit that is kept for the next one. */
+/** The largest row buffer that is reused for the next commit. */
 const KEPT_BYTES = 8 << 20
-/** Turns of the event loop for which a commit waits at most, while each one brings more to write. */
+/** The maximum number of event-loop ticks that a commit waits while each tick brings more writes. */
 const GATHERING = 4
 /**
- * Transactions for which a commit does not wait to have more. Under load a turn of the event loop is long, and what a tenant
- * does takes several commits one after the other.
+ * With this many transactions, a commit does not wait for more. Under load a tick is long, and a tenant's operation
+ * often needs several consecutive commits.
  */
 const MANY = 8
-/** Transactions that a range may put into a commit before it is another range's turn. */
+/** The number of transactions that a keyspace adds to a commit before the next keyspace is served. */
 const TURN = 32
 
-/** Milliseconds for which a disk that has taken something is taken to be well. */
+/** After a successful write, `check` assumes for this long that the disk works. */
 const KNOWN = 5000
-/** Instead of a time: the last commit has failed. */
+/** The value of the last write time after a failed commit. */
 const TROUBLED = Number.NEGATIVE_INFINITY
 
 interface Job<T> extends PromiseWithResolvers<T> {
@@ -71,7 +75,7 @@ interface OpenJob extends Job<Opened> {
   readonly record: RangeRecord
 }
 
-/** Transactions of one range; the first `taken` ones are in a commit already. */
+/** The queued transactions of one keyspace. The first `taken` are already part of a commit. */
 interface Line {
   readonly transactions: Transaction[]
   taken: number
@@ -93,28 +97,31 @@ class SqliteStore implements Store, Owner {
   readonly #ranges = new Map<string, Promise<StoredRange>>()
   readonly #open = new Set<StoredRange>()
   readonly #numbers = new WeakMap<StoredRange, number>()
-  /** Ranges that have history. */
+  /** The keyspaces that have history. */
   readonly #remembering = new Set<StoredRange>()
-  /** Drops and releases under way. A load of the same range waits for them. */
+  /** Drops and releases in progress. A load of the same keyspace waits for them. */
   readonly #dropping = new Map<string, Promise<void>>()
-  /** The first ones are there early, and the thread reads for one while another is put in its place. */
+  /**
+   * Two loads at a time: the first keyspaces are ready early, and the thread reads one while the event loop indexes
+   * another.
+   */
   readonly #reading = new Turns(2)
 
-  /** Transactions to be committed, by range, in the order of turns. */
+  /** The queued transactions by keyspace, in round-robin order. */
   readonly #waiting = new Map<StoredRange, Line>()
   #opens: OpenJob[] = []
   #drops: Job<void>[] = []
   #committing: Batch | undefined
-  /** Rows of the commit under way, of which there is one at a time: memory used again makes no garbage. */
+  /** The row buffer. Only one commit runs at a time, so reusing the buffer avoids garbage. */
   #memory = new SharedArrayBuffer(64 << 10)
   #scheduled = false
-  /** Transactions so far, and those of them that were handed to a commit. */
+  /** The numbers of transactions that were submitted, and that were added to a commit. */
   #submitted = 0
   #taken = 0
-  /** When something was last written, by the clock. */
+  /** The time of the last successful write. */
   #written = 0
   #idle: PromiseWithResolvers<void> | undefined
-  /** Why nothing can be written any more. */
+  /** The reason why the store no longer accepts writes. */
   #ended: StoreError | undefined
   #closing: Promise<void> | undefined
 
@@ -218,7 +225,7 @@ class SqliteStore implements Store, Owner {
           after = loadPage(range, page.rows, true)
         }
       })
-    // Ended meanwhile.
+    // The store was closed or failed during the load.
     if (this.#ended !== undefined) throw this.#ended
     this.#open.add(range)
     return range
@@ -228,7 +235,7 @@ class SqliteStore implements Store, Owner {
     const range = await open.catch(() => undefined)
     if (range === undefined) return
     range.close(new StoreError('closed', `range ${id} was released`))
-    // An empty transaction is settled after all earlier ones of its range.
+    // An empty transaction is settled after all earlier ones of its keyspace.
     if (range.isWriting)
       await new Promise((settled) => this.submit({ range, changes: [], resolve: settled, reject: settled }))
     this.#open.delete(range)
@@ -266,7 +273,7 @@ class SqliteStore implements Store, Owner {
     this.#remembering.clear()
   }
 
-  /** No more writes, for this reason. */
+  /** Rejects all later writes with this error. */
   #end(error: StoreError): void {
     this.#ended ??= error
     for (const range of this.#open) range.close(error)
@@ -280,14 +287,14 @@ class SqliteStore implements Store, Owner {
     return this.#submitted - this.#taken >= MANY
   }
 
-  /** After the events of this turn: what they all write goes into one commit. */
+  /** Schedules a commit after the current tick, so that all writes of the tick share it. */
   #schedule(): void {
     if (!this.#isIdle) return
     this.#scheduled = true
     this.#gather(GATHERING)
   }
 
-  /** A commit costs as much as several writes: when they come one after the other, they go together. */
+  /** A commit costs as much as several writes, so writes of consecutive ticks are grouped. */
   #gather(turns: number): void {
     const before = this.#submitted
     setImmediate(() => {
@@ -313,7 +320,7 @@ class SqliteStore implements Store, Owner {
     )
   }
 
-  /** The next commit: ranges take turns, so that one with much to write does not keep the others waiting. */
+  /** Builds the next commit round-robin, so that a keyspace with many writes does not delay the others. */
   #take(): Batch {
     const transactions: Transaction[] = []
     let writes = 0
@@ -326,7 +333,7 @@ class SqliteStore implements Store, Owner {
         writes += transaction.changes.length
         for (const { entry } of transaction.changes) bytes += entry.bytes.length
       }
-      // To the end of the map, which this loop comes to again.
+      // Moves the keyspace to the end of the map, where this loop reaches it again.
       this.#waiting.delete(range)
       if (line.taken < line.transactions.length) this.#waiting.set(range, line)
       if (line.taken * 2 > line.transactions.length) {
@@ -372,8 +379,8 @@ class SqliteStore implements Store, Owner {
   #committed(batch: Batch, opened: readonly Opened[]): void {
     this.#committing = undefined
     this.#written = this.now()
-    // The worker goes on while this turn hands out what it has done. With little to do it waits for the end of the turn, so that
-    // what that writes goes along: a message to the worker costs more than a write.
+    // Under load the worker starts the next commit while this one is published. Otherwise the next commit waits for the
+    // end of the tick and includes its writes, because a message to the worker costs more than a write.
     if (this.#hasMany) this.#flush()
     else this.#schedule()
     for (const transaction of batch.transactions) {
@@ -386,10 +393,10 @@ class SqliteStore implements Store, Owner {
 
   #failed(batch: Batch, error: StoreError): void {
     this.#committing = undefined
-    // Once for each time that it begins.
+    // Reports only the first of consecutive failures.
     if (this.#written !== TROUBLED) this.onError(error)
     this.#written = TROUBLED
-    // What the disk has refused is taken back, and the next commit writes in the same place: it may go well again.
+    // A failed commit is rolled back, and the next one may succeed. Only a dead worker or an invalid file is fatal.
     if (this.#thread.dead !== undefined || error.code === 'format') this.#end(error)
     const ranges = new Set(batch.transactions.map(({ range }) => range))
     if (this.#ended !== undefined) for (const range of this.#waiting.keys()) ranges.add(range)
@@ -402,7 +409,7 @@ class SqliteStore implements Store, Owner {
     this.#flush()
   }
 
-  /** Rejects what the range has waiting. */
+  /** Rejects the queued transactions of a keyspace. */
   #reject(range: StoredRange, error: StoreError): void {
     const line = this.#waiting.get(range)
     this.#waiting.delete(range)
@@ -411,10 +418,10 @@ class SqliteStore implements Store, Owner {
 }
 
 /**
- * Puts the rows of a page into the range and returns the last key.
+ * Loads the rows of a page into the keyspace and returns the last key.
  *
- * @param copy whether each value gets its own memory. Otherwise one value that stays keeps its whole page alive, which
- * `usage` does not count: that is acceptable only for a range of one page.
+ * @param copy whether each value gets its own memory. Otherwise one remaining value keeps its whole page alive, which
+ * `usage` does not count. That is acceptable only for a keyspace of one page.
  */
 function loadPage(range: StoredRange, rows: ArrayBuffer, copy: boolean): Uint8Array | undefined {
   memoryPressure.allocated(rows.byteLength)

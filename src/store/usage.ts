@@ -1,4 +1,4 @@
-/** How much a range stores, and an estimate of the memory that its entries cost. */
+/** How much a keyspace stores, and an estimate of the memory that its entries cost. */
 
 export interface Usage {
   /** Keys and values of all entries except events, plus ENTRY_BYTES for each. A store limit applies to this number. */
@@ -13,7 +13,7 @@ export const NO_USAGE: Usage = { storedBytes: 0, eventBytes: 0, memoryBytes: 0 }
 
 export const EVENTS_PREFIX = 'core/events/'
 
-/** The bookkeeping of one entry in a range. It keeps many tiny objects from being free. */
+/** The bookkeeping of one entry in a keyspace. It keeps many tiny objects from being free. */
 const ENTRY_BYTES = 512
 /** What the garbage collector's graph and the informers' indexes keep for one object. */
 const INDEX_BYTES = 512

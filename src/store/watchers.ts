@@ -4,12 +4,12 @@ import { bucketOf } from './key.ts'
 
 interface Watcher {
   readonly prefix: string
-  /** Events up to this revision are known to the listener already. */
+  /** The listener has already received the events up to this revision. */
   readonly after: number
   readonly listener: (event: StoreEvent) => void
 }
 
-/** The watchers of a range by bucket, so that an event meets only those of its own bucket and those of everything. */
+/** The watchers of a keyspace, grouped by bucket. An event visits only its own bucket and the watchers of all keys. */
 export class Watchers {
   #buckets: Map<string, Few<Watcher>> | undefined
   readonly #onError: (error: unknown) => void
@@ -19,8 +19,9 @@ export class Watchers {
   }
 
   /**
-   * Replays `past` and listens from then on.
-   * @throws TypeError for a prefix that is neither '' nor reaches behind the resource
+   * Replays `past`, then delivers new events.
+   *
+   * @throws TypeError if the prefix is not '' and does not include a group and a resource
    */
   add(prefix: string, after: number, past: readonly StoreEvent[], listener: (event: StoreEvent) => void): () => void {
     const bucket = prefix === '' ? '' : bucketOf(prefix)

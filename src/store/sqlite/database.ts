@@ -8,14 +8,14 @@ import type { DatabaseOptions, Opened, Page, RangeRecord } from './protocol.ts'
 const APPLICATION = 0x544e5259
 const VERSION = 1
 
-/** Bytes of one page of rows: large enough to be cheap, small enough for one turn of the event loop. */
+/** The size of a page of rows: large enough to be efficient, and small enough to load in one event-loop tick. */
 const PAGE_BYTES = 512 * 1024
-/** Entries of dropped ranges removed in one transaction. */
+/** The number of entries of a dropped keyspace that one transaction removes. */
 const SLICE = 256
 
 /**
- * Entries have a row number of their own (and an index on their key): with the key as the table's own order, values
- * over a quarter of a page go to overflow pages and a commit writes nearly three times as much.
+ * Entries have a row id and an index on their key. In a table ordered by key, values larger than a quarter of a page
+ * would go to overflow pages, and a commit would write nearly three times as much.
  */
 const SCHEMA = `
   CREATE TABLE ranges (
@@ -43,7 +43,7 @@ const SCHEMA = `
 /** The file is not a store that this version can use. */
 export class FormatError extends Error {}
 
-/** The store's file. Every call blocks: it lives in the worker. */
+/** The store's SQLite file. Every method blocks its thread. */
 export class Database {
   readonly #db: DatabaseSync
   readonly #put: StatementSync
@@ -56,19 +56,19 @@ export class Database {
   readonly #page: StatementSync
   #sizes: StatementSync | undefined
   #garbage: number[]
-  /** Bytes, about, that the log holds since the last checkpoint. */
+  /** The approximate bytes written to the log since the last checkpoint. */
   #logged: number
 
   constructor({ file, maxBytes }: DatabaseOptions) {
-    // What a process left that was killed: without it, a log would grow from one short life to the next.
+    // Counts the log that a killed process left. Otherwise the log would grow across a series of short-lived processes.
     this.#logged = statSync(`${file}-wal`, { throwIfNoEntry: false })?.size ?? 0
     const db = new DatabaseSync(file, { timeout: 0 })
     this.#db = db
-    // Exclusive before anything is read: no shared memory file, and a second process is refused.
+    // Set before the first read, so that SQLite creates no shared-memory file and rejects a second process.
     db.exec('PRAGMA locking_mode = EXCLUSIVE')
     const mode = db.prepare('PRAGMA journal_mode = WAL').get()
     if (mode?.['journal_mode'] !== 'wal') throw new FormatError('the file system does not allow a write-ahead log')
-    // FULL: each commit syncs the log before it returns. Checkpoints happen when housekeeping says so.
+    // FULL syncs the log before each commit returns. serve.ts decides when to checkpoint.
     db.exec(`
       PRAGMA synchronous = FULL;
       PRAGMA wal_autocheckpoint = 0;
@@ -101,7 +101,7 @@ export class Database {
       .map((row) => row['range'] as number)
   }
 
-  /** Everything or, when it throws, nothing; on disk when it returns. */
+  /** Commits atomically. The changes are on disk when this method returns. */
   commit(opens: readonly RangeRecord[], rows: Buffer, drops: readonly string[]): readonly Opened[] {
     const dropped: number[] = []
     const opened = this.#transaction(() => {
@@ -117,7 +117,7 @@ export class Database {
     })
     this.#logged += rows.length * 2 + 16_384
     this.#garbage.push(...dropped)
-    // Others wait for the commit: ranges beyond the first page are read when they are asked for.
+    // Writers are waiting for this commit, so only one page is read here. Further rows are read on request.
     let read = 0
     return opened.map((range) => {
       const page =
@@ -127,7 +127,7 @@ export class Database {
     })
   }
 
-  /** The rows of a range behind a key, at least one if there is one. */
+  /** Returns a page of a keyspace's rows after a key. It has at least one row if any remain. */
   page(range: number, after: Uint8Array): Page {
     const rows: [key: Uint8Array, value: Uint8Array | null, revision: number, created: number][] = []
     let size = 0
@@ -168,18 +168,18 @@ export class Database {
       .map((row) => row['id'] as string)
   }
 
-  /** Writes the version once more, to disk when it returns. */
+  /** Verifies that the file is writable by rewriting and syncing its version. */
   check(): void {
     this.#transaction(() => this.#db.exec(`PRAGMA user_version = ${VERSION}`))
     this.#logged += 4096
   }
 
-  /** Whether entries of dropped ranges are left. */
+  /** Whether entries of dropped keyspaces remain. */
   get hasGarbage(): boolean {
     return this.#garbage.length > 0
   }
 
-  /** Removes some entries of dropped ranges. */
+  /** Removes one batch of entries of dropped keyspaces. */
   collect(): void {
     const range = this.#garbage[0]
     if (range === undefined) return
@@ -195,12 +195,12 @@ export class Database {
     if (done) this.#garbage.shift()
   }
 
-  /** Bytes, about, that a checkpoint would move. */
+  /** The approximate bytes that a checkpoint would move. */
   get logged(): number {
     return this.#logged
   }
 
-  /** Moves the log into the file; the next commit begins the log anew. */
+  /** Moves the write-ahead log into the file. The next commit restarts the log. */
   checkpoint(): void {
     this.#logged = 0
     this.#db.exec('PRAGMA wal_checkpoint(PASSIVE)')
@@ -255,7 +255,7 @@ export class Database {
       this.#db.exec('COMMIT')
       return result
     } catch (error) {
-      // Some failures end the transaction themselves.
+      // SQLite rolls the transaction back by itself after some errors.
       if (this.#db.isTransaction) this.#db.exec('ROLLBACK')
       throw error
     }

@@ -1,18 +1,18 @@
 import { closeSync, fsyncSync, mkdirSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 
-/** Makes the file, readable by its owner only (SQLite would let everybody read), and the directories above it. */
+/** Creates the file and its directories, readable only by their owner. SQLite would create a world-readable file. */
 export function createFile(file: string): void {
   const directory = dirname(file)
   const made = mkdirSync(directory, { recursive: true, mode: 0o700 })
   try {
-    // Only a file that is not there: closing any descriptor of an open database gives up the process's lock on it.
+    // Never open an existing file: closing any descriptor of an open database releases the process's lock on it.
     closeSync(openSync(file, 'wx', 0o600))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
   }
   if (made === undefined) return
-  // SQLite syncs the directory of its file; those above that are new are ours to sync.
+  // SQLite syncs the file's own directory. Newly created parent directories are synced here.
   for (let path = directory; path.length >= made.length; path = dirname(path)) syncDirectory(dirname(path))
 }
 

@@ -1,16 +1,16 @@
 /**
- * Rows on their way between the event loop and the worker: one buffer for many rows. Cloning an object for each row
- * copies whole slabs of Node's buffer pool (`bench/store-layout.ts` measures it).
+ * Encodes rows for transfer between the event loop and the worker, many in one buffer. Cloning an object per row would
+ * copy whole slabs of Node's buffer pool (`bench/store-layout.ts` measures this).
  *
- * A row: range u32, key length u32, value length i32 (or what `kinds` says), zero u32, revision f64, created f64,
- * key, value; little endian.
+ * A row is, in little endian: keyspace u32, key length u32, value length i32 (or `tombstone` or `removed`), zero u32,
+ * revision f64, created f64, key, value.
  */
 
 export interface Row {
-  /** The range's number in the file. */
+  /** The keyspace's number in the file. */
   readonly range: number
   readonly key: Buffer
-  /** The value, or `tombstone` (a base entry was deleted), or `removed` (no row any more). */
+  /** The value, `tombstone` for a deleted base entry, or `removed` if the row is deleted. */
   readonly value: Buffer | typeof tombstone | typeof removed
   readonly revision: number
   readonly created: number
@@ -21,12 +21,12 @@ export const removed = -2
 
 const HEADER = 32
 
-/** Bytes that a row takes. */
+/** Returns the encoded size of a row in bytes. */
 export function rowSize(keyBytes: number, valueBytes: number): number {
   return HEADER + keyBytes + valueBytes
 }
 
-/** Writes a row, gives the offset behind it. `key` is text or its UTF-8 bytes. */
+/** Writes a row and returns the offset after it. `key` is a string or its UTF-8 bytes. */
 export function writeRow(
   buffer: Buffer,
   at: number,
@@ -53,7 +53,7 @@ export function writeRow(
   return end + value.length
 }
 
-/** The rows of a buffer; keys and values are views of it. */
+/** Yields the rows of a buffer. Keys and values are views of that buffer. */
 export function* readRows(buffer: Buffer): Generator<Row> {
   for (let at = 0; at < buffer.length;) {
     const key = at + HEADER

@@ -1,11 +1,11 @@
 /**
- * The database on the event loop itself, with the face of a worker. A process that writes now and then is 10 MiB smaller
- * without a second isolate, and waits for the disk no longer than a few milliseconds at a time.
+ * Runs the database on the event loop, behind the interface of a worker. A process that rarely writes is 10 MiB smaller
+ * without a second isolate. In exchange, each sync blocks the event loop for a few milliseconds.
  */
 import type { DatabaseOptions, Reply, Request } from './protocol.ts'
 import { serve } from './serve.ts'
 
-/** What `DatabaseThread` uses of a worker. */
+/** The part of a worker's interface that `DatabaseThread` uses. */
 export interface Side {
   postMessage(request: Request): void
   on(event: 'message', handler: (reply: Reply) => void): unknown
@@ -20,7 +20,7 @@ export class Here implements Side {
 
   constructor(options: DatabaseOptions) {
     serve(options, {
-      // Others have a turn between two commits.
+      // Lets other work run between two commits.
       postMessage: (reply) => void setImmediate(() => this.#tell(reply)),
       on: (_, handler) => (this.#ask = handler),
       close: () => undefined,

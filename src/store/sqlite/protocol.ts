@@ -1,45 +1,45 @@
-/** Messages between the event loop and the worker. Answers come in the order of the requests. */
+/** Messages between the event loop and the worker. Replies arrive in the order of the requests. */
 import type { Usage } from '../usage.ts'
 
-/** A range to be found or made. */
+/** A keyspace to open or create. */
 export interface RangeRecord {
   readonly id: string
   readonly seed: string
   readonly createdAt: number
 }
 
-/** Rows at the beginning of a buffer that the worker may read until it has answered. */
+/** Rows at the start of a buffer. The worker may read the buffer until it has replied. */
 export interface Rows {
   readonly buffer: SharedArrayBuffer
   readonly length: number
 }
 
 export type Request =
-  /** One transaction of SQLite: ranges made, rows written, ranges dropped, in this order. */
+  /** One SQLite transaction that creates keyspaces, writes rows and drops keyspaces, in this order. */
   | {
       readonly type: 'commit'
       readonly opens: readonly RangeRecord[]
       readonly rows: Rows
       readonly drops: readonly string[]
     }
-  /** The rows of a range behind a key. */
+  /** Reads the rows of a keyspace after a key. */
   | { readonly type: 'page'; readonly range: number; readonly after: Uint8Array }
   | { readonly type: 'ids' }
   | { readonly type: 'measure'; readonly id: string }
-  /** Writes something that changes nothing. */
+  /** Verifies that the file is writable, with a write that changes nothing. */
   | { readonly type: 'check' }
   | { readonly type: 'close' }
 
-/** Some rows of a range, in the order of keys. */
+/** Consecutive rows of a keyspace, in key order. */
 export interface Page {
   readonly rows: ArrayBuffer
-  /** Whether there are rows behind these. */
+  /** Whether more rows follow. */
   readonly more: boolean
 }
 
-/** A range as it is on disk, with its first page. */
+/** A stored keyspace with its first page. */
 export interface Opened extends RangeRecord, Page {
-  /** Its number in the file, never used again for another range. */
+  /** The keyspace's number in the file. Numbers are never reused. */
   readonly number: number
   readonly revision: number
 }
@@ -47,7 +47,7 @@ export interface Opened extends RangeRecord, Page {
 export interface Failure {
   readonly type: 'failure'
   readonly message: string
-  /** SQLite's extended result code, if it is SQLite that failed. */
+  /** SQLite's extended result code, if the error came from SQLite. */
   readonly code: number | undefined
 }
 
@@ -60,13 +60,13 @@ export type Reply =
   | { readonly type: 'checked' }
   | { readonly type: 'closed' }
   | Failure
-  /** Not an answer: housekeeping failed. Nothing acknowledged is at stake. */
+  /** Unsolicited: background maintenance failed. Acknowledged writes are not affected. */
   | { readonly type: 'trouble'; readonly failure: Failure }
 
 export interface DatabaseOptions {
   readonly file: string
-  /** Largest size of the file in bytes, without the log. */
+  /** The maximum size of the file in bytes, without the log. */
   readonly maxBytes: number | undefined
-  /** A log of about so many bytes is moved into the file before the next commit. */
+  /** A log of about this size is checkpointed before the next commit. */
   readonly maxLogBytes: number
 }

@@ -2,13 +2,13 @@ import { createFile } from './file.ts'
 import { Database, FormatError } from './database.ts'
 import type { DatabaseOptions, Failure, Reply, Request } from './protocol.ts'
 
-/** A log larger than this is moved into the file when nobody has asked for anything for IDLE milliseconds. */
+/** A log larger than this is checkpointed after `IDLE_MS` without a request. */
 const LOG_IDLE = 1 << 20
 const IDLE = 100
-/** SQLite's code for a file that is no database. */
+/** SQLITE_NOTADB */
 const NOT_A_DATABASE = 26
 
-/** Where requests come from and answers go: a MessagePort, or what stands for one. */
+/** A MessagePort, or its in-process equivalent. */
 interface Port {
   postMessage(message: Reply, transfer: ArrayBuffer[]): void
   on(event: 'message', handler: (request: Request) => void): unknown
@@ -22,7 +22,7 @@ function failureOf(error: unknown): Failure {
   return { type: 'failure', message, code: typeof code === 'number' ? code : undefined }
 }
 
-/** Opens the file and answers requests, each of which blocks. What can wait is done in between. */
+/** Opens the file and serves requests, each of which blocks the thread. Maintenance runs between requests. */
 export function serve(options: DatabaseOptions, port: Port): void {
   let database: Database | undefined
   let used = 0
@@ -69,7 +69,10 @@ export function serve(options: DatabaseOptions, port: Port): void {
     }
   }
 
-  /** What can wait, done between requests: a big log, entries of dropped ranges, a small log once it is quiet. */
+  /**
+   * Maintenance between requests: checkpoints a large log, removes dropped keyspaces, and checkpoints a small log when
+   * idle.
+   */
   function keepHouse(db: Database): void {
     if (db.logged > options.maxLogBytes) db.checkpoint()
     if (db.hasGarbage && !collecting) {
@@ -97,7 +100,7 @@ export function serve(options: DatabaseOptions, port: Port): void {
       work(database)
       keepHouse(database)
     } catch (error) {
-      // Tried again after the next request.
+      // Maintenance is retried after the next request.
       reply({ type: 'trouble', failure: failureOf(error) })
     }
   }

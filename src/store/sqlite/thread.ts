@@ -9,17 +9,17 @@ type Answer<T extends Request['type']> = Extract<
   { type: T extends 'commit' ? 'committed' : T extends 'close' ? 'closed' : T extends 'check' ? 'checked' : T }
 >
 
-/** Who owns the file, seen from the event loop. It keeps the process alive only while it owes an answer. */
+/** The event loop's handle to the database. It keeps the process alive only while a reply is outstanding. */
 export class DatabaseThread {
   readonly #options: DatabaseOptions
   #worker!: Side
   readonly #owed: PromiseWithResolvers<Reply>[] = []
   readonly #onTrouble: (error: StoreError) => void
-  /** Why it answers nothing any more. */
+  /** The reason why the database no longer replies. */
   dead: StoreError | undefined
-  /** Commits a second with which there is a thread; 0: there is one. */
+  /** The commits per second above which the database moves to a worker thread, or 0 if it runs in one. */
   #loopCommits: number
-  /** Since `#since`. */
+  /** The number of commits since `#since`. */
   #commits = 0
   #since = 0
   #moving: Promise<void> | undefined
@@ -35,7 +35,7 @@ export class DatabaseThread {
       name: 'store',
       workerData: this.#options,
       execArgv: [],
-      // Rows live outside the heap: what is inside are statements and one page of views.
+      // Rows live outside the heap, which holds only the statements and one page of views.
       resourceLimits: { maxOldGenerationSizeMb: 64, maxYoungGenerationSizeMb: 4 },
     })
     worker.on('error', (error) =>
@@ -77,7 +77,7 @@ export class DatabaseThread {
     return (await this.#answer()) as Answer<R['type']>
   }
 
-  /** Whether there is too much to write for the event loop. */
+  /** Counts a commit, and returns whether the commit rate is too high for the event loop. */
   #isBusy(): boolean {
     if (this.#loopCommits === 0) return false
     const now = performance.now()
@@ -88,7 +88,7 @@ export class DatabaseThread {
     return ++this.#commits > this.#loopCommits
   }
 
-  /** From the event loop to a thread. */
+  /** Moves the database from the event loop to a worker thread. */
   async #move(): Promise<void> {
     this.#loopCommits = 0
     try {
@@ -103,7 +103,7 @@ export class DatabaseThread {
     }
   }
 
-  /** Closes the file and ends the worker. */
+  /** Closes the file and stops the worker. */
   async close(): Promise<void> {
     try {
       if (this.dead === undefined) await this.request({ type: 'close' })
