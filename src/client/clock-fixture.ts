@@ -1,7 +1,7 @@
-/** For tests of what happens in days and years. */
+/** A clock for tests that span days or years. */
 import { systemClock, type Clock } from './clock.ts'
 
-/** A clock that goes on as the process's does, and jumps when it is told to. */
+/** A clock that runs in real time and can jump forward. */
 export class JumpingClock implements Clock {
   #ahead: number
   #jumped = 0
@@ -37,7 +37,7 @@ export class JumpingClock implements Clock {
     return cancel
   }
 
-  /** So many milliseconds pass, as when a machine sleeps: what is due meanwhile is called once, in its order. */
+  /** Skips time, as when a machine is suspended. Each timer that became due fires once, in order. */
   jump(milliseconds: number): void {
     this.#ahead += milliseconds
     this.#jumped += milliseconds

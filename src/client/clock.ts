@@ -1,14 +1,14 @@
-/** Time as everything sees it that acts by itself: one for a process. */
+/** The source of time for all background work. A process has one clock. */
 export interface Clock {
-  /** Milliseconds since the epoch. Somebody may set it: no measure of how long something takes. */
+  /** Milliseconds since the epoch. The wall clock can be set, so do not use it to measure durations. */
   now(): number
-  /** Milliseconds since some moment, for durations. It never steps. */
+  /** Monotonic milliseconds, for durations. */
   steady(): number
   /** Calls `run` once after `delay` milliseconds; the returned function cancels it. */
   after(delay: number, run: () => void): () => void
 }
 
-/** The process's clock. Its timers do not keep the process alive. */
+/** The real clock. Its timers do not keep the process alive. */
 export const systemClock: Clock = {
   now: () => Date.now(),
   steady: () => performance.now(),
@@ -19,7 +19,7 @@ export const systemClock: Clock = {
   },
 }
 
-/** Calls `run` again and again, `interval` milliseconds apart, until the returned function is called. */
+/** Calls `run` every `interval` milliseconds, until the returned function is called. */
 export function every(clock: Pick<Clock, 'after'>, interval: number, run: () => void): () => void {
   let cancel: () => void
   const turn = (): void => {
@@ -30,7 +30,7 @@ export function every(clock: Pick<Clock, 'after'>, interval: number, run: () => 
   return () => cancel()
 }
 
-/** Resolves after so many milliseconds. @throws what ends the signal */
+/** Resolves after `delay` milliseconds. Rejects with the signal's reason if the signal is aborted. */
 export function pause(clock: Clock, delay: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal.aborted) return reject(signal.reason as Error)

@@ -1,4 +1,4 @@
-/** Where a cluster is and how to prove who one is. */
+/** The address of a cluster and the credentials for it. */
 import type { ExecPlugin } from './credentials/plugin.ts'
 
 /** Absolute paths. */
@@ -8,37 +8,37 @@ export interface ConnectionFiles {
   readonly clientKey?: string
 }
 
-/** A context of kubeconfig files. */
+/** A context in kubeconfig files. */
 export interface ContextSource {
-  /** Absolute paths, as KUBECONFIG lists them. */
+  /** Absolute paths, in the format of KUBECONFIG. */
   readonly kubeconfig: string
-  /** @default the current one */
+  /** @default the current context */
   readonly context?: string
 }
 
-/** All that a client needs of a kubeconfig. PEM texts. */
+/** The parts of a kubeconfig that a client needs. Certificates and keys are PEM. */
 export interface Connection {
   /** `https://host:port[/prefix]`; `http:` is allowed for tests and local proxies. */
   readonly server: string
-  /** Trusted authorities. @default the system's */
+  /** The trusted CAs. @default the system's CAs */
   readonly ca?: string
-  /** Do not check the server's certificate. @default false */
+  /** Whether to skip verification of the server's certificate. @default false */
   readonly insecureSkipTlsVerify?: boolean
-  /** The name to check the certificate against and to send by SNI. @default the host of `server` */
+  /** The name for certificate verification and SNI. @default the host of `server` */
   readonly tlsServerName?: string
   readonly clientCertificate?: string
   readonly clientKey?: string
-  /** Where these texts stand, if in files: read again when they change. */
+  /** The files that hold the certificates and the key. They are reloaded when they change. */
   readonly files?: ConnectionFiles
-  /** Where all of this stands: read again when it changes, as long as it leads to the same server. */
+  /** The kubeconfig that this connection came from. It is reloaded when it changes, unless it names another server. */
   readonly source?: ContextSource
   readonly token?: string
-  /** Read again when it changes; wins over `token`. */
+  /** A file with a bearer token. It is reloaded when it changes, and takes precedence over `token`. */
   readonly tokenFile?: string
-  /** A program that gives a token or a client certificate; only without any of the others. */
+  /** A credential plugin that returns a token or a client certificate. Used only if no other credential is set. */
   readonly exec?: ExecPlugin
   readonly username?: string
   readonly password?: string
-  /** The namespace that commands act in. */
+  /** The default namespace of commands. */
   readonly namespace?: string
 }

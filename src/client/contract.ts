@@ -1,24 +1,24 @@
 /**
- * How any code talks to a cluster. Two transports stand behind it: HTTPS (this floor)
- * and in-process (apiserver/inprocess). Controllers, syncer and manager know only this.
+ * The interface of a Kubernetes client. It has two implementations: HTTPS (this folder) and in-process
+ * (apiserver/inprocess). Controllers, the syncer and the manager depend only on this interface.
  *
  * Guarantees:
- *  1. Objects that come out are shared and immutable; objects that go in are not kept.
- *  2. Errors of the API are StatusError with the wire Status.
- *  3. Unknown fields survive in both directions.
+ *  1. Returned objects are shared and must not be modified. The client does not retain objects that are passed in.
+ *  2. An API error is a StatusError with the server's Status.
+ *  3. Unknown fields are preserved in both directions.
  */
 import type { GroupVersionResource, KubeList, KubeObject } from '../machinery/object.ts'
 
-/** A resource to talk to. `client/resources.ts` has the ones this project uses. */
+/** An API resource. `resources` lists the built-in ones. */
 export interface Resource extends GroupVersionResource {
   readonly kind: string
   readonly namespaced: boolean
 }
 
 export interface Where {
-  /** Absent or '': cluster-scoped, or all namespaces for lists and watches. */
+  /** Omit it, or pass '', for cluster-scoped resources and to list or watch all namespaces. */
   readonly namespace?: string
-  /** `status`, `scale`, `binding` … */
+  /** For example `status`, `scale` or `binding`. */
   readonly subresource?: string
   readonly signal?: AbortSignal
 }
@@ -36,10 +36,10 @@ export interface WatchQuery extends Where {
   readonly labelSelector?: string
   readonly fieldSelector?: string
   readonly resourceVersion?: string
-  /** Ask for the current state first, then a bookmark, then changes (WatchList). */
+  /** Requests the current state first, then a bookmark, then changes (WatchList). */
   readonly sendInitialEvents?: boolean
   readonly allowWatchBookmarks?: boolean
-  /** Seconds. @default the server's choice */
+  /** The duration of the watch in seconds. @default chosen by the server */
   readonly timeoutSeconds?: number
   /** See {@link InformerOptions}. */
   readonly unmanaged?: boolean
@@ -49,11 +49,13 @@ export type WatchEvent<T extends KubeObject = KubeObject> =
   | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK'; readonly object: T }
   | { readonly type: 'ERROR'; readonly object: import('../machinery/status.ts').Status }
 
-/** Called when a call is about to leave this process; what it throws ends the call, and nothing is sent. */
+/** Called just before a request is sent. If it throws, the request fails with that error and is not sent. */
 export type Guard = () => void
 
 export interface WriteQuery extends Where {
-  /** The answer may come without managed fields, and neither has what this release does not know: see {@link InformerOptions}. */
+  /**
+   * Allows the response to omit managed fields and fields that this release does not know. See {@link InformerOptions}.
+   */
   readonly unmanaged?: boolean
   readonly guard?: Guard
   readonly dryRun?: boolean
@@ -62,7 +64,7 @@ export interface WriteQuery extends Where {
 
 export interface DeleteQuery extends Where {
   readonly guard?: Guard
-  /** Seconds; 0 deletes at once. */
+  /** The grace period in seconds. 0 deletes the object immediately. */
   readonly gracePeriodSeconds?: number
   readonly propagationPolicy?: 'Orphan' | 'Background' | 'Foreground'
   readonly preconditions?: { readonly uid?: string; readonly resourceVersion?: string }
@@ -77,13 +79,13 @@ export type Patch =
   | { readonly type: 'apply'; readonly body: object; readonly force?: boolean }
 
 export interface Client {
-  /** The only namespaces that it sees something of, and nothing of the cluster's own. @default it sees all */
+  /** If set, the client sees only these namespaces and no cluster-scoped objects. @default no restriction */
   readonly namespaces?: readonly string[]
   get<T extends KubeObject = KubeObject>(resource: Resource, name: string, where?: Where): Promise<T>
   list<T extends KubeObject = KubeObject>(resource: Resource, query?: ListQuery): Promise<KubeList<T>>
-  /** Ends without an error when the server ends it or `signal` fires. */
+  /** The iterator ends without an error when the server closes the watch or `signal` is aborted. */
   watch<T extends KubeObject = KubeObject>(resource: Resource, query?: WatchQuery): AsyncIterable<WatchEvent<T>>
-  /** With a subresource (`binding`, `eviction`, `token`), `name` says whose. */
+  /** With a subresource (`binding`, `eviction`, `token`), `query.name` is the name of the parent object. */
   create<T extends KubeObject = KubeObject>(
     resource: Resource,
     object: KubeObject,
@@ -96,20 +98,20 @@ export interface Client {
     patch: Patch,
     query?: WriteQuery,
   ): Promise<T>
-  /** Answers the object if it still exists (finalizers, grace), else nothing. */
+  /** Returns the object if it still exists because of finalizers or a grace period, and undefined otherwise. */
   delete(resource: Resource, name: string, query?: DeleteQuery): Promise<KubeObject | undefined>
   deleteCollection(
     resource: Resource,
     query?: DeleteQuery & { readonly labelSelector?: string; readonly fieldSelector?: string },
   ): Promise<void>
-  /** Any path: discovery, version, health, logs. The body as text. */
+  /** Sends a request to any path, such as discovery, version, health or logs. Returns the response body. */
   raw(method: 'GET' | 'POST' | 'PUT' | 'DELETE', path: string, body?: string, signal?: AbortSignal): Promise<string>
   /**
-   * The shared informer of this client for a resource, started at the first call. Calls with the same resource and
-   * selectors share one cache and one watch.
+   * Returns this client's shared informer for a resource, and starts it on the first call. Calls with the same resource
+   * and selectors share one cache and one watch.
    */
   informer<T extends KubeObject = KubeObject>(resource: Resource, options?: InformerOptions): Informer<T>
-  /** Ends informers, watches and connections. */
+  /** Stops all informers and watches, and closes the connections. */
   close(): Promise<void>
 }
 
@@ -118,52 +120,57 @@ export interface InformerOptions {
   readonly labelSelector?: string
   readonly fieldSelector?: string
   /**
-   * Managed fields, and fields that this release does not know, may be left out, which makes objects cheaper for both sides. For
-   * built-in kinds that have such a list nowhere but in their metadata.
+   * Allows objects to omit managed fields and fields that this release does not know, which saves CPU in the client and
+   * the server. Use it only for built-in kinds that have `managedFields` nowhere but in their metadata.
    * @default false
    */
   readonly unmanaged?: boolean
-  /** Ends an informer that nobody else has. @default shared, and there as long as the client */
+  /**
+   * Creates an unshared informer that stops when the signal is aborted. @default a shared informer that stops with the
+   * client
+   */
   readonly signal?: AbortSignal
 }
 
-/** `old` is absent for `add`; for `delete` both are the last known state. */
+/** A change in an informer's cache. For `delete`, `object` is the last known state. */
 export type InformerEvent<T extends KubeObject = KubeObject> =
   | { readonly type: 'add'; readonly object: T }
   | { readonly type: 'update'; readonly object: T; readonly old: T }
   | { readonly type: 'delete'; readonly object: T }
 
-/** One state of an object in a cache. */
+/** One version of a cached object. */
 export interface CachedState<T extends KubeObject = KubeObject> {
-  /** No other state of any object of the resource has it. */
+  /** Unique among all versions of all objects of the resource. */
   readonly revision: number
-  /** `undefined`: it is none of the objects that were asked for. */
+  /** Decodes the object. Returns undefined if it does not match the selection. */
   read(): T | undefined
 }
 
 /**
- * A cache of a resource with its changes.
+ * A cache of a resource that reports its changes.
  *
- * Invariants: handlers are called synchronously, in the order of the changes, after the
- * cache shows them; a handler added late gets an `add` for everything in the cache first;
- * handlers must not throw and must not block.
+ * Handlers are called synchronously, in the order of the changes, after the cache is updated. A handler that is added
+ * later first receives an `add` for every cached object. Handlers must not throw or block.
  */
 export interface Informer<T extends KubeObject = KubeObject> {
-  /** Resolves once the cache has the state of the server at some moment after the start. */
+  /** Resolves when the cache has synced: it holds the server's state from some time after the informer started. */
   ready(): Promise<void>
   readonly synced: boolean
   get(namespace: string, name: string): T | undefined
-  /** All objects, or those of one namespace. Fresh array, shared objects. */
+  /** Returns all objects, or those of one namespace. The array is new; the objects are shared. */
   list(namespace?: string): T[]
-  /** Objects whose `index` function gave `value`. Cheap: kept up to date with the cache. */
+  /**
+   * Returns the objects for which the index function returned `value`. Indexes are updated with the cache, so this is
+   * fast.
+   */
   byIndex(index: string, value: string): T[]
   /**
-   * What `list`, or `byIndex`, answers, for who may know it by its revision and not need to look inside. Only caches that
-   * would have to decode objects for an answer have this.
+   * Like `list` or `byIndex`, but without decoding, for callers that recognize an object by its revision. Only caches
+   * that hold encoded objects implement this method.
    */
   states?(index?: string, value?: string): CachedState<T>[]
-  /** Adds an index; adding the same name again does nothing. */
+  /** Adds an index. Adding the same name again has no effect. */
   addIndex(index: string, of: (object: T) => readonly string[]): void
-  /** Returns the way to remove the handler. */
+  /** Adds an event handler. Returns a function that removes it. */
   onEvent(handler: (event: InformerEvent<T>) => void): () => void
 }

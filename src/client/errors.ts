@@ -1,20 +1,26 @@
-/** What a failed request becomes. */
+/** The errors of failed requests. */
 import { isReason, StatusError } from '../machinery/status.ts'
 import type { Status } from '../machinery/status.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 
-/** A connection that was there and broke: a server that went, a load balancer that cuts. */
+/**
+ * The codes of an established connection that broke, for example because the server stopped or a load balancer closed
+ * it.
+ */
 const BROKEN = new Set(['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'])
 
-/** What stands for a code whose own message tells nothing of the cause. */
+/** Explanations for error codes whose own message does not name the cause. */
 const SAID: Readonly<Record<string, string>> = {
   UND_ERR_HEADERS_TIMEOUT: 'it takes connections and says nothing',
   UND_ERR_BODY_TIMEOUT: 'it stopped in the middle of an answer',
 }
 
-/** A cluster that does not answer: refused, reset, timed out, wrong certificate. `cause` has the details. */
+/**
+ * The cluster is unreachable: the connection was refused, reset or timed out, or the certificate is invalid. See
+ * `cause`.
+ */
 export class ConnectionError extends Error {
-  /** The system's code, such as ECONNREFUSED; '' when there is none. */
+  /** The system error code, such as ECONNREFUSED, or ''. */
   readonly code: string
 
   constructor(server: string, cause: unknown) {
@@ -26,13 +32,13 @@ export class ConnectionError extends Error {
     this.code = known
   }
 
-  /** Whether there was a connection, which broke. */
+  /** Whether an established connection broke. */
   get broken(): boolean {
     return BROKEN.has(this.code)
   }
 }
 
-/** What answered is no Kubernetes API: a login page, another program. */
+/** The response did not come from a Kubernetes API server, but from a login page or another program. */
 export class ForeignAnswer extends Error {
   constructor(server: string, text: string) {
     const start = text.trim().replace(/\s+/g, ' ').slice(0, 60)
@@ -41,12 +47,12 @@ export class ForeignAnswer extends Error {
   }
 }
 
-/** Whether a server, or somebody before it, does not answer now: the same may go well later. */
+/** Whether the server or a proxy is temporarily unavailable, so that a retry may succeed. */
 export function isAway(error: unknown): boolean {
   return error instanceof ConnectionError || (error instanceof StatusError && [429, 502, 503, 504].includes(error.code))
 }
 
-/** What a call answers; undefined when the object that it is about, or what that stands in, is not there. */
+/** Returns the result of the request, or undefined if the object or its namespace does not exist. */
 export async function ifThere<T>(call: Promise<T>): Promise<T | undefined> {
   try {
     return await call
@@ -77,7 +83,7 @@ function isStatus(value: unknown): value is Status {
   return typeof value === 'object' && value !== null && (value as { kind?: unknown }).kind === 'Status'
 }
 
-/** The error in an answer that is no success: the server's own Status, or one made from the code. */
+/** Returns the error of a failed response: the server's Status, or one that is derived from the status code. */
 export function failureOf(code: number, body: string, retryAfter: number | undefined): StatusError {
   let parsed: unknown
   try {
@@ -103,7 +109,7 @@ export function failureOf(code: number, body: string, retryAfter: number | undef
   return new StatusError(status)
 }
 
-/** Seconds that a `Retry-After` names, as a number or as a date. `now`: milliseconds since 1970. */
+/** Parses a `Retry-After` header, a number or a date, into seconds. `now` is in milliseconds since the epoch. */
 export function secondsOf(header: string | string[] | undefined, now: number): number | undefined {
   const text = Array.isArray(header) ? header[0] : header
   if (text === undefined) return undefined

@@ -38,7 +38,7 @@ const object = (name: string): KubeObject => ({
 })
 const hello = { type: 'Normal', reason: 'Greeted', message: 'hello' } as const
 
-test('an event says who, what and when', async () => {
+test('the event recorder writes the source, object, message and time', async () => {
   const { recorder, created } = setup()
   recorder.record(object('a'), hello)
   await recorder.flush()
@@ -68,7 +68,7 @@ test('an event says who, what and when', async () => {
   ])
 })
 
-test('the same again is counted', async () => {
+test('the event recorder counts repeats in one Event', async () => {
   const { recorder, created, patches, state } = setup()
   for (let i = 0; i < 3; i++) recorder.record(object('a'), hello)
   await recorder.flush()
@@ -85,7 +85,7 @@ test('the same again is counted', async () => {
   assert.equal(created.length, 2)
 })
 
-test('many are written together, each still once', async () => {
+test('the event recorder writes events in batches, each once', async () => {
   const { recorder, created } = setup()
   const answers: (() => void)[] = []
   const client = { create: () => new Promise<void>((resolve) => answers.push(resolve)) }
@@ -107,7 +107,7 @@ test('many are written together, each still once', async () => {
   await slow.flush()
 })
 
-test('an event that expired is made again', async () => {
+test('the event recorder recreates an expired Event', async () => {
   const { recorder, created, state } = setup()
   recorder.record(object('a'), hello)
   await recorder.flush()
@@ -120,7 +120,7 @@ test('an event that expired is made again', async () => {
   assert.equal(created.length, 2)
 })
 
-test('one object cannot flood, and all together only so much', async () => {
+test('the event recorder limits events per object and in total', async () => {
   const { recorder, created } = setup({ pending: 40 })
   for (let i = 0; i < 100; i++) recorder.record(object('a'), { ...hello, message: `number ${i}` })
   await recorder.flush()
@@ -130,7 +130,7 @@ test('one object cannot flood, and all together only so much', async () => {
   assert.equal(created.length, 65)
 })
 
-test('a server that does not answer harms nobody', async () => {
+test('the event recorder does not fail its caller when the server fails', async () => {
   const { recorder, told, created, state } = setup()
   state.fail = new Error('away')
   recorder.record(object('a'), hello)
@@ -142,7 +142,7 @@ test('a server that does not answer harms nobody', async () => {
   assert.equal(created.length, 1)
 })
 
-test('events of cluster-scoped objects live in default', async () => {
+test('the event recorder writes events of cluster-scoped objects to the default namespace', async () => {
   const { recorder, created } = setup()
   recorder.record({ kind: 'Node', apiVersion: 'v1', metadata: { name: 'n', uid: 'u' } }, hello)
   await recorder.flush()

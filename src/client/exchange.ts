@@ -1,15 +1,15 @@
-/** One request with its whole answer, without a stream in between: a handler of undici's dispatch. */
+/** Sends one request and buffers its response with an undici dispatch handler, which avoids the cost of a stream. */
 import type { Dispatcher } from 'undici'
 import type { Guard } from './contract.ts'
 
 export interface Answer {
   readonly code: number
-  /** One in protobuf has a character for each byte. */
+  /** A protobuf body is decoded as latin1, one character per byte. */
   readonly text: string
   readonly headers: Readonly<Record<string, string | string[] | undefined>>
 }
 
-/** There was no connection for it: nothing has left this process. */
+/** No connection could be established, so the request was not sent. */
 export class NotSent extends Error {
   readonly code: string | undefined
 
@@ -19,7 +19,7 @@ export class NotSent extends Error {
   }
 }
 
-/** Its guard has stopped it. */
+/** The request's guard threw, so the request was not sent. */
 export class Withheld extends Error {
   constructor(cause: unknown) {
     super('the call was withheld', { cause })
@@ -27,8 +27,9 @@ export class Withheld extends Error {
 }
 
 /**
- * Sends and collects.
- * @throws the error of undici, NotSent, Withheld, or the reason of `signal`; then nothing of the answer is kept
+ * Sends a request and returns the whole response.
+ *
+ * @throws undici's error, NotSentError, GuardRejectedError, or the reason of `signal`. A partial response is discarded.
  */
 export function exchange(
   dispatcher: Dispatcher,
@@ -42,7 +43,7 @@ export function exchange(
   })
 }
 
-/** What every answer in protobuf begins with. */
+/** The prefix of every protobuf response. */
 export const MESSAGE = 'k8s\0'
 
 export function textOf(bytes: Buffer): string {
@@ -73,14 +74,14 @@ class Collector implements Dispatcher.DispatchHandler {
     this.#signal = signal
     if (signal === undefined) return
     this.#abort = () => {
-      // Without a controller it waits for a connection still; its caller does not.
+      // Without a controller the request is still waiting for a connection. The caller is released at once.
       this.#controller?.abort(new Error('given up', { cause: signal.reason }))
       reject(signal.reason)
     }
     signal.addEventListener('abort', this.#abort, { once: true })
   }
 
-  /** Its turn on a connection has come: it is written next, unless this throws. */
+  /** The request has a connection, and is written next unless this method throws. */
   onRequestStart(controller: Dispatcher.DispatchController): void {
     try {
       this.#guard?.()

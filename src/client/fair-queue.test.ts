@@ -5,7 +5,7 @@ import type { Clock } from './clock.ts'
 import { createFairQueue } from './fair-queue.ts'
 import type { FairQueue, Taken } from './queue.ts'
 
-/** A clock that stands still until told otherwise, and counts its timers. */
+/** A clock that advances only on request, and counts its timers. */
 class ManualClock implements Clock {
   time = 0
   timers = new Set<{ due: number; run: () => void }>()
@@ -37,7 +37,7 @@ class ManualClock implements Clock {
   }
 }
 
-/** What `take` has to give right now; `undefined` when it would wait. */
+/** Returns the result of `take`, or undefined if `take` would wait. */
 async function taken<K>(queue: FairQueue<K>): Promise<Taken<K> | undefined> {
   const stop = new AbortController()
   const promise = queue.take(stop.signal)
@@ -54,7 +54,7 @@ async function drain(queue: FairQueue<number>): Promise<string[]> {
   return out
 }
 
-test('flows take turns by weight, first in first out inside a flow', async () => {
+test('FairQueue serves flows by weight, and the keys of a flow in FIFO order', async () => {
   const queue = createFairQueue<number>({ clock: new ManualClock() })
   queue.setWeight('b', 2)
   for (let i = 0; i < 4; i++) queue.add('a', `${i}`, i)
@@ -63,7 +63,7 @@ test('flows take turns by weight, first in first out inside a flow', async () =>
   assert.deepEqual(await drain(queue), ['a:0', 'b:0', 'b:1', 'c:0', 'a:1', 'b:2', 'b:3', 'a:2', 'a:3'])
 })
 
-test('a greedy flow does not delay a modest one beyond its turn', async () => {
+test('FairQueue does not let a busy flow delay a quiet one by more than one round', async () => {
   const queue = createFairQueue<number>({ clock: new ManualClock() })
   for (let i = 0; i < 10_000; i++) queue.add('greedy', `${i}`, i)
   for (let i = 0; i < 9; i++) queue.add(`modest-${i}`, 'one', 0)
@@ -72,7 +72,7 @@ test('a greedy flow does not delay a modest one beyond its turn', async () => {
   assert.ok(Math.max(...order.flatMap((key, at) => (key.startsWith('modest') ? [at] : []))) <= 10)
 })
 
-test('small weights get their share', async () => {
+test('FairQueue gives small weights their share', async () => {
   const queue = createFairQueue<number>({ clock: new ManualClock() })
   queue.setWeight('slow', 0.25)
   for (let i = 0; i < 100; i++) {
@@ -83,7 +83,7 @@ test('small weights get their share', async () => {
   assert.equal(first.filter((key) => key.startsWith('slow')).length, 10)
 })
 
-test('what is new goes before what is old, which gets every eighth turn', async () => {
+test('FairQueue serves new keys before old ones, which get every eighth slot', async () => {
   const queue = createFairQueue<number>({ clock: new ManualClock() })
   for (const flow of ['a', 'b']) for (let i = 0; i < 3; i++) queue.addOld(flow, `old${i}`, i)
   for (let i = 0; i < 9; i++) queue.add('c', `new${i}`, i)
@@ -92,7 +92,7 @@ test('what is new goes before what is old, which gets every eighth turn', async 
   assert.deepEqual(order.slice(10), ['b:old0', 'a:old1', 'b:old1', 'a:old2', 'b:old2'])
 })
 
-test('a key that waits only to be looked at again comes forward with its news, and once', async () => {
+test('FairQueue promotes an old key that is added again, and hands it out once', async () => {
   const queue = createFairQueue<number>({ clock: new ManualClock() })
   for (let i = 0; i < 3; i++) queue.addOld('a', `${i}`, i)
   queue.add('a', '2', 2)
@@ -107,7 +107,7 @@ test('a key that waits only to be looked at again comes forward with its news, a
   assert.equal(queue.length(), 0)
 })
 
-test('a key is worked on once at a time and comes again when added meanwhile', async () => {
+test('FairQueue gives a key to one worker at a time, and requeues it if it is added meanwhile', async () => {
   const queue = createFairQueue<string>({ clock: new ManualClock() })
   queue.add('a', 'k', 'first')
   const one = (await taken(queue))!
@@ -123,7 +123,7 @@ test('a key is worked on once at a time and comes again when added meanwhile', a
   assert.equal(queue.length(), 0)
 })
 
-test('delays share one timer, and no timer is left when nothing is delayed', async () => {
+test('FairQueue uses one timer for all delays, and none when nothing is delayed', async () => {
   const clock = new ManualClock()
   const queue = createFairQueue<number>({ clock })
   queue.addAfter('a', 'late', 1, 1000)
@@ -144,7 +144,7 @@ test('delays share one timer, and no timer is left when nothing is delayed', asy
   assert.deepEqual(await drain(queue), [])
 })
 
-test('retries double up to the maximum, and forget starts over', async () => {
+test('FairQueue doubles the retry delay up to the maximum, and forget resets it', async () => {
   const clock = new ManualClock()
   const queue = createFairQueue<number>({ clock, retryRate: 1e9 })
   const waits: number[] = []
@@ -164,7 +164,7 @@ test('retries double up to the maximum, and forget starts over', async () => {
   assert.deepEqual(waits, [5, 10, 20, 40, 80, 160, 320, 640, 1280, 2560, 5120, 10_240, 20_480, 5])
 })
 
-test('a clock that is set by an hour holds nobody up', async () => {
+test('FairQueue is unaffected when the wall clock is set by an hour', async () => {
   const clock = new ManualClock()
   let ahead = 3_600_000
   const after = (delay: number, run: () => void) => clock.after(delay, run)
@@ -178,7 +178,7 @@ test('a clock that is set by an hour holds nobody up', async () => {
   assert.deepEqual(await drain(queue), ['a:before', 'a:after'])
 })
 
-test("a flow's retries are bound by its budget, another flow's are not touched", async () => {
+test('FairQueue limits retries per flow without affecting other flows', async () => {
   const clock = new ManualClock()
   const queue = createFairQueue<number>({ clock, retryRate: 10, retryBurst: 5 })
   for (let i = 0; i < 25; i++) queue.retry('bad', `${i}`, i)
@@ -191,7 +191,7 @@ test("a flow's retries are bound by its budget, another flow's are not touched",
   assert.equal((await drain(queue)).length, 10)
 })
 
-test('no more keys of a flow than its concurrency are out at once', async () => {
+test('FairQueue enforces the concurrency limit of a flow', async () => {
   const queue = createFairQueue<number>({ clock: new ManualClock(), flowConcurrency: 2 })
   for (let i = 0; i < 4; i++) queue.add('a', `${i}`, i)
   const one = await taken(queue)
@@ -203,7 +203,7 @@ test('no more keys of a flow than its concurrency are out at once', async () => 
   assert.equal((await taken(queue))?.key, '2')
 })
 
-test('a removed flow is forgotten; its working key still excludes the same key', async () => {
+test('FairQueue discards a removed flow, but its active key still excludes the same key', async () => {
   const clock = new ManualClock()
   const queue = createFairQueue<number>({ clock })
   queue.add('a', 'w', 0)
@@ -219,7 +219,7 @@ test('a removed flow is forgotten; its working key still excludes the same key',
   assert.equal((await taken(queue))?.item, 1)
 })
 
-test('close ends takers at once', async () => {
+test('FairQueue.close releases waiting takers', async () => {
   const queue = createFairQueue<number>({ clock: new ManualClock() })
   const pending = queue.take()
   queue.close()
@@ -228,7 +228,7 @@ test('close ends takers at once', async () => {
   assert.equal(await queue.take(), undefined)
 })
 
-test('takers that wait are served in the order they came', async () => {
+test('FairQueue serves waiting takers in order', async () => {
   const queue = createFairQueue<number>({ clock: new ManualClock() })
   const [one, two] = [queue.take(), queue.take()]
   queue.add('a', '1', 1)
@@ -237,7 +237,7 @@ test('takers that wait are served in the order they came', async () => {
   assert.equal((await two)?.item, 2)
 })
 
-/** The same contract, written the slow and obvious way: no heap, no ring, no moving heads. */
+/** A slow and simple implementation of the same contract, without heap or ring. */
 class NaiveQueue {
   time = 0
   order = 0
@@ -286,7 +286,7 @@ const step = fc.oneof(
   fc.record({ op: fc.constant('pass' as const), time: fc.constantFrom(1, 5, 30) }),
 )
 
-test('hands out what the naive twin would allow, whatever the order of calls', async () => {
+test('FairQueue matches a naive reference model for any order of calls', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 80 }), async (steps) => {
       const clock = new ManualClock()
@@ -329,7 +329,7 @@ test('hands out what the naive twin would allow, whatever the order of calls', a
   )
 })
 
-test('over any weights, flows that always have work are served in proportion', async () => {
+test('FairQueue serves busy flows in proportion to any weights', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 2, maxLength: 5 }), async (weights) => {
       const queue = createFairQueue<number>({ clock: new ManualClock() })

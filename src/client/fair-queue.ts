@@ -1,20 +1,20 @@
-/** The fair work queue: deficit round robin over flows, one heap and one timer for everything delayed. */
+/** The fair work queue: deficit round robin over flows, with one heap and one timer for all delayed keys. */
 import { systemClock, type Clock } from './clock.ts'
 import type { FairQueue, Taken } from './queue.ts'
 import { Rounds, type RoundsFlow, type RoundsKey } from './rounds.ts'
 
 export interface FairQueueOptions {
-  /** @default the process's clock */
+  /** @default the system clock */
   readonly clock?: Clock
   /** Milliseconds before the first retry of a key. @default 5 */
   readonly baseDelay?: number
-  /** Milliseconds at most between two tries of a key, as far as the budget allows. @default 30000 */
+  /** The maximum back-off of a key in milliseconds. The retry budget can delay it further. @default 30000 */
   readonly maxDelay?: number
-  /** Retries per second that one flow may cause; more are put off. @default 50 */
+  /** The retries per second of one flow. Further retries are delayed. @default 50 */
   readonly retryRate?: number
-  /** Retries of a flow that the rate does not slow down. @default 100 */
+  /** The number of retries of a flow that are allowed before the rate applies. @default 100 */
   readonly retryBurst?: number
-  /** Keys of one flow worked on at once. @default no limit */
+  /** The number of keys of one flow that are processed concurrently. @default no limit */
   readonly flowConcurrency?: number
 }
 
@@ -23,13 +23,13 @@ interface Key<K> extends RoundsKey<Key<K>> {
   readonly name: string
   item: K
   state: 'idle' | 'delayed' | 'waiting'
-  /** Whether it waits only to be looked at again. */
+  /** Whether the key was queued with low priority, by `addOld`. */
   old: boolean
   working: boolean
   failures: number
-  /** When it became or becomes due. */
+  /** When the key became or becomes due. */
   due: number
-  /** Where it stands in the heap; -1: not there. */
+  /** The key's index in the heap, or -1. */
   place: number
   /** Tie-breaker among equal due times. */
   order: number
@@ -37,7 +37,7 @@ interface Key<K> extends RoundsKey<Key<K>> {
 
 interface Flow<K> extends RoundsFlow<Key<K>> {
   readonly keys: Map<string, Key<K>>
-  /** Keys that wait or are delayed. */
+  /** The number of waiting and delayed keys. */
   pending: number
   tokens: number
   refilled: number
@@ -47,15 +47,15 @@ interface Waiter<K> {
   give(taken: Taken<K> | undefined): void
 }
 
-/** Weights outside are clamped: the lower bound keeps a take O(1). */
+/** Weights are clamped to this interval. The lower bound keeps `take` O(1). */
 const MIN_WEIGHT = 0.1
 const MAX_WEIGHT = 1000
-/** Of so many keys that are handed out one is old while there are both. */
+/** While both kinds are waiting, one in this many keys that are handed out is an old one. */
 const OLD = 8
-/** Longest delay that a timer takes. */
+/** The longest delay that `setTimeout` accepts. */
 const MAX_TIMER = 2 ** 31 - 1
 
-/** Makes a fair queue; see the contract in `queue.ts` for its guarantees. */
+/** Creates a fair queue. `queue.ts` lists its guarantees. */
 export function createFairQueue<K>(options: FairQueueOptions = {}): FairQueue<K> {
   return new DeficitQueue(options)
 }
@@ -71,10 +71,10 @@ class DeficitQueue<K> implements FairQueue<K> {
   readonly #weights = new Map<string, number>()
   readonly #news: Rounds<Key<K>>
   readonly #old: Rounds<Key<K>>
-  /** Keys handed out. */
+  /** The number of keys that were handed out. */
   #handed = 0
   readonly #heap: Key<K>[] = []
-  /** Who waits for a flow to be settled. */
+  /** The promises of `settled`, by flow. */
   readonly #settling = new Map<string, PromiseWithResolvers<void>>()
   #waiters = new Set<Waiter<K>>()
   #cancelTimer: (() => void) | undefined
@@ -93,7 +93,7 @@ class DeficitQueue<K> implements FairQueue<K> {
     const most = options.flowConcurrency ?? Infinity
     const weightOf = (flow: string): number => this.#weights.get(flow) ?? 1
     this.#news = new Rounds(0, most, weightOf)
-    // Room is left for what is new.
+    // Old keys get half of a flow's concurrency, which leaves capacity for new ones.
     this.#old = new Rounds(1, Math.max(1, Math.floor(most / 2)), weightOf)
   }
 
@@ -179,7 +179,7 @@ class DeficitQueue<K> implements FairQueue<K> {
       key.failures = 0
       if (!key.working) flow.keys.delete(key.name)
     }
-    // Keys that are worked on stay known, so that the same key of a new flow with this name waits for them.
+    // Active keys are kept, so that the same key in a new flow with this name waits for them.
     this.#arm()
     if (flow.keys.size === 0) this.#flows.delete(name)
     this.#settle(name)
@@ -250,7 +250,7 @@ class DeficitQueue<K> implements FairQueue<K> {
     return key.old ? this.#old : this.#news
   }
 
-  /** A key becomes due now. While it is worked on, it stands by until `done`. */
+  /** Makes a key due now. If a worker has it, it is not handed out before `done`. */
   #wait(key: Key<K>, old: boolean): void {
     enter(key, 'waiting')
     key.old = old
@@ -259,7 +259,7 @@ class DeficitQueue<K> implements FairQueue<K> {
     if (!key.working) this.#roundsOf(key).enter(key)
   }
 
-  /** What waits only to be looked at again has news. */
+  /** Promotes an old key to normal priority. */
   #hurry(key: Key<K>): void {
     if (!key.old) return
     if (key.rank !== undefined) this.#old.leave(key)
@@ -327,14 +327,14 @@ class DeficitQueue<K> implements FairQueue<K> {
     settling.resolve()
   }
 
-  /** Drops what has nothing to remember. */
+  /** Deletes an idle key without failures, and its flow if that becomes empty. */
   #tidy(key: Key<K>): void {
     if (key.state !== 'idle' || key.working || key.failures > 0) return
     key.flow.keys.delete(key.name)
     if (key.flow.keys.size === 0 && this.#flows.get(key.flow.name) === key.flow) this.#flows.delete(key.flow.name)
   }
 
-  /** Milliseconds until the flow's budget allows one more retry; takes it. */
+  /** Takes a token from the flow's retry budget, and returns the milliseconds until that token is available. */
   #reserve(flow: Flow<K>): number {
     const now = this.#now()
     flow.tokens = Math.min(this.#retryBurst, flow.tokens + ((now - flow.refilled) / 1000) * this.#retryRate)

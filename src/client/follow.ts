@@ -1,14 +1,14 @@
-/** Changes of a resource without a cache: for what is wanted only while it is news. */
+/** Watches a resource without a cache, for changes that matter only when they happen. */
 import type { KubeObject } from '../machinery/object.ts'
 import type { Client, InformerOptions, Resource } from './contract.ts'
 import { Reflector } from './informer/reflector.ts'
 import type { ReflectorOptions } from './informer/reflector.ts'
 
 /**
- * Calls back with each object that is made or changed from now on, and keeps none. What happens while the server cannot
- * tell what happened is missed. Returns the way to stop.
+ * Calls `onChange` for each object that is created or updated from now on. Changes are lost if the watch expires and
+ * cannot resume. Returns a function that stops the watch.
  *
- * @param onChange must neither throw nor block, as `onDelete`, which gets the last state of what is deleted
+ * @param onChange must not throw or block. The same holds for `onDelete`, which receives an object's last state.
  */
 export function follow<T extends KubeObject = KubeObject>(
   client: Pick<Client, 'list' | 'watch' | 'namespaces'>,

@@ -29,7 +29,7 @@ const json = (response: ServerResponse, value: unknown, code = 200, headers: Rec
   response.writeHead(code, { 'content-type': 'application/json', ...headers }).end(JSON.stringify(value))
 }
 
-/** A server with a client for it, on any free port or on the given one. */
+/** Starts a server on the given port or a free one, and returns a client for it. */
 async function serve(t: TestContext, handler: Handler, options: HttpsClientOptions = {}, at = 0) {
   const asked: Asked[] = []
   const server = createPlain((request, response) => {
@@ -55,7 +55,7 @@ async function serve(t: TestContext, handler: Handler, options: HttpsClientOptio
 
 const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', namespace: 'ns' } }
 
-test('a client that acts as somebody says so', async (t) => {
+test('HttpsClient sends impersonation headers', async (t) => {
   const seen: string[] = []
   const actAs = { name: 'ann', groups: ['a', 'b'] }
   const { client } = await serve(
@@ -71,7 +71,7 @@ test('a client that acts as somebody says so', async (t) => {
   assert.deepEqual(seen, ['impersonate-user=ann', 'impersonate-group=a', 'impersonate-group=b'])
 })
 
-test('verbs are the requests of the API', async (t) => {
+test('HttpsClient maps each method to its API request', async (t) => {
   const { client, asked } = await serve(t, (request, response) => {
     assert.equal(request.headers.authorization, 'Bearer secret')
     if (request.method === 'DELETE') json(response, { kind: 'Status', apiVersion: 'v1', status: 'Success' })
@@ -117,14 +117,14 @@ test('verbs are the requests of the API', async (t) => {
   )
 })
 
-test('no name leaves its place in the path', async (t) => {
+test('HttpsClient escapes names in the path', async (t) => {
   const { client, asked } = await serve(t, (_, response) => json(response, object))
   await client.get(resources.configmaps, 'a/../b?c', { namespace: 'x%2f' })
   assert.equal(asked[0]!.url, '/base/api/v1/namespaces/x%252f/configmaps/a%2F..%2Fb%3Fc')
   for (const name of ['', '.', '..']) await assert.rejects(async () => client.get(resources.nodes, name), TypeError)
 })
 
-test('integers beyond 2^53 survive', async (t) => {
+test('HttpsClient preserves integers beyond 2^53', async (t) => {
   const { client, asked } = await serve(t, (_, response) => {
     response.writeHead(200).end('{"metadata":{"name":"a"},"spec":{"n":9007199254740993}}')
   })
@@ -133,7 +133,7 @@ test('integers beyond 2^53 survive', async (t) => {
   assert.match(asked[1]!.body, /"n":9007199254740993/)
 })
 
-test('errors of the API', async (t) => {
+test('HttpsClient throws StatusError for API errors', async (t) => {
   const { client } = await serve(t, (request, response) => {
     if (request.url!.includes('plain')) response.writeHead(502).end('bad gateway')
     else {
@@ -155,14 +155,14 @@ test('errors of the API', async (t) => {
   )
 })
 
-test('who answers is no Kubernetes API', async (t) => {
+test('HttpsClient detects a server that is not a Kubernetes API', async (t) => {
   const answers = ['<html><body>Please log in</body></html>', '{"message":"hello"}', '[]', 'null', '"text"', '']
   const { client } = await serve(t, (_, response) => response.end(answers.shift()))
   const says = [/"<html><body>Please log in/, /hello/, /"\[\]"/, /"null"/, /text/, /it answered nothing$/]
   for (const message of says) await assert.rejects(client.list(resources.nodes), { name: 'ForeignAnswer', message })
 })
 
-test('what the server asks to repeat is repeated, within bounds', async (t) => {
+test('HttpsClient retries after Retry-After, up to a limit', async (t) => {
   const left = new Map<string, number>()
   const { client, asked } = await serve(t, (request, response) => {
     const key = request.method!
@@ -191,7 +191,7 @@ test('what the server asks to repeat is repeated, within bounds', async (t) => {
   assert.deepEqual(await count('PATCH', 2, patch), [true, 3])
 })
 
-test('a cluster that is not there', async () => {
+test('HttpsClient throws ConnectionError for an unreachable cluster', async () => {
   const client = new HttpsClient({ server: 'https://127.0.0.1:1' })
   await assert.rejects(client.get(resources.nodes, 'a'), (error) => {
     assert.ok(error instanceof ConnectionError)
@@ -202,7 +202,7 @@ test('a cluster that is not there', async () => {
   await client.close()
 })
 
-test('a call can be given up', async (t) => {
+test('HttpsClient aborts a request with its signal', async (t) => {
   const { client } = await serve(t, () => {})
   const signal = AbortSignal.timeout(20)
   await assert.rejects(client.get(resources.nodes, 'a', { signal }), { name: 'TimeoutError' })
@@ -211,7 +211,7 @@ test('a call can be given up', async (t) => {
 const event = (type: string, name: string, resourceVersion: string, annotations?: object) =>
   `${JSON.stringify({ type, object: { ...object, metadata: { name, namespace: 'ns', uid: name, resourceVersion, annotations } } })}\n`
 
-test('a watch streams, ends with its signal, and tells a broken connection', async (t) => {
+test('a watch streams events, ends with its signal, and reports a broken connection', async (t) => {
   const { client, asked } = await serve(t, (request, response) => {
     response.writeHead(200)
     response.write(event('ADDED', 'a', '1'))
@@ -239,7 +239,7 @@ test('a watch streams, ends with its signal, and tells a broken connection', asy
   }, ConnectionError)
 })
 
-test('an informer survives a server that goes and comes back', async (t) => {
+test('an informer survives a server restart', async (t) => {
   const objects = new Map([['a', '1']])
   const open = new Set<ServerResponse>()
   let version = 10
@@ -274,7 +274,7 @@ test('an informer survives a server that goes and comes back', async (t) => {
   assert.deepEqual(seen, ['add a', 'add b'])
 })
 
-test('client certificates, and a server that is somebody else', async (t) => {
+test('HttpsClient presents client certificates and rejects an untrusted server', async (t) => {
   const now = Date.now()
   const ca = createCa({ commonName: 'ca', now })
   const mine = issueCertificate(ca, { commonName: 'server', usage: 'server', ips: ['127.0.0.1'], now })
@@ -310,7 +310,7 @@ test('client certificates, and a server that is somebody else', async (t) => {
   await assert.rejects(stranger.get(resources.nodes, 'me'), ConnectionError)
 })
 
-test('watches share a connection where the client is told so, and end each by itself', async (t) => {
+test('multiplexed watches share a connection and end independently', async (t) => {
   const now = Date.now()
   const ca = createCa({ commonName: 'ca', now })
   const { certificate: cert, key } = issueCertificate(ca, { commonName: 's', usage: 'server', ips: ['127.0.0.1'], now })
@@ -329,7 +329,7 @@ test('watches share a connection where the client is told so, and end each by it
   const watches = Array.from({ length: 8 }, watch)
   await Promise.all(watches.map((one) => one.next()))
   assert.equal(connections, 1)
-  // None waits for the end of another.
+  // No watch waits for another to end.
   assert.equal((await watch().next()).value?.object.metadata.name, 'first')
   assert.equal(connections, 2)
   answers[0]!.end()
@@ -338,7 +338,7 @@ test('watches share a connection where the client is told so, and end each by it
   assert.equal((await watches[1]!.next()).value?.object.metadata.name, 'second')
 })
 
-test('a closed client', async (t) => {
+test('a closed HttpsClient rejects requests', async (t) => {
   const { client } = await serve(t, () => {})
   const informer = client.informer(resources.pods)
   const waiting = assert.rejects(informer.ready(), /the client is closed/)
@@ -348,7 +348,7 @@ test('a closed client', async (t) => {
   for await (const _ of client.watch(resources.pods)) assert.fail()
 })
 
-test('a server that wants a long pause is not waited for, nor asked too early', async (t) => {
+test('HttpsClient neither waits for a long Retry-After nor retries early', async (t) => {
   const { client, asked } = await serve(t, (_, response) => json(response, {}, 429, { 'retry-after': '11' }))
   await assert.rejects(client.get(resources.nodes, 'a'), (error) => {
     assert.ok(error instanceof StatusError)
@@ -358,7 +358,7 @@ test('a server that wants a long pause is not waited for, nor asked too early', 
   assert.equal(asked.length, 1)
 })
 
-test('what is lost on the way goes again if that does no harm', async (t) => {
+test('HttpsClient retries idempotent requests after a broken connection', async (t) => {
   let left = 0
   let lose: 'before' | 'after' | 502 | 503 | 504 = 'before'
   const done = new Set<string>()
@@ -408,7 +408,7 @@ test('what is lost on the way goes again if that does no harm', async (t) => {
       }
     }
   }
-  // Each longer than the one before; a connection that was closed while it was idle is no reason to wait.
+  // The pauses grow. The first retry is immediate, because the server may have closed an idle connection.
   paused.length = 0
   lose = 502
   left = 3
@@ -419,7 +419,7 @@ test('what is lost on the way goes again if that does no harm', async (t) => {
   assert.deepEqual(paused, [200, 600, 1800, 200, 600])
 })
 
-test('a call that found nobody behind the load balancer goes again, whatever it is', async (t) => {
+test('HttpsClient retries any request that a load balancer closed before it was sent', async (t) => {
   const now = Date.now()
   const ca = createCa({ commonName: 'ca', now })
   const { certificate: cert, key } = issueCertificate(ca, {
@@ -452,7 +452,7 @@ test('a call that found nobody behind the load balancer goes again, whatever it 
   assert.equal(asked, 1)
 })
 
-test('a time to come back may be a date', async (t) => {
+test('HttpsClient accepts a date in Retry-After', async (t) => {
   const now = Date.parse('Tue, 01 Dec 2026 10:00:00 GMT')
   const paused: number[] = []
   const { client, asked } = await serve(
@@ -467,7 +467,7 @@ test('a time to come back may be a date', async (t) => {
   assert.deepEqual(paused, [7000])
 })
 
-test('an informer of one’s own ends with its signal, and its watch with it', async (t) => {
+test('an unshared informer and its watch stop with their signal', async (t) => {
   const open = new Set<ServerResponse>()
   const { client } = await serve(t, (_, response) => {
     open.add(response)
@@ -483,7 +483,7 @@ test('an informer of one’s own ends with its signal, and its watch with it', a
   while (open.size > 1) await new Promise((done) => setTimeout(done, 5))
 })
 
-test('a call can be given up while it waits for a connection, and while it waits to go again', async (t) => {
+test('a request can be aborted while it waits for a connection or a retry', async (t) => {
   const enough = new AbortController()
   const { client, asked } = await serve(
     t,
@@ -507,7 +507,7 @@ test('a call can be given up while it waits for a connection, and while it waits
   await hanging
 })
 
-test('a delete answers what still exists', async (t) => {
+test('delete returns the object only if it still exists', async (t) => {
   let metadata: object = {}
   const { client } = await serve(t, (_, response) => json(response, { ...object, metadata }))
   const answered = async (value: object) => {
@@ -519,6 +519,6 @@ test('a delete answers what still exists', async (t) => {
   assert.equal(await answered({ deletionTimestamp, deletionGracePeriodSeconds: 0 }), false)
   assert.equal(await answered({ deletionTimestamp, deletionGracePeriodSeconds: 30 }), true)
   assert.equal(await answered({ deletionTimestamp, deletionGracePeriodSeconds: 0, finalizers: ['a/b'] }), true)
-  // A namespace has its finalizers elsewhere, and no grace period.
+  // A namespace has its finalizers in its spec, and no grace period.
   assert.equal(await answered({ deletionTimestamp }), true)
 })

@@ -1,4 +1,4 @@
-/** The client contract over HTTPS. */
+/** The Client implementation for HTTPS. */
 import type { Connection } from './connection.ts'
 import type { ReflectorOptions } from './informer/reflector.ts'
 import { Transport } from './transport.ts'
@@ -6,13 +6,13 @@ import type { TransportOptions, Wire } from './transport.ts'
 import { WireClient } from './wire-client.ts'
 
 export interface HttpsClientOptions extends TransportOptions {
-  /** For informers: back-off, clock, what to do with errors. */
+  /** The back-off, clock and error handler of informers. */
   readonly reflector?: ReflectorOptions
 }
 
 /** See {@link WireClient}. */
 export class HttpsClient extends WireClient {
-  /** `to`: a server, or the way to one. */
+  /** @param to a server's connection settings, or a transport */
   constructor(to: Connection | Wire, options: HttpsClientOptions = {}) {
     super('call' in to ? to : new Transport(to, options), options.reflector)
   }

@@ -1,6 +1,5 @@
-/** The error of kubeconfig files. */
 
-/** A kubeconfig that cannot be used; the message says what and where. */
+/** A kubeconfig is missing or invalid. The message names the file or entry. */
 export class KubeconfigError extends Error {
   constructor(message: string, cause?: unknown) {
     super(message, cause === undefined ? undefined : { cause })

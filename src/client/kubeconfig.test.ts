@@ -40,7 +40,7 @@ contexts:
   context: {cluster: gone, user: u1}
 `
 
-test('contexts with inline data and files', async () => {
+test('parseKubeconfig reads contexts with inline data and files', async () => {
   file('ca.pem', 'the ca')
   const path = file('two', two)
   assert.deepEqual(await loadKubeconfig({ path }), {
@@ -59,7 +59,7 @@ test('contexts with inline data and files', async () => {
   })
 })
 
-test('what cannot be used is said', async () => {
+test('parseKubeconfig names the cause of an invalid kubeconfig', async () => {
   const path = file('two', two)
   const refused = (context: string, why: RegExp) =>
     assert.rejects(
@@ -79,7 +79,7 @@ test('what cannot be used is said', async () => {
   await assert.rejects(loadKubeconfig({ env: { HOME: directory } }), /there is no kubeconfig/)
 })
 
-test('what would make somebody else of the user is refused', () => {
+test("parseKubeconfig rejects unsupported settings that would change the user's identity", () => {
   const text = (user: string, cluster = '') => `
 clusters: [{name: c, cluster: {server: 'https://c'${cluster}}}]
 users: [{name: u, user: ${user}}]
@@ -98,7 +98,7 @@ current-context: x
   )
 })
 
-test('a program that gives credentials', async () => {
+test('parseKubeconfig reads an exec plugin', async () => {
   const path = file(
     'exec',
     `
@@ -134,7 +134,7 @@ current-context: x
   })
 })
 
-test('KUBECONFIG may list files; the first that says something counts', async () => {
+test('loadKubeconfig merges the files of KUBECONFIG, and the first value wins', async () => {
   const first = file('first', 'current-context: two\nusers:\n- name: u2\n  user: {token: t}\n')
   const env = { KUBECONFIG: [join(directory, 'missing'), first, file('two', two)].join(delimiter) }
   assert.deepEqual(await loadKubeconfig({ env }), {
@@ -144,7 +144,7 @@ test('KUBECONFIG may list files; the first that says something counts', async ()
   })
 })
 
-test('what is written is what is read', () => {
+test('formatKubeconfig round-trips through parseKubeconfig', () => {
   const connection = { server: 'https://x:1', ca: 'ca', clientCertificate: 'c', clientKey: 'k', namespace: 'n' }
   assert.deepEqual(parseKubeconfig(formatKubeconfig('me', connection)), connection)
 })

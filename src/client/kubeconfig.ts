@@ -1,4 +1,4 @@
-/** kubeconfig files: reading a context, and writing a text with one. */
+/** Reads and formats kubeconfig files. */
 import { existsSync, readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path'
@@ -17,7 +17,7 @@ export interface Named {
   [field: string]: unknown
 }
 
-/** A file as it is; what we do not know survives. */
+/** A parsed kubeconfig. Unknown fields are preserved. */
 export interface Config {
   apiVersion?: string
   kind?: string
@@ -59,7 +59,7 @@ function stringOf(fields: Record<string, unknown>, name: string): string | undef
   return typeof value === 'string' && value !== '' ? value : undefined
 }
 
-/** The file that a text stands in, if it is not in the kubeconfig itself. */
+/** Returns the path of the file that holds a field's value, or undefined if the value is inline. */
 function fileOf(fields: Record<string, unknown>, name: string, directory: string): string | undefined {
   const file = stringOf(fields, `${name}-data`) === undefined ? stringOf(fields, name) : undefined
   return file === undefined ? undefined : resolve(directory, file)
@@ -86,7 +86,7 @@ function dataOf(fields: Record<string, unknown>, name: string, directory: string
 export interface ParseOptions {
   /** @default the current context */
   readonly context?: string
-  /** Where relative paths start. @default '.' */
+  /** The base directory of relative paths. @default '.' */
   readonly directory?: string
 }
 
@@ -136,7 +136,7 @@ function defined<K extends string>(fields: Readonly<Record<K, string | undefined
   >
 }
 
-/** What a silent omission would make somebody else of, or send elsewhere. */
+/** Rejects settings that, if ignored, would change the user's identity or the route to the server. */
 function refuseUnsupported(user: Record<string, unknown>, cluster: Record<string, unknown>, who: string): void {
   const of = (what: string) => new KubeconfigError(`${who} ${what}, which is not supported`)
   if ((user['auth-provider'] ?? null) !== null) throw of('uses an auth-provider')
@@ -145,13 +145,13 @@ function refuseUnsupported(user: Record<string, unknown>, cluster: Record<string
   if (stringOf(cluster, 'proxy-url') !== undefined) throw of('reaches its cluster by a proxy (proxy-url)')
 }
 
-/** The connection of a context in a kubeconfig text. @throws KubeconfigError */
+/** Returns the connection of a context in a kubeconfig. @throws KubeconfigError */
 export function parseKubeconfig(text: string, options: ParseOptions = {}): Connection {
   return connectionOf(readConfig(text, 'the kubeconfig'), options)
 }
 
 export interface LoadOptions {
-  /** One file. @default those of KUBECONFIG, else ~/.kube/config, else the service account of the pod we run in */
+  /** A single file. @default the files of KUBECONFIG, else ~/.kube/config, else the pod's service account */
   readonly path?: string
   /** @default the current context */
   readonly context?: string
@@ -161,7 +161,7 @@ export interface LoadOptions {
 
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount'
 
-/** The connection that a pod's service account has, or `undefined` outside of pods. */
+/** Returns the in-cluster connection of the pod's service account, or undefined outside a pod. */
 function inCluster(env: Readonly<Record<string, string | undefined>>): Connection | undefined {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port = '443' } = env
   const tokenFile = join(SERVICE_ACCOUNT, 'token')
@@ -176,7 +176,7 @@ function inCluster(env: Readonly<Record<string, string | undefined>>): Connectio
   }
 }
 
-/** The user's kubeconfig files, in the order in which they count. */
+/** Returns the user's kubeconfig files in order of precedence. */
 export function kubeconfigPaths(
   env: Readonly<Record<string, string | undefined>> = process.env,
 ): [string, ...string[]] {
@@ -184,7 +184,7 @@ export function kubeconfigPaths(
   return first === undefined ? [join(homeDirectory(env), '.kube', 'config')] : [first, ...more]
 }
 
-/** Relative paths inside a file start at its directory; after merging files only absolute ones are safe. */
+/** Makes paths absolute before files are merged, because a relative path refers to the directory of its own file. */
 function absolute(config: Config, directory: string): Config {
   const fix = (list: Named[] | null | undefined, part: string, names: readonly string[]): Named[] =>
     (list ?? []).map((one) => {
@@ -204,7 +204,7 @@ function absolute(config: Config, directory: string): Config {
   return { ...config, clusters: fix(config.clusters, 'cluster', ['certificate-authority']), users }
 }
 
-/** Of entries with one name the first counts, and so does the first current context. */
+/** The first entry with a given name wins, and so does the first current context. */
 function merged(configs: readonly Config[]): Config {
   const current = configs.map((config) => config['current-context']).find((name) => name !== undefined && name !== '')
   return {
@@ -215,7 +215,7 @@ function merged(configs: readonly Config[]): Config {
   }
 }
 
-/** The connection of a context as kubectl finds it. @throws KubeconfigError when there is none, or it cannot be used */
+/** Loads a context's connection as kubectl does. @throws KubeconfigError if it is missing or invalid */
 export async function loadKubeconfig(options: LoadOptions = {}): Promise<Connection> {
   return (await loadContext(options)).connection
 }
@@ -224,7 +224,7 @@ export interface Context {
   readonly connection: Connection
   /** Undefined for the service account of a pod. */
   readonly name?: string
-  /** What the context says beside that: namespace, extensions. */
+  /** The fields of the context, such as its namespace and extensions. */
   readonly fields?: Readonly<Record<string, unknown>>
 }
 
@@ -288,6 +288,6 @@ export function formatKubeconfig(name: string, connection: Connection): string {
     contexts: [{ name, context: { cluster: name, user: name, namespace } }],
     'current-context': name,
   }
-  // Through JSON: what is not defined is left out.
+  // The JSON round trip removes undefined fields.
   return dump(parseJson(JSON.stringify(config)), { lineWidth: -1 })
 }

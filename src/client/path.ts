@@ -1,4 +1,4 @@
-/** URLs of resources. Every part that anybody chose is escaped. */
+/** Builds resource URLs. Names and namespaces are escaped. */
 import { apiVersionOf } from '../machinery/object.ts'
 import type { Resource } from './contract.ts'
 
@@ -8,9 +8,9 @@ function root(resource: Resource): string {
 }
 
 /**
- * The path of a resource's list, or of one object.
+ * Returns the path of a collection or of one object.
  *
- * @throws TypeError when a name is empty or would leave its place in the path
+ * @throws TypeError if a name is empty, '.' or '..'
  */
 export function resourcePath(resource: Resource, namespace = '', name?: string, subresource?: string): string {
   let path = root(resource)
@@ -28,7 +28,7 @@ function segment(text: string, what: string): string {
   return encodeURIComponent(text)
 }
 
-/** A query string from what is defined and not empty; `?` included. */
+/** Returns a query string, including the `?`, with the values that are not undefined, empty or false. */
 export function queryString(values: Readonly<Record<string, string | number | boolean | undefined>>): string {
   const query = new URLSearchParams()
   for (const [key, value] of Object.entries(values)) {

@@ -1,4 +1,4 @@
-/** The connections of one identity to one server. */
+/** The connection pools of one credential for one server. */
 import { createSecureContext } from 'node:tls'
 import type { Dispatcher, Pool } from 'undici'
 import { KEY_GROUPS } from '../machinery/pki/groups.ts'
@@ -7,7 +7,7 @@ import type { Credential } from './credentials/credentials.ts'
 import { undici } from './undici.ts'
 
 export interface PoolOptions {
-  /** Connections for short calls, at most. */
+  /** The maximum number of connections for non-streaming requests. */
   readonly connections: number
   /** Milliseconds. */
   readonly timeout: number
@@ -15,24 +15,24 @@ export interface PoolOptions {
   readonly multiplex: boolean
 }
 
-/** Shorter than kube-apiserver's 90 s, so that no call meets a connection that the server is closing. */
+/** Shorter than kube-apiserver's 90 s, so that no request uses a connection that the server is closing. */
 const IDLE = 55_000
-/** Bytes of one answer: JavaScript holds no longer text. */
+/** The maximum response size, just below V8's limit on the length of a string. */
 const MAX_ANSWER = 511 * 1024 * 1024
 
-/** Short calls share kept-alive connections; streams have others, so that no call waits behind one. */
+/** Requests share keep-alive connections. Streams have a separate pool, so that no request waits behind a stream. */
 export class Pools {
   readonly calls: Pool
   readonly #streams: Pool
   readonly #multiplex: boolean
-  /** Of streams that share a connection: settles when the first one has its answer. */
+  /** With multiplexing, settles when the first stream has its response. */
   #first: Promise<unknown> | undefined
 
-  /** @throws Error when certificate or key are unusable */
+  /** @throws Error if the certificate or the key is invalid */
   constructor(connection: Connection, { certificate, key, ca }: Credential, options: PoolOptions) {
     const { connections, timeout, multiplex } = options
     const { origin, protocol } = new URL(connection.server)
-    // Made once: reading certificates costs more than a handshake.
+    // Created once, because parsing the certificates costs more than a handshake.
     const secureContext =
       protocol === 'https:'
         ? createSecureContext({
@@ -57,26 +57,26 @@ export class Pools {
       maxResponseSize: MAX_ANSWER,
     })
     this.#multiplex = multiplex
-    // Without pings: nothing is between the two that would forget a connection.
+    // No pings are needed: multiplexing is for local servers, where no proxy drops idle connections.
     const shared = multiplex && { allowH2: true, h2Options: { pingInterval: 0 } }
     this.#streams = new (undici().Pool)(origin, { ...common, ...shared, bodyTimeout: 0 })
   }
 
-  /** Asks for an answer that goes on. */
+  /** Opens a streaming request. */
   async stream(request: Dispatcher.RequestOptions): Promise<Dispatcher.ResponseData> {
-    // A pool opens a connection for each request until it knows that one takes many.
+    // The pool opens a connection per request until it knows that the server supports HTTP/2.
     if (this.#first !== undefined) await this.#first
     const answer = this.#streams.request(request)
     if (this.#multiplex) this.#first ??= Promise.allSettled([answer]).then(() => undefined)
     return answer
   }
 
-  /** Ends when what is under way has ended. */
+  /** Closes the pools after the requests in flight have finished. */
   async retire(): Promise<void> {
     await Promise.all([this.calls.close(), this.#streams.close()])
   }
 
-  /** Ends at once. */
+  /** Closes the pools immediately. */
   async destroy(): Promise<void> {
     await Promise.all([this.calls.destroy(), this.#streams.destroy()])
   }

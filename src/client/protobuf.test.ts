@@ -52,7 +52,7 @@ function frame(type: string, object: KubeObject): Buffer {
   return Buffer.concat([head, body])
 }
 
-test('objects whose managed fields nobody needs come and go in protobuf where the server speaks it', async () => {
+test('unmanaged requests and watches use protobuf if the server supports it', async () => {
   const sent: KubeObject[] = []
   const types: (string | undefined)[] = []
   const server = createServer((request, response) => {
@@ -67,7 +67,7 @@ test('objects whose managed fields nobody needs come and go in protobuf where th
           frame('BOOKMARK', { apiVersion: 'v1', kind: 'Pod', metadata: { resourceVersion: '7' } }),
           frame('ERROR', status(410, 'Expired') as unknown as KubeObject),
         ])
-        // Wherever it is cut.
+        // Chunk boundaries may fall anywhere.
         for (let i = 0; i < whole.length; i += 50) response.write(whole.subarray(i, i + 50))
         return response.end()
       }

@@ -1,6 +1,6 @@
 /**
- * Objects in protobuf, which kube-apiserver reads and writes for a tenth of what JSON costs it. Fields that this release does
- * not know are lost, and managed fields are left out: for who has no use for either.
+ * Encodes and decodes objects in protobuf, which costs kube-apiserver a tenth of the CPU of JSON. Managed fields and
+ * fields that this release does not know are dropped, so this is only for callers that need neither.
  */
 import { DecodeError } from '../machinery/codec/error.ts'
 import { decodeEnvelope, decodeMessage } from '../machinery/codec/protobuf.ts'
@@ -12,10 +12,10 @@ import type { TypeInfo } from '../machinery/types/table.ts'
 import type { WatchEvent } from './contract.ts'
 
 const META = typeTable.type('io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta')
-/** Tags in objects, in their metadata, and in events of a watch: field number × 8 + 2. */
+/** Wire tags in objects, their metadata and watch events: field number × 8 + 2. */
 const [FIRST, SECOND, MANAGED_FIELDS] = [0x0a, 0x12, 0x8a]
 
-/** An object in its envelope. @throws DecodeError */
+/** Decodes an object with its envelope. @throws DecodeError */
 export function decodeObject(bytes: Buffer): KubeObject {
   const { apiVersion, kind, raw } = decodeEnvelope(bytes)
   const { group, version } = parseApiVersion(apiVersion) ?? { group: '', version: '' }
@@ -24,7 +24,9 @@ export function decodeObject(bytes: Buffer): KubeObject {
   return { kind, apiVersion, ...decodeParts(raw, type) } as KubeObject
 }
 
-/** Metadata stand first in a message, and managed fields last in them. */
+/**
+ * Skips managed fields. Metadata is the first field of a message, and `managedFields` the last field of the metadata.
+ */
 function decodeParts(raw: Buffer, type: TypeInfo): object {
   const reader = new WireReader(raw)
   if (type.fields.find(({ number }) => number === 1)?.type !== META.name || reader.done || reader.tag() !== FIRST)
@@ -44,14 +46,14 @@ function decodeParts(raw: Buffer, type: TypeInfo): object {
   return object
 }
 
-/** @returns undefined for kinds without a message */
+/** @returns undefined for kinds that have no protobuf schema */
 export function encodeObject(object: KubeObject): Buffer | undefined {
   const gv = parseApiVersion(object.apiVersion ?? '')
   const type = gv && typeTable.kind(gv.group, gv.version, object.kind ?? '')
   return type && encodeBody(object, type)
 }
 
-/** What one frame of a watch holds. @throws DecodeError */
+/** Decodes one frame of a watch. @throws DecodeError */
 export function decodeEvent(frame: Buffer): WatchEvent {
   const reader = new WireReader(frame)
   let type = ''

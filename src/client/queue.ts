@@ -1,40 +1,39 @@
 /**
- * The fair work queue under controllers, syncer and manager: contract. Implementations: `fair-queue.ts`.
+ * The interface of the fair work queue that controllers, the syncer and the manager use. `fair-queue.ts` implements it.
  *
- * A key belongs to a flow (a tenant). Guarantees:
- *  1. A key waits at most once: adding a waiting key does nothing (except moving a delayed one forward).
- *  2. A key is worked on by at most one worker; added meanwhile, it is handed out again after `done`.
- *  3. Fair: flows with work take turns by deficit round robin according to their weights; a flow without
- *     work costs nothing. The order inside a flow is first in, first out.
- *  4. What is new goes before what is old, in all flows; of eight keys that are handed out, one is old.
- *  5. Failures back off per key (`retry`), and one flow's retries take at most its own retry budget.
- *  6. One timer for all delayed keys of the queue, and none while there are none.
+ * Each key belongs to a flow (a tenant). Guarantees:
+ *  1. A key is queued at most once. Adding a queued key has no effect, except that a delayed key becomes due earlier.
+ *  2. At most one worker processes a key. A key that is added meanwhile is handed out again after `done`.
+ *  3. Flows are served by deficit round robin according to their weights, and the keys of a flow in FIFO order. A flow
+ *     without work costs nothing.
+ *  4. New keys go before old keys (`addOld`) across all flows, except that every eighth key handed out is an old one.
+ *  5. Failures back off per key (`retry`), and each flow's retries are limited by its own budget.
+ *  6. The queue has one timer for all delayed keys, and none if no key is delayed.
  */
 export interface FairQueue<K> {
-  /** Adds at once. */
+  /** Adds a key that is due now. */
   add(flow: string, key: string, item: K): void
   /**
-   * Adds what was there before and is only looked at again, as after a start. Once something is new about a key, `add` brings
-   * it forward.
+   * Adds a key with low priority, for an existing object that only needs a resync, as after a start. `add` promotes it.
    */
   addOld(flow: string, key: string, item: K): void
   /** Adds after a delay in milliseconds; an earlier due time wins. */
   addAfter(flow: string, key: string, item: K, delay: number): void
-  /** Adds after this key's back-off: 5 ms, doubled for each failure since `forget`, at most 30 s. */
+  /** Adds a key after its back-off: 5 ms, doubled for each failure since `forget`, at most 30 s. */
   retry(flow: string, key: string, item: K): void
   /** Resets the back-off of a key. */
   forget(flow: string, key: string): void
-  /** The next item to work on, in fair order; `undefined` after `close`. */
+  /** Returns the next item in fair order, or undefined after `close`. */
   take(signal?: AbortSignal): Promise<Taken<K> | undefined>
-  /** Sets a flow's weight (share of turns). @default 1 */
+  /** Sets a flow's weight, which determines its share of the work. @default 1 */
   setWeight(flow: string, weight: number): void
-  /** Forgets a flow with everything that waits in it. */
+  /** Removes a flow and all its queued keys. */
   removeFlow(flow: string): void
-  /** Items waiting, of one flow or all. */
+  /** Returns the number of queued items of one flow, or of all flows. */
   length(flow?: string): number
-  /** Resolves when nothing of a flow is due or worked on; what is delayed does not count. */
+  /** Resolves when no key of the flow is due or being processed. Delayed keys do not count. */
   settled(flow: string): Promise<void>
-  /** Ends: `take` gives `undefined` at once. */
+  /** Shuts the queue down. `take` then returns undefined immediately. */
   close(): void
 }
 
@@ -42,10 +41,10 @@ export interface Taken<K> {
   readonly flow: string
   readonly key: string
   readonly item: K
-  /** Whether it was only to be looked at again. */
+  /** Whether the key was added with low priority. */
   readonly old: boolean
   /** Milliseconds between becoming due and being handed out. */
   readonly waited: number
-  /** Must be called once when the work is over. */
+  /** Must be called once when processing has finished. */
   done(): void
 }

@@ -1,4 +1,4 @@
-/** Every built-in resource in its preferred version, and VirtualClusters, by plural name. */
+/** Every built-in resource in its preferred version, and VirtualCluster, keyed by plural name. */
 import type { Resource } from './contract.ts'
 
 function resource(group: string, version: string, plural: string, kind: string, namespaced = true): Resource {

@@ -32,22 +32,22 @@ function server(conflicts: number) {
 const sleep = async () => {}
 const plusOne = (object: KubeObject) => ({ ...object, n: object['n'] + 1 })
 
-test('a conflict is repeated on what is there now', async () => {
+test('updateWithRetry retries a conflict on the current object', async () => {
   const written = await updateWithRetry(server(3), resources.nodes, 'a', {}, plusOne, { sleep })
   assert.equal(written['n'], 31)
 })
 
-test('not for ever', async () => {
+test('updateWithRetry gives up after the last attempt', async () => {
   const forever = updateWithRetry(server(99), resources.nodes, 'a', {}, plusOne, { sleep, attempts: 3 })
   await assert.rejects(forever, /the object has been modified/)
 })
 
-test('nothing to do writes nothing', async () => {
+test('updateWithRetry writes nothing if there is no change', async () => {
   const read = await updateWithRetry(server(99), resources.nodes, 'a', {}, () => undefined, { sleep })
   assert.equal(read['n'], 0)
 })
 
-test('a first step is done again while a gateway answers for the server', async () => {
+test('retryTransient retries while a gateway reports the server as unavailable', async () => {
   const waits: number[] = []
   const answers = [502, 504, 503, 429]
   const step = async () => {
@@ -60,7 +60,7 @@ test('a first step is done again while a gateway answers for the server', async 
   assert.deepEqual(waits, [200, 400, 800, 1600])
 })
 
-test('what does not pass, what nobody answers, and what lasts is told', async () => {
+test('retryTransient throws permanent errors, connection errors, and the last transient error', async () => {
   const failing = (error: Error) => {
     let count = 0
     const run = async () => {

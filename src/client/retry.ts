@@ -1,4 +1,4 @@
-/** Changing an object that others change as well. */
+/** Retries for transient errors and update conflicts. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { KubeObject } from '../machinery/object.ts'
 import { isReason, StatusError } from '../machinery/status.ts'
@@ -6,19 +6,19 @@ import type { Client, Resource, WriteQuery } from './contract.ts'
 import { isAway } from './errors.ts'
 
 export interface RetryOptions {
-  /** How often at most. @default 5 for conflicts, 8 for a server that is away */
+  /** The maximum number of attempts. @default 5 for conflicts, 8 for an unavailable server */
   readonly attempts?: number
-  /** Waits some milliseconds. @default a timer */
+  /** Waits for the given milliseconds. @default a timer */
   readonly sleep?: (milliseconds: number) => Promise<void>
-  /** Numbers in [0, 1). @default Math.random */
+  /** Returns a number in [0, 1). @default Math.random */
   readonly random?: () => number
 }
 
 /**
- * Does what may be done twice, again while somebody on the way answers that the server does not. For first steps, which no
- * queue repeats. Who gets no connection at all hears of it at once.
+ * Retries an idempotent operation while the server or a gateway responds with 429, 502, 503 or 504. Use it for startup
+ * steps, which no work queue retries. A connection error is not retried.
  *
- * @throws what `run` throws; what passes, too, after the last attempt
+ * @throws the error of `run`, including a transient one after the last attempt
  */
 export async function insist<T>(run: () => Promise<T>, options: RetryOptions = {}): Promise<T> {
   const { attempts = 8, sleep = (milliseconds) => delay(milliseconds), random = Math.random } = options
@@ -33,11 +33,11 @@ export async function insist<T>(run: () => Promise<T>, options: RetryOptions = {
 }
 
 /**
- * Reads an object, changes it and writes it, again while somebody else was faster.
+ * Reads, changes and updates an object, and retries on a conflict.
  *
- * @param change gives the new object (a copy of the changed path), or `undefined` when nothing is to do
- * @returns what was written, or what was read when nothing was to do
- * @throws StatusError, also Conflict after the last attempt
+ * @param change returns the new object without modifying its argument, or undefined if no change is needed
+ * @returns the updated object, or the object that was read if no change was needed
+ * @throws StatusError, including Conflict after the last attempt
  */
 export async function updateWithRetry<T extends KubeObject = KubeObject>(
   client: Pick<Client, 'get' | 'update'>,

@@ -1,37 +1,37 @@
-/** Whose turn it is: deficit round robin over flows that have something ready. */
+/** Deficit round robin over the flows that have ready keys. */
 
-/** What of a flow is ready, first in, first out. */
+/** The ready keys of a flow, in FIFO order. */
 interface Line<K> {
   keys: K[]
-  /** First index of `keys` that still counts. */
+  /** The index of the first element of `keys` that was not consumed. */
   head: number
-  /** How many are ready: some of `keys` may have left. */
+  /** The number of ready keys. `keys` may also hold keys that were removed. */
   size: number
   deficit: number
-  /** Whether its flow stands in the ring. */
+  /** Whether the flow is in the ring. */
   active: boolean
 }
 
 export interface RoundsFlow<K> {
   readonly name: string
-  /** Keys that are worked on. */
+  /** The number of keys that are being processed. */
   working: number
-  /** By the rank of the rounds. */
+  /** Indexed by the scheduler's rank. */
   readonly lines: (Line<K> | undefined)[]
 }
 
 export interface RoundsKey<K> {
   readonly flow: RoundsFlow<K>
-  /** Of the rounds in which it is ready; undefined: in none. */
+  /** The rank of the scheduler in which the key is ready, or undefined. */
   rank: number | undefined
 }
 
 export class Rounds<K extends RoundsKey<K>> {
   readonly #rank: number
-  /** Keys of one flow worked on at once. */
+  /** The number of keys of one flow that may be processed concurrently. */
   readonly #most: number
   readonly #weightOf: (flow: string) => number
-  /** Flows with something ready, the one whose turn it is first. A queue with a moving head. */
+  /** The flows with ready keys, in the order in which they are served, starting at `#head`. */
   #ring: RoundsFlow<K>[] = []
   #head = 0
 
@@ -49,7 +49,7 @@ export class Rounds<K extends RoundsKey<K>> {
     this.activate(key.flow)
   }
 
-  /** Takes a key out that has not been given. */
+  /** Removes a key that was not handed out. */
   leave(key: K): void {
     key.rank = undefined
     key.flow.lines[this.#rank]!.size--
@@ -59,7 +59,7 @@ export class Rounds<K extends RoundsKey<K>> {
     return (flow.lines[this.#rank]?.size ?? 0) > 0
   }
 
-  /** A flow that had as much to do as it may have can have more. */
+  /** Puts a flow into the ring if it has ready keys and is below its concurrency limit. */
   activate(flow: RoundsFlow<K>): void {
     const line = flow.lines[this.#rank]
     if (line === undefined || line.active || line.size === 0 || flow.working >= this.#most) return
@@ -67,7 +67,7 @@ export class Rounds<K extends RoundsKey<K>> {
     this.#ring.push(flow)
   }
 
-  /** The next key: it is worked on now. */
+  /** Returns the next key and counts it as being processed. */
   next(): K | undefined {
     while (this.#head < this.#ring.length) {
       const flow = this.#ring[this.#head]!

@@ -1,21 +1,21 @@
-/** Work that waits for nothing is done in stretches: between them the event loop is there for others. */
+/** Limits CPU-bound work to a time budget per event-loop tick, so that other work can run in between. */
 export class Stretches {
   readonly #length: number
   readonly #elapsed: () => number
-  /** When the stretch of this turn of the event loop ends, and what comes with the next turn. */
+  /** The end of this tick's budget, and a promise for the next tick. */
   #until = 0
   #next: Promise<void> | undefined
 
   /**
-   * @param length milliseconds in one turn of the event loop in which work is begun
-   * @param elapsed milliseconds since some moment
+   * @param length the milliseconds of each tick in which work may start
+   * @param elapsed returns monotonic milliseconds
    */
   constructor(length: number, elapsed: () => number) {
     this.#length = length
     this.#elapsed = elapsed
   }
 
-  /** Resolves when there is time for one more piece of work. Undefined: there is. */
+  /** Returns undefined if the budget allows more work, and otherwise a promise for the next tick. */
   full(): Promise<void> | undefined {
     const now = this.#elapsed()
     if (this.#next === undefined) {

@@ -1,4 +1,4 @@
-/** HTTPS towards one cluster: calls with an answer, and streams. */
+/** The HTTPS transport to one cluster, for requests and streams. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Dispatcher } from 'undici'
 import type { Connection } from './connection.ts'
@@ -13,66 +13,67 @@ import { Pools } from './pools.ts'
 import type { PoolOptions } from './pools.ts'
 
 export interface TransportOptions {
-  /** Connections for short calls, at most. @default 32 */
+  /** The maximum number of connections for non-streaming requests. @default 32 */
   readonly connections?: number
   /**
-   * Whether streams share a connection of HTTP/2. For a server on this machine: a handshake costs more than a watch that has
-   * nothing to tell, and no network can lose all of them at once. @default false: each has its own
+   * Whether streams share one HTTP/2 connection. Use it for a local server, where a handshake costs more than an idle
+   * watch and no network failure can break all streams at once.
+   * @default false: each stream has its own connection
    */
   readonly multiplex?: boolean
-  /** Milliseconds until a short call must have answered. @default 60000 */
+  /** The timeout of a non-streaming request in milliseconds. @default 60000 */
   readonly timeout?: number
-  /** How often a call is repeated that the server asked to repeat, or whose answer was lost on the way. @default 3 */
+  /** The maximum number of retries after Retry-After, a gateway error or a broken connection. @default 3 */
   readonly retries?: number
   /** @default 'tenantry' */
   readonly userAgent?: string
-  /** @default the process's */
+  /** @default the system clock */
   readonly clock?: Pick<Clock, 'now' | 'steady'>
-  /** Waits some milliseconds; rejects when the signal fires. @default a timer */
+  /** Waits, and rejects if the signal is aborted. @default a timer */
   readonly sleep?: (milliseconds: number, signal: AbortSignal) => Promise<void>
-  /** Whom to act as, if who connects may. @default nobody else */
+  /** The user to impersonate. @default no impersonation */
   readonly actAs?: { readonly name: string; readonly groups: readonly string[] }
-  /** The Authorization header where the connection's own credential has none. */
+  /** The Authorization header to send if the connection's credential has none. */
   readonly authorization?: string
 }
 
 export interface Call {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
-  /** From the root of the server, with its query. */
+  /** The absolute path, with the query string. */
   readonly path: string
-  /** Bytes are protobuf. */
+  /** A Uint8Array is protobuf. */
   readonly body?: string | Uint8Array
   /** @default 'application/json' */
   readonly contentType?: string
   /** @default 'application/json' */
   readonly accept?: string
-  /** Whether it does no harm to do it twice. @default true for GET */
+  /** Whether the request is idempotent. @default true for GET */
   readonly repeatable?: boolean
   readonly signal?: AbortSignal | undefined
   readonly guard?: Guard | undefined
 }
 
-/** A server that wants a longer pause than this, in seconds, is not waited for: its answer is the error. */
+/** With a longer Retry-After, the request fails instead of waiting. */
 const MAX_WAIT = 10
-/** Methods that are repeated after a failure when the server names a time for it. */
+/** The methods that are retried after a 5xx response with Retry-After. */
 const ASKED: ReadonlySet<string> = new Set(['GET', 'PUT', 'DELETE'])
-/** Answers of what stands before a server that is away, or of a server that cannot answer now. */
+/** The status codes of a gateway or server that is temporarily unavailable. */
 const PASSING = new Set([502, 503, 504])
-/** Milliseconds before a second repetition that nobody named a time for; tripled for each further one. */
+/** The initial back-off when there is no Retry-After. It triples with each retry. */
 const PAUSE = 200
-/** What is answered for an object that is gone. */
+/** The response for a retried delete whose object is already gone. */
 const DONE = '{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Success"}'
 
-/** What a server says of a failure, in JSON if it can. */
+/** Converts a protobuf error response to JSON, and returns any other response unchanged. */
 async function readable(text: string): Promise<string> {
   if (!text.startsWith(MESSAGE)) return text
   const { decodeObject } = await import('./protobuf.ts')
   return JSON.stringify(decodeObject(Buffer.from(text, 'latin1')))
 }
 
-/** How calls reach a server: over HTTPS, or straight to its handler in this process. */
+/** Carries requests to a server, over HTTPS or directly to its handler in this process. */
 export interface Wire {
-  /** Named in errors. */
+  /** The server's name in error messages. */
   readonly server: string
   /** @throws StatusError, ConnectionError, or the reason of the call's signal */
   call(call: Call): Promise<string>
@@ -89,12 +90,12 @@ export class Transport implements Wire {
   readonly #options: PoolOptions
   readonly #retries: number
   readonly #authorization: string | undefined
-  /** Of every request: name, value, name … */
+  /** The headers of every request, as alternating names and values. */
   readonly #headers: readonly string[]
   readonly #closed = new AbortController()
   readonly #clock: Pick<Clock, 'now' | 'steady'>
   readonly #sleep: NonNullable<TransportOptions['sleep']>
-  /** The connections of the present certificate, and those of earlier ones whose last calls are under way. */
+  /** The pools of the current certificate. `#retired` holds earlier pools until their requests have finished. */
   #pools: Pools | undefined
   #identity: Credential | undefined
   readonly #retired = new Set<Pools>()
@@ -130,16 +131,15 @@ export class Transport implements Wire {
   }
 
   /**
-   * One call with its answer as text. It is repeated when the server names a time for it; when it got a 401 with a
-   * credential that could be renewed; and, if that does no harm, when the connection broke or somebody on the way answered
-   * that the server does not.
+   * Sends a request and returns the response body. The request is retried after Retry-After, and after a 401 if the
+   * credential could be renewed. An idempotent request is also retried after a broken connection or a gateway error.
    *
    * @throws StatusError, ConnectionError, or the reason of `signal`
    */
   async call(call: Call): Promise<string> {
     const { method, signal } = call
     const repeatable = call.repeatable ?? method === 'GET'
-    /** Whether it may have been done already. */
+    /** Whether an earlier attempt may have succeeded. */
     let unclear = false
     let refused = false
     for (let repeated = 0; ; repeated++) {
@@ -155,7 +155,7 @@ export class Transport implements Wire {
         const failure = new ConnectionError(this.server, error)
         if (!failure.broken || (sent && !repeatable) || repeated >= this.#retries) throw failure
         unclear ||= sent
-        // The first time it is most often a connection that the server closed while it was idle.
+        // The first retry is immediate, because the usual cause is an idle connection that the server has closed.
         if (repeated > 0) await this.#pause(PAUSE * 3 ** (repeated - 1), signal)
         continue
       }
@@ -176,7 +176,7 @@ export class Transport implements Wire {
   }
 
   /**
-   * Opens a stream; its body comes in chunks until either side ends it.
+   * Opens a stream, which yields chunks until either side closes it.
    *
    * @throws StatusError, ConnectionError
    */

@@ -1,11 +1,11 @@
-/** undici, loaded when it is first needed: a process that calls nobody starts 25 ms sooner without it. */
+/** Loads undici on first use. A process that sends no requests starts 25 ms sooner without it. */
 import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import type * as Undici from 'undici'
 import { ownFile } from '../machinery/own-file.ts'
 
 const load = createRequire(import.meta.url)
-/** What the published program has of it, see scripts/build/program.ts. */
+/** The parts that the published bundle includes: see scripts/build/program.ts. */
 type Used = Pick<typeof Undici, 'Client' | 'Pool'>
 
 let loaded: Used | undefined
@@ -14,7 +14,7 @@ export function undici(): Used {
   return (loaded ??= load(place()) as Used)
 }
 
-/** A package of the clone's; the published program has it in a file of its own. */
+/** A checkout loads the npm package. The published bundle has its own copy in a separate file. */
 function place(): string {
   return import.meta.url.endsWith('.ts')
     ? 'undici'

@@ -1,4 +1,4 @@
-/** The host of a URL as sockets take it: an IPv6 address without its brackets. */
+/** Returns the host of a URL in the form that sockets accept: an IPv6 address has no brackets. */
 export function hostOf({ hostname }: Pick<URL, 'hostname'>): string {
   return hostname.replace(/^\[|\]$/g, '')
 }

@@ -1,4 +1,4 @@
-/** The client contract over any wire that carries requests. */
+/** The Client implementation for any transport. */
 import { parseJson } from '../machinery/codec/json.ts'
 import type { KubeList, KubeObject } from '../machinery/object.ts'
 import type {
@@ -31,16 +31,18 @@ const MEDIA_TYPES = {
 } as const
 
 const PROTOBUF = 'application/vnd.kubernetes.protobuf'
-/** Servers that like JSON better answer in that. */
+/** A server that prefers JSON responds in JSON. */
 const EITHER = `${PROTOBUF},application/json`
 
-/** Loaded with the first server that speaks it: few programs need it. To ask Node for it costs some 10 µs each time. */
+/**
+ * Loaded with the first protobuf response, which few programs get. Cached, because each `import()` costs about 10 µs.
+ */
 let codec: typeof import('./protobuf.ts') | undefined
 const protobuf = async () => (codec ??= await import('./protobuf.ts'))
 
 const dry = (dryRun: boolean | undefined): string | undefined => (dryRun === true ? 'All' : undefined)
 
-/** A built-in list leaves out what its items are; clients want to know. */
+/** Sets `apiVersion` and `kind` on the items, which lists of built-in kinds omit. */
 function labelled<T extends KubeObject>(list: KubeList<T>): KubeList<T> {
   // An empty Go slice may come as null.
   list.items ??= []
@@ -52,21 +54,21 @@ function labelled<T extends KubeObject>(list: KubeList<T>): KubeList<T> {
   return list
 }
 
-/** See {@link Client}. Beside StatusError, calls throw ConnectionError when the cluster does not answer. */
+/** See {@link Client}. Requests throw StatusError, or ConnectionError if the cluster is unreachable. */
 export class WireClient implements Client {
   readonly #transport: Wire
   readonly #informers: SharedInformers
   readonly #closed = new AbortController()
-  /** Whether the server has answered in protobuf: then it reads that, too. */
+  /** Whether the server has responded in protobuf, which shows that it also accepts protobuf. */
   #messages = false
 
-  /** `reflector`: for informers: back-off, clock, what to do with errors. */
+  /** @param reflector the back-off, clock and error handler of informers */
   constructor(wire: Wire, reflector?: ReflectorOptions) {
     this.#transport = wire
     this.#informers = new SharedInformers(this, reflector)
   }
 
-  /** Everything that the API answers says what it is, or has metadata. @throws ForeignAnswer */
+  /** Every API response has a kind or metadata. @throws NotKubernetesError for any other response */
   async #json<T extends { readonly kind?: string; readonly metadata: object }>(
     call: Call,
     unmanaged = false,
@@ -80,7 +82,7 @@ export class WireClient implements Client {
     try {
       value = (unmanaged ? parseUnmanaged(text) : parseJson(text)) as Partial<T>
     } catch (error) {
-      // A long answer that breaks off is not somebody else's.
+      // Truncated JSON is a parse error, not a sign of another kind of server.
       if (/^\s*\{/.test(text)) throw error
     }
     if (typeof value?.kind !== 'string' && typeof value?.metadata !== 'object')
@@ -117,7 +119,7 @@ export class WireClient implements Client {
     const accept = unmanaged ? EITHER : 'application/json'
     try {
       for await (const chunk of await this.#transport.open({ method: 'GET', path, accept, signal: ended })) {
-        // Frames begin with the first byte of their length.
+        // A protobuf frame starts with the high byte of its length, which is zero.
         events ??= chunk[0] === 0 ? await this.#frames() : lines(decode)
         for (const event of events(chunk)) {
           yield event as WatchEvent<T>
@@ -126,7 +128,7 @@ export class WireClient implements Client {
       }
     } catch (error) {
       if (ended.aborted) return
-      // A broken connection while streaming; errors of the API and of decoding stay what they are.
+      // Only a broken connection becomes a ConnectionError. API and decoding errors are rethrown unchanged.
       const broken = error instanceof ConnectionError ? error : new ConnectionError(this.#transport.server, error)
       throw broken.code === '' ? error : broken
     }
@@ -182,7 +184,7 @@ export class WireClient implements Client {
     const path =
       resourcePath(resource, namespace, name, subresource) + queryString({ dryRun: dry(dryRun), fieldManager, force })
     const contentType = MEDIA_TYPES[patch.type]
-    // Steps of a JSON patch may add the same once more; the others say how it is to be.
+    // A JSON patch can append an element twice. The other patch types are idempotent.
     const repeatable = patch.type !== 'json'
     return this.#json<T>({
       method: 'PATCH',
@@ -201,7 +203,7 @@ export class WireClient implements Client {
       method: 'DELETE',
       path,
       body: deleteOptions(query),
-      // Another object may have the name by then.
+      // Without a uid precondition, a retry could delete a new object with the same name.
       repeatable: query.preconditions?.uid !== undefined,
       signal: query.signal,
       guard: query.guard,
@@ -243,7 +245,9 @@ function* decodeEach<T, U>(pieces: readonly T[], decode: (piece: T) => U): Gener
   for (const piece of pieces) yield decode(piece)
 }
 
-/** Fills in what an object is, which servers insist on. Objects of a subresource are of another kind: left alone. */
+/**
+ * Sets `apiVersion` and `kind`, which servers require. The body of a subresource other than `status` has its own kind.
+ */
 function typed(resource: Resource, object: KubeObject, subresource: string | undefined): KubeObject {
   if ((object.apiVersion !== undefined && object.kind !== undefined) || (subresource ?? 'status') !== 'status') {
     return object
@@ -264,8 +268,8 @@ function deleteOptions({ gracePeriodSeconds, propagationPolicy, preconditions, d
 }
 
 /**
- * Whether the object that a delete answered still exists. Servers answer the last state of some kinds that are gone;
- * what is only marked has a deletion time, and a grace period or finalizers to wait for.
+ * Whether the object that a delete returned still exists. For some kinds, servers return the last state of a deleted
+ * object. An object that remains has a deletionTimestamp, and a grace period or finalizers.
  */
 function remains({ kind, apiVersion, metadata }: KubeObject): boolean {
   if (kind === 'Status' && apiVersion === 'v1') return false

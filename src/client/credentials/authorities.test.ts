@@ -9,7 +9,7 @@ import { createCa, issueCertificate } from '../../machinery/pki/certificate.ts'
 import { trustSystem } from './authorities.ts'
 import { HttpsClient } from '../https.ts'
 
-test("the system's authorities are trusted beside those of Node by whoever names none", async () => {
+test("a connection without a CA trusts the system's CAs in addition to Node's", async () => {
   const dir = mkdtempSync(join(tmpdir(), 'authorities-'))
   const now = Date.now()
   const ca = createCa({ commonName: 'a company', now })

@@ -1,11 +1,11 @@
-/** Whom a connection trusts that names no authority. */
+/** The CAs that a connection trusts if it specifies none. */
 import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 
 let known = false
 
 /**
- * From now on this process trusts the system's authorities beside those that come with Node, as kubectl does. Reading them
- * takes a tenth of a second: to be called when somebody needs them.
+ * Makes this process trust the system's CAs in addition to Node's, as kubectl does. Reading them takes about 100 ms, so
+ * call this only when they are needed.
  */
 export function trustSystem(): void {
   if (known) return

@@ -18,7 +18,7 @@ after(() => rmSync(directory, { recursive: true }))
 const never = new AbortController().signal
 const V1 = 'client.authentication.k8s.io/v1'
 
-/** A program of one line of JavaScript that prints an expression; each run adds a line to `runs`. */
+/** An exec plugin that prints a JavaScript expression. Each run appends a line to `runs`. */
 function plugin(expression: string, more: Partial<ExecPlugin> = {}): ExecPlugin & { readonly runs: () => number } {
   const log = join(mkdtempSync(join(directory, 'plugin-')), 'runs')
   const script = `require('fs').appendFileSync(${JSON.stringify(log)}, '.');
@@ -38,7 +38,7 @@ function plugin(expression: string, more: Partial<ExecPlugin> = {}): ExecPlugin 
 
 const gives = (status: string) => `{kind: 'ExecCredential', apiVersion: '${V1}', status: ${status}}`
 
-test('a token file is read again when it is old, and believed when it is gone', async () => {
+test('Credentials reloads a token file periodically, and keeps the token if the file is deleted', async () => {
   const tokenFile = join(directory, 'token')
   let now = 0
   const credentials = new Credentials({ server: 'https://x', tokenFile }, { now: () => now, steady: () => now }, never)
@@ -55,7 +55,7 @@ test('a token file is read again when it is old, and believed when it is gone', 
   assert.deepEqual(await credentials.current(), { authorization: 'Bearer two' })
 })
 
-test('certificates and authorities in files are read again, once they are whole', async () => {
+test('Credentials reloads certificate and CA files once they are complete', async () => {
   const now = Date.now()
   const [old, next] = [0, 1].map(() => createCa({ commonName: 'ca', now }))
   const [one, two] = [0, 1].map((i) => issueCertificate(old!, { commonName: `user ${i}`, usage: 'client', now }))
@@ -77,7 +77,7 @@ test('certificates and authorities in files are read again, once they are whole'
   const credentials = new Credentials(connection, { now: () => clock, steady: () => clock }, never)
   const first = await credentials.current()
   assert.deepEqual(first, { ca: old!.certificate, certificate: one!.certificate, key: one!.key })
-  // Only one of two files is new, and the other is being written.
+  // Only one of the two files is new; the other is being written.
   write('clientCertificate', two!.certificate)
   write('ca', next!.certificate.slice(0, 100))
   assert.equal(credentials.current(), first)
@@ -85,7 +85,7 @@ test('certificates and authorities in files are read again, once they are whole'
   assert.equal(await credentials.current(), first)
   write('clientKey', two!.key)
   write('ca', next!.certificate)
-  // A server that refuses is reason enough to look.
+  // A 401 triggers a reload.
   assert.equal(await credentials.renewed(first), true)
   const second = await credentials.current()
   assert.deepEqual(second, { ca: next!.certificate, certificate: two!.certificate, key: two!.key })
@@ -95,11 +95,11 @@ test('certificates and authorities in files are read again, once they are whole'
   assert.equal(await credentials.current(), second)
 })
 
-test('what a kubeconfig holds itself is renewed with it, whole and for the same server', async () => {
+test('Credentials reloads a complete kubeconfig for the same server', async () => {
   const kubeconfig = join(directory, 'kubeconfig')
   const write = (server: string, token: string): void => {
     writeFileSync(kubeconfig, formatKubeconfig('x', { server, token }))
-    // Whatever the clock of the file system is good for.
+    // Does not depend on the resolution of file timestamps.
     utimesSync(kubeconfig, ++written, written)
   }
   let written = 0
@@ -128,7 +128,7 @@ test('what a kubeconfig holds itself is renewed with it, whole and for the same 
   assert.equal(await token(), 'Bearer three')
 })
 
-test('a program is not asked again for a file that is', async () => {
+test('Credentials does not rerun an exec plugin when it reloads a file', async () => {
   const ca = join(directory, 'own-ca')
   const texts = [0, 1].map(() => createCa({ commonName: 'ca', now: Date.now() }).certificate)
   writeFileSync(ca, texts[0]!)
@@ -146,7 +146,7 @@ test('a program is not asked again for a file that is', async () => {
   assert.equal(exec.runs(), 1)
 })
 
-test('a client goes on when its server gets a certificate of another authority', async (t) => {
+test("a client keeps working when its server's CA changes", async (t) => {
   const made = Date.now()
   const [old, next] = [0, 1].map(() => createCa({ commonName: 'ca', now: made }))
   const of = (ca: typeof old) => {
@@ -183,7 +183,7 @@ test('a client goes on when its server gets a certificate of another authority',
   ;(await streams.open(ask)).response.destroy()
 })
 
-test('a program is asked once for all who wait, and again when its answer expires', async () => {
+test('an exec plugin runs once for concurrent callers, and again when its credential expires', async () => {
   const exec = plugin(gives("{token: 't' + n, expirationTimestamp: '1970-01-01T00:00:10Z'}"))
   let now = 0
   const credentials = new Credentials({ server: 'https://x', exec }, { now: () => now, steady: () => now }, never)
@@ -196,7 +196,7 @@ test('a program is asked once for all who wait, and again when its answer expire
   assert.deepEqual(await credentials.current(), { authorization: 'Bearer t2' })
 })
 
-test('a program is told what it is asked for', async () => {
+test('an exec plugin receives its input in KUBERNETES_EXEC_INFO', async () => {
   const cluster = { server: 'https://c' }
   const info = gives('{token: process.env.KUBERNETES_EXEC_INFO + process.env.OWN}')
   const exec = plugin(info, { cluster, env: { OWN: '!' } })
@@ -209,7 +209,7 @@ test('a program is told what it is asked for', async () => {
   assert.equal(authorization, `Bearer ${JSON.stringify({ kind: 'ExecCredential', apiVersion: V1, spec })}!`)
 })
 
-test('what a program does wrong is said, with its user', async () => {
+test('exec plugin errors name the cause and the user', async () => {
   const fails = async (why: RegExp, exec: ExecPlugin) => {
     const credentials = new Credentials({ server: 'https://x', exec }, { now: () => 0, steady: () => 0 }, never)
     await assert.rejects(async () => credentials.current(), (error: Error) => {
@@ -230,7 +230,7 @@ test('what a program does wrong is said, with its user', async () => {
   if (!process.stdin.isTTY) await fails(/must be interactive/, plugin('', { interactiveMode: 'Always' }))
 })
 
-test('after a 401 a program is asked again, and a new certificate gets connections of its own', async (t) => {
+test('a 401 reruns the exec plugin, and a new certificate gets new connections', async (t) => {
   const now = Date.now()
   const ca = createCa({ commonName: 'ca', now })
   const mine = issueCertificate(ca, { commonName: 'server', usage: 'server', ips: ['127.0.0.1'], now })

@@ -1,4 +1,4 @@
-/** What a client shows to prove who it is, and whom it trusts, renewed where they expire or change. */
+/** A client's credentials and trusted CAs, reloaded when they expire or change. */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
 import { delimiter } from 'node:path'
@@ -6,41 +6,41 @@ import type { Connection } from '../connection.ts'
 import { runExecPlugin } from './plugin.ts'
 import type { Clock } from '../clock.ts'
 
-/** A renewed credential is another object. */
+/** Immutable: a renewal creates a new object. */
 export interface Credential {
   /** The Authorization header. */
   readonly authorization?: string
-  /** PEM texts of a client certificate and its key. */
+  /** The client certificate and its key, as PEM. */
   readonly certificate?: string
   readonly key?: string
-  /** PEM text of the authorities that the server's certificate may come from. */
+  /** The trusted CAs, as PEM. */
   readonly ca?: string
 }
 
-/** Milliseconds for which files are believed without a look. */
+/** The time for which file contents are cached. */
 const FILE_AGE = 10_000
 
-/** The credentials of one connection. A renewal is shared by all who wait for it. */
+/** The credentials of one connection. Concurrent callers share one renewal. */
 export class Credentials {
   #connection: Connection
   readonly #clock: Pick<Clock, 'now' | 'steady'>
   readonly #signal: AbortSignal
-  /** Whether another look may find something else. */
+  /** Whether the credentials come from a source that can change. */
   readonly #changes: boolean
   #current: Credential | undefined
-  /** When it expires. */
+  /** When the credential expires, in milliseconds since the epoch. */
   #until = Number.NEGATIVE_INFINITY
-  /** When files are looked at again, by the steady time. */
+  /** When the files are read again, on the monotonic clock. */
   #look = Number.POSITIVE_INFINITY
   #renewing: Promise<Credential> | undefined
-  /** What stood in files. */
+  /** The credential that was last read from files. */
   #read: Credential | undefined
-  /** When the kubeconfig was last written. */
+  /** The modification times of the kubeconfig files. */
   #written: string | undefined
-  /** What the program gave last, and when that expires. */
+  /** The exec plugin's latest credential and its expiry. */
   #given: { readonly credential: Credential; readonly until: number } | undefined
 
-  /** @param signal ends a program that is asked */
+  /** @param signal terminates a running exec plugin */
   constructor(connection: Connection, clock: Pick<Clock, 'now' | 'steady'>, signal: AbortSignal) {
     this.#connection = connection
     this.#clock = clock
@@ -54,15 +54,16 @@ export class Credentials {
   }
 
   /**
-   * The credential to use now: at once, unless it has to be made or renewed first.
-   * @throws Error when the program fails, or a token file cannot be read and none was read before
+   * Returns the current credential, synchronously unless it must be loaded or renewed first.
+   *
+   * @throws Error if the exec plugin fails, or if the token file cannot be read and was never read before
    */
   current(): Credential | Promise<Credential> {
     const good = this.#clock.now() < this.#until && this.#clock.steady() < this.#look
     return this.#current !== undefined && good ? this.#current : this.#again()
   }
 
-  /** After the server refused `used`: whether `current` is another one now. */
+  /** Called after the server has rejected `used`. Returns whether a different credential is available now. */
   async renewed(used: Credential): Promise<boolean> {
     if (!this.#changes) return false
     if (this.#current === used) {
@@ -82,19 +83,19 @@ export class Credentials {
     await this.#fromKubeconfig()
     const { files, tokenFile, source } = this.#connection
     const inFiles = files !== undefined || tokenFile !== undefined || source !== undefined
-    // Looked at again that long after it was read, not after a slow program has answered.
+    // The cache time counts from the read, not from the end of a slow exec plugin.
     const look = this.#clock.steady() + FILE_AGE
     const found = inFiles ? await this.#fromFiles() : fixed(this.#connection)
     const given = asksProgram(this.#connection) ? await this.#fromProgram() : undefined
     const credential = { ...found, ...given?.credential }
     this.#until = given?.until ?? Number.POSITIVE_INFINITY
     this.#look = inFiles ? look : Number.POSITIVE_INFINITY
-    // The same again stays the same object.
+    // An unchanged credential keeps its identity.
     if (this.#current === undefined || !equal(this.#current, credential)) this.#current = credential
     return this.#current
   }
 
-  /** What a kubeconfig holds itself is renewed with it. One that is half written, or leads elsewhere, counts for nothing. */
+  /** Reloads a changed kubeconfig. A partly written file, or one that names another server, is ignored. */
   async #fromKubeconfig(): Promise<void> {
     const { source, server } = this.#connection
     if (source === undefined) return
@@ -103,7 +104,7 @@ export class Credentials {
     const written = times.join()
     const before = this.#written
     this.#written ??= written
-    // It was read a moment ago.
+    // On the first call the kubeconfig has just been read.
     if (before === undefined || before === written) return
     const { loadKubeconfig } = await import('../kubeconfig.ts')
     const env = { ...process.env, KUBECONFIG: source.kubeconfig }
@@ -123,7 +124,7 @@ export class Credentials {
     return (this.#given = { credential, until })
   }
 
-  /** What cannot be read, or is half written, stays as it was. */
+  /** A file that is unreadable or partly written leaves its previous value in place. */
   async #fromFiles(): Promise<Credential> {
     const { files = {}, tokenFile } = this.#connection
     const before = this.#read ?? fixed(this.#connection)
@@ -145,12 +146,12 @@ export class Credentials {
   }
 }
 
-/** Programs are asked only when there is nothing else. */
+/** The exec plugin runs only if no other credential is configured. */
 function asksProgram({ exec, token, tokenFile, username, clientCertificate }: Connection): boolean {
   return exec !== undefined && [token, tokenFile, username, clientCertificate].every((other) => other === undefined)
 }
 
-/** What stands in the connection itself. */
+/** Returns the credential that is inline in the connection. */
 function fixed({ ca, token, tokenFile, username, password, clientCertificate, clientKey }: Connection): Credential {
   const basic = username === undefined ? undefined : Buffer.from(`${username}:${password ?? ''}`).toString('base64')
   const authorization = token !== undefined ? `Bearer ${token}` : basic === undefined ? undefined : `Basic ${basic}`
@@ -174,7 +175,7 @@ function isCertificate(pem: string): boolean {
   }
 }
 
-/** Whether a certificate is that of a key: not while only one of two files is new. */
+/** Whether the certificate matches the key. It does not while only one of the two files has been replaced. */
 function belong(certificate: string | undefined, key: string | undefined): boolean {
   if (certificate === undefined || key === undefined) return false
   try {

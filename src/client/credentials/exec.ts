@@ -1,4 +1,4 @@
-/** `exec` of a user in a kubeconfig: which program gives the credentials. */
+/** Parses the `exec` section of a kubeconfig user. */
 import { isAbsolute, join } from 'node:path'
 import type { ExecPlugin } from './plugin.ts'
 import { KubeconfigError } from '../kubeconfig-error.ts'
@@ -11,12 +11,12 @@ function stringOf(fields: Record<string, unknown>, name: string): string | undef
 const EXEC_VERSIONS = ['client.authentication.k8s.io/v1', 'client.authentication.k8s.io/v1beta1']
 const EXEC_CONFIG = 'client.authentication.k8s.io/exec'
 
-/** A command with a separator is a file, relative to its kubeconfig; any other is looked up on PATH. */
+/** A command with a path separator is relative to its kubeconfig. Any other command is looked up on PATH. */
 export function commandIn(command: string, directory: string): string {
   return /[/\\]/.test(command) && !isAbsolute(command) ? join(directory, command) : command
 }
 
-/** The program that gives a user's credentials. @throws KubeconfigError that names the user */
+/** Returns a user's exec plugin. @throws KubeconfigError that names the user */
 export function execOf(
   value: unknown,
   who: string,
@@ -51,7 +51,7 @@ export function execOf(
   }
 }
 
-/** The cluster as a program is told of it. */
+/** Returns the `spec.cluster` that the plugin receives. */
 function clusterInfo(cluster: Record<string, unknown>, ca: string | undefined): Record<string, unknown> {
   const extensions = (cluster['extensions'] ?? []) as { name?: string; extension?: unknown }[]
   const known = ['server', 'tls-server-name', 'insecure-skip-tls-verify'].flatMap((field) =>

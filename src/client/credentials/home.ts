@@ -1,6 +1,6 @@
 import { homedir } from 'node:os'
 
-/** The user's home directory. A container's user may have none, and no entry in its list of users: then it is the root. */
+/** Returns the user's home directory, or '/' for a container user that has no HOME and no passwd entry. */
 export function homeDirectory(env: Readonly<Record<string, string | undefined>> = process.env): string {
   if (env['HOME']) return env['HOME']
   try {

@@ -1,9 +1,9 @@
-/** Programs that give credentials: client.authentication.k8s.io. */
+/** Runs exec credential plugins (client.authentication.k8s.io). */
 import { spawn } from 'node:child_process'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 export interface ExecPlugin {
-  /** For errors: `exec plugin of user "x" of FILE`. */
+  /** Names the plugin in errors: `the exec plugin of user "x"`. */
   readonly label: string
   readonly apiVersion: string
   /** A path, or a name on PATH. */
@@ -12,25 +12,25 @@ export interface ExecPlugin {
   /** Added to the process's environment. */
   readonly env: Readonly<Record<string, string>>
   readonly interactiveMode: 'Never' | 'IfAvailable' | 'Always'
-  /** Shown when the command is not there. */
+  /** Shown if the command is not found. */
   readonly installHint?: string
-  /** Told to the plugin as `spec.cluster`. */
+  /** Passed to the plugin as `spec.cluster`. */
   readonly cluster?: Readonly<Record<string, unknown>>
 }
 
 export interface ExecCredential {
   readonly token?: string
-  /** PEM texts. */
+  /** PEM, like `key`. */
   readonly certificate?: string
   readonly key?: string
-  /** Milliseconds since 1970; absent: good until the server refuses it. */
+  /** Milliseconds since the epoch. Without it, the credential is used until the server rejects it. */
   readonly expires?: number
 }
 
-/** Of what a plugin may print. */
+/** In characters. */
 const MAX_OUTPUT = 1024 * 1024
 
-/** Runs the plugin once. Its stderr is the user's. @throws Error that names the user's entry */
+/** Runs the plugin once, with this process's stderr. @throws Error that names the kubeconfig user */
 export async function runExecPlugin(plugin: ExecPlugin, signal?: AbortSignal): Promise<ExecCredential> {
   const terminal = process.stdin.isTTY
   if (plugin.interactiveMode === 'Always' && !terminal)

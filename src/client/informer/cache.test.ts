@@ -18,7 +18,7 @@ function recorded(cache: Cache<KubeObject>): string[] {
   return out
 }
 
-test('changes are told in order, after the cache shows them', () => {
+test('Cache reports changes in order, after applying them', () => {
   const cache = new Cache<KubeObject>(fail)
   cache.put(make('a', 1))
   const events = recorded(cache)
@@ -34,7 +34,7 @@ test('changes are told in order, after the cache shows them', () => {
   assert.deepEqual(events, ['add a', 'update a', 'add b', 'delete a'])
 })
 
-test('an object made again under its name is another object', () => {
+test('Cache treats a recreated object as a different object', () => {
   const cache = new Cache<KubeObject>(fail)
   const events = recorded(cache)
   cache.put(make('a', 1))
@@ -43,7 +43,7 @@ test('an object made again under its name is another object', () => {
   assert.deepEqual(events, ['add a', 'delete a', 'add a'])
 })
 
-test('replace tells the difference', () => {
+test('Cache.replace reports the differences', () => {
   const cache = new Cache<KubeObject>(fail)
   cache.replace([make('a', 1), make('b', 2), make('c', 3)])
   const events = recorded(cache)
@@ -52,7 +52,7 @@ test('replace tells the difference', () => {
   assert.deepEqual(events, ['delete c', 'update b', 'add d'])
 })
 
-test('replace shows everything before it tells the first difference', () => {
+test('Cache.replace applies all changes before it reports the first', () => {
   const cache = new Cache<KubeObject>(fail)
   cache.addIndex('color', (object) => [object.metadata.labels!['color']!])
   cache.replace([make('a', 1), make('b', 2)])
@@ -67,7 +67,7 @@ test('replace shows everything before it tells the first difference', () => {
         `red ${cache.byIndex('color', 'red').length}`,
       ].join(' '),
     )
-    // Who comes now has seen it all.
+    // A handler that is added now already sees the final state.
     late ??= recorded(cache)
   })
   cache.replace([make('b', 5), make('c', 6, 'green')])
@@ -75,7 +75,7 @@ test('replace shows everything before it tells the first difference', () => {
   assert.deepEqual(late, ['add b', 'add c'])
 })
 
-test('handlers come, go, and throw without harm', () => {
+test('Cache handlers can be added, be removed and throw without affecting others', () => {
   const errors: unknown[] = []
   const cache = new Cache<KubeObject>((error) => errors.push(error))
   const remove = cache.onEvent(() => {
@@ -89,7 +89,7 @@ test('handlers come, go, and throw without harm', () => {
   assert.deepEqual(events, ['add a', 'update a'])
 })
 
-test('a handler that is added by a handler hears of an object once', () => {
+test('a Cache handler that another handler adds receives each object once', () => {
   const cache = new Cache<KubeObject>(fail)
   let inner: string[] | undefined
   cache.onEvent(() => {
@@ -99,7 +99,7 @@ test('a handler that is added by a handler hears of an object once', () => {
   assert.deepEqual(inner, ['add a'])
 })
 
-test('indexes and namespaces always show what the cache holds', () => {
+test('Cache indexes and namespace lists always match the cached objects', () => {
   const color = fc.constantFrom('red', 'green')
   const object = fc.record({ name: fc.constantFrom('a', 'b', 'c'), color, namespace: fc.constantFrom('x', 'y') })
   const step = fc.oneof(

@@ -1,14 +1,14 @@
-/** The cache behind an informer: objects by namespace and name, with indexes, and handlers of its changes. */
+/** The cache of an informer: objects by namespace and name, their indexes, and the event handlers. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { InformerEvent } from '../contract.ts'
 
 type Handler<T extends KubeObject> = (event: InformerEvent<T>) => void
 
-/** NUL stands in no name. */
+/** Names never contain NUL. */
 const keyOf = (namespace: string, name: string): string => `${namespace}\0${name}`
 const keyOfObject = (object: KubeObject): string => keyOf(object.metadata.namespace ?? '', object.metadata.name ?? '')
 
-/** Objects by what a function says of them. */
+/** Groups objects by the values that a function returns for them. */
 class Index<T extends KubeObject> {
   readonly #of: (object: T) => readonly string[]
   readonly #values = new Map<string, Map<string, T>>()
@@ -43,15 +43,15 @@ class Index<T extends KubeObject> {
 
 const NAMESPACE = '\0namespace'
 
-/** Invariant: every change is in the maps and all indexes before the first handler hears of it. */
+/** Invariant: a change is applied to the objects and all indexes before the first handler is called. */
 export class Cache<T extends KubeObject> {
   readonly #objects = new Map<string, T>()
   readonly #indexes = new Map<string, Index<T>>()
-  /** Replaced when it changes, so that an event goes to those who were there when it happened. */
+  /** Copied on write, so that an event goes to the handlers that were registered when it happened. */
   #handlers: readonly Handler<T>[] = []
   readonly #onError: (error: unknown) => void
 
-  /** @param onError hears of handlers that throw, which they must not */
+  /** @param onError receives exceptions of handlers */
   constructor(onError: (error: unknown) => void) {
     this.#onError = onError
     this.#indexes.set(NAMESPACE, new Index((object) => [object.metadata.namespace ?? '']))
@@ -70,7 +70,7 @@ export class Cache<T extends KubeObject> {
     return this.#indexes.get(NAMESPACE)!.get(namespace)
   }
 
-  /** @throws Error when there is no such index: a bug of the caller */
+  /** @throws Error if the index does not exist, which is a bug in the caller */
   byIndex(name: string, value: string): T[] {
     const index = this.#indexes.get(name)
     if (index === undefined) throw new Error(`no index ${JSON.stringify(name)}`)
@@ -94,14 +94,14 @@ export class Cache<T extends KubeObject> {
     }
   }
 
-  /** Stores an object. The same resource version again says nothing new. */
+  /** Stores an object. An unchanged resourceVersion causes no event. */
   put(object: T): void {
     const events: InformerEvent<T>[] = []
     this.#store(keyOfObject(object), object, events)
     this.#tell(events)
   }
 
-  /** Forgets an object; `last` is its last state. */
+  /** Removes an object. `last` is its last state. */
   delete(last: T): void {
     const key = keyOfObject(last)
     const old = this.#objects.get(key)
@@ -110,7 +110,7 @@ export class Cache<T extends KubeObject> {
     this.#tell([{ type: 'delete', object: last }])
   }
 
-  /** Makes the cache hold exactly these objects: all at once, before anybody hears of the first difference. */
+  /** Replaces the contents of the cache. All changes are applied before the first event is delivered. */
   replace(objects: readonly T[]): void {
     const events: InformerEvent<T>[] = []
     const keys = new Set(objects.map(keyOfObject))
@@ -134,7 +134,7 @@ export class Cache<T extends KubeObject> {
       events.push({ type: 'update', object, old })
       return
     }
-    // Deleted and made again in between: two different objects.
+    // A different uid means that the object was deleted and recreated.
     if (old !== undefined) events.push({ type: 'delete', object: old })
     events.push({ type: 'add', object })
   }
@@ -144,7 +144,7 @@ export class Cache<T extends KubeObject> {
     for (const index of this.#indexes.values()) index.replace(key, old, undefined)
   }
 
-  /** Whoever comes while changes are told has seen their outcome, and hears of none of them. */
+  /** A handler that is added during delivery has already seen the final state, so it receives none of these events. */
   #tell(events: readonly InformerEvent<T>[]): void {
     const handlers = this.#handlers
     for (const event of events)

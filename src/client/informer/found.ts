@@ -1,12 +1,12 @@
-/** Waits until a cluster has what tests build on. */
+/** Waits until a cluster has the objects that tests depend on. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Client, InformerOptions, Resource } from '../contract.ts'
 import { resources } from '../resources.ts'
 
-/** Milliseconds that a cluster gets on a busy machine. */
+/** Generous, because the machine may be busy. */
 const LIMIT = 120_000
 
-/** Resolves when `look` finds something among the objects. `what`: named when the time is over. */
+/** Resolves with the first defined result of `look`. `what` names the condition in the timeout error. */
 export async function found<T>(
   client: Client,
   resource: Resource,
@@ -47,7 +47,7 @@ export const nodesAreReady = (client: Client, count: number): Promise<true> =>
     nodes.filter((node) => isTrue(node, 'Ready')).length >= count ? true : undefined,
   )
 
-/** Pods are refused in a namespace without its account. */
+/** Pods are rejected until their namespace has its default ServiceAccount. */
 export const podsCanBeMade = (client: Client): Promise<true> =>
   found(client, resources.serviceaccounts, { namespace: 'default' }, 'the account of pods is there', (accounts) =>
     accounts.some(({ metadata }) => metadata.name === 'default') ? true : undefined,

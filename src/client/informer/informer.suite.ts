@@ -1,4 +1,4 @@
-/** What every informer guarantees, whatever stands behind it. */
+/** The tests that every Informer implementation must pass. */
 import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -8,7 +8,7 @@ import { resources } from '../resources.ts'
 
 const { configmaps, namespaces } = resources
 
-/** An informer that may hear of changes a moment after they are written. */
+/** Polls, because an informer may receive a change shortly after the write. */
 async function until(what: string, check: () => boolean): Promise<void> {
   for (let i = 0; !check(); i++) {
     if (i === 12_000) throw new Error(`${what}: not after two minutes`)
@@ -19,7 +19,7 @@ async function until(what: string, check: () => boolean): Promise<void> {
 const story = ({ type, object }: InformerEvent) => `${type} ${object.metadata.name}`
 const namesOf = (objects: readonly KubeObject[]) => objects.map(({ metadata }) => metadata.name ?? '').toSorted()
 
-/** `open` gives a client of a cluster in which nothing else writes config maps with the suite's labels. */
+/** `open` returns a client of a cluster in which nothing else writes ConfigMaps with the suite's labels. */
 export function informerSuite(name: string, open: () => Promise<Client>): void {
   describe(`${name}: informers`, () => {
     let client: Client
@@ -29,7 +29,7 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
     })
     after(() => client.close())
 
-    /** A namespace of its own, with an informer of it. */
+    /** Creates a namespace and an informer for it. */
     async function fresh(labelSelector?: string) {
       const namespace = `informer-${process.pid}-${serial++}`
       await client.create(namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
@@ -58,7 +58,7 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
       return { namespace, make, label, remove, start }
     }
 
-    it('shows the state once it is ready', async () => {
+    it('holds the current state once it is ready', async () => {
       const { namespace, make, start } = await fresh()
       await make('a')
       const made = await make('b')
@@ -71,14 +71,14 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
       assert.equal(informer.get('elsewhere', 'b'), undefined)
     })
 
-    it('tells changes in order, after it shows them', async () => {
+    it('reports changes in order, after applying them', async () => {
       const { namespace, make, label, remove, start } = await fresh()
       const informer = await start()
       const seen: string[] = []
       const wrong: string[] = []
       informer.onEvent((event) => {
         const shown = informer.get(namespace, event.object.metadata.name!)
-        // What is committed may be newer than the event, never older.
+        // The cached object may be newer than the event, but never older.
         const version = Number(shown?.metadata.resourceVersion ?? Number.POSITIVE_INFINITY)
         if (version < Number(event.object.metadata.resourceVersion)) wrong.push(story(event))
         const from = event.type === 'update' ? ` from ${event.old.metadata.labels?.['app'] ?? '-'}` : ''
@@ -95,7 +95,7 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
       assert.deepEqual(namesOf(informer.list()), ['b'])
     })
 
-    it('tells a late handler everything first, and nobody after he has gone', async () => {
+    it('replays all objects to a late handler, and does not call a removed one', async () => {
       const { make, start } = await fresh()
       await make('a')
       const informer = await start()
@@ -114,7 +114,7 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
       assert.deepEqual(early, ['add a', 'add b'])
     })
 
-    it('tells who comes during an event of it once', async () => {
+    it('delivers an object once to a handler that is added during its event', async () => {
       const { make, start } = await fresh()
       const informer = await start()
       const inner: string[] = []
@@ -130,12 +130,12 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
       assert.deepEqual(inner, ['add a', 'add b'])
     })
 
-    it('keeps indexes', async () => {
+    it('keeps indexes up to date', async () => {
       const { make, label, remove, start } = await fresh()
       await make('a', 'x')
       const informer = await start()
       informer.addIndex('app', ({ metadata }) => [metadata.labels?.['app'] ?? ''])
-      // The same name again does nothing.
+      // Adding the same name again has no effect.
       informer.addIndex('app', () => ['other'])
       const at = (value: string) => namesOf(informer.byIndex('app', value))
       assert.deepEqual(at('x'), ['a'])
@@ -150,7 +150,7 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
       assert.throws(() => informer.byIndex('nothing', ''), /no index "nothing"/)
     })
 
-    it('shows what a selector chooses: what comes into it is added, what leaves it deleted', async () => {
+    it('adds objects that start to match its selector and deletes those that stop', async () => {
       const { make, label, start } = await fresh('app=x')
       await make('other', 'y')
       const informer = await start()
@@ -164,7 +164,7 @@ export function informerSuite(name: string, open: () => Promise<Client>): void {
       assert.deepEqual(namesOf(informer.list()), ['other'])
     })
 
-    it('is one for all who ask for the same', async () => {
+    it('is shared by callers with the same selection', async () => {
       const { namespace } = await fresh()
       const one = client.informer(configmaps, { namespace, labelSelector: 'a=b' })
       assert.equal(client.informer(configmaps, { namespace, labelSelector: 'a=b' }), one)

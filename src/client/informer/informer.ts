@@ -1,4 +1,4 @@
-/** Informers: a cache that a reflector fills. One per resource and selection, shared by all who ask. */
+/** Informers: caches that a reflector fills. Callers share one informer per resource and selection. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { Cache } from './cache.ts'
 import type { Client, Informer, InformerEvent, InformerOptions, Resource } from '../contract.ts'
@@ -23,13 +23,13 @@ export class SharedInformer<T extends KubeObject> implements Informer<T> {
       put: (object: T) => cache.put(object),
       delete: (object: T) => cache.delete(object),
       replace: (objects: readonly T[]) => {
-        // Handlers hear of the first state when it is there.
+        // Handlers see `synced` as true when they receive the initial state.
         this.#synced = true
         this.#ready.resolve()
         cache.replace(objects)
       },
     }
-    // Nobody may be waiting when the client is closed.
+    // Avoids an unhandled rejection if the client is closed and `ready` was never called.
     this.#ready.promise.catch(() => {})
     signal.addEventListener('abort', () => this.#ready.reject(new Error('the client is closed')), { once: true })
     void new Reflector(client, resource, selection, sink, options).run(signal)

@@ -33,8 +33,9 @@ type Step =
   | { readonly watch: readonly WatchEvent[]; readonly after?: Error | 'hang' | 'end' }
 
 /**
- * A server that answers by a script. What it was asked, and what the reflector did, is the story.
- * @param state whether the state is wanted, not only what changes
+ * Runs a reflector against a scripted server, and returns the log of requests and sink calls.
+ *
+ * @param state whether the sink wants the initial state, and not only changes
  */
 async function story(steps: readonly Step[], options: ReflectorOptions = {}, state = true): Promise<string[]> {
   const out: string[] = []
@@ -87,7 +88,7 @@ async function story(steps: readonly Step[], options: ReflectorOptions = {}, sta
 const gone = errors.expired('too old resource version')
 const refused = new ConnectionError('https://x', { code: 'ECONNREFUSED', message: 'refused' })
 
-test('WatchList, changes, and on from the last version', async () => {
+test('Reflector uses WatchList and resumes from the last resourceVersion', async () => {
   assert.deepEqual(
     await story([
       {
@@ -105,7 +106,7 @@ test('WatchList, changes, and on from the last version', async () => {
   )
 })
 
-test('a server without WatchList: pages, then a watch', async () => {
+test('Reflector falls back to a paged list and a watch without WatchList', async () => {
   assert.deepEqual(
     await story([
       { watch: [], after: errors.badRequest('sendInitialEvents is forbidden') },
@@ -125,14 +126,14 @@ test('a server without WatchList: pages, then a watch', async () => {
   )
 })
 
-test('a server that ignores WatchList gives up its turn', async () => {
+test('Reflector falls back to a list if the server ignores WatchList', async () => {
   assert.deepEqual(
     await story([{ watch: [added('a', 1)], after: 'hang' }, { list: page([pod('a', 1)], 1) }], { initialIdle: 10 }),
     ['watch from initial', 'list limit=500 continue=-', 'replace [a]', 'watch from 1'],
   )
 })
 
-test('a bookmark amid the state is of a server that ignores WatchList', async () => {
+test('Reflector treats a plain bookmark in the initial state as missing WatchList support', async () => {
   assert.deepEqual(await story([{ watch: [added('a', 1), bookmark(1)] }, { list: page([pod('a', 1)], 1) }]), [
     'watch from initial',
     'list limit=500 continue=-',
@@ -141,7 +142,7 @@ test('a bookmark amid the state is of a server that ignores WatchList', async ()
   ])
 })
 
-test('an error amid the changes starts again, after a pause', async () => {
+test('Reflector relists after a pause when a watch reports an error', async () => {
   assert.deepEqual(
     await story([
       { watch: [bookmark(5, true)] },
@@ -160,14 +161,14 @@ test('an error amid the changes starts again, after a pause', async () => {
   )
 })
 
-test('changes that come one in each watch are not asked for in a loop', async () => {
+test('Reflector backs off when each watch delivers only one change', async () => {
   const rounds = Array.from({ length: 20 }, (_, i) => ({ watch: [added('a', i + 10)] }))
   const told = await story([{ watch: [bookmark(5, true)] }, ...rounds], { now: () => 0 })
   assert.equal(told.filter((line) => line === 'put a').length, 20)
   assert.equal(told.filter((line) => line.startsWith('sleep')).length, 11)
 })
 
-test('410 starts again', async () => {
+test('Reflector relists after 410 Gone', async () => {
   assert.deepEqual(
     await story([
       { watch: [bookmark(5, true)] },
@@ -183,7 +184,7 @@ test('410 starts again', async () => {
   ) // prettier-ignore
 })
 
-test('pages that go stale are read once more, all at once', async () => {
+test('Reflector lists without paging when a continue token expires', async () => {
   assert.deepEqual(
     await story([
       { watch: [], after: errors.badRequest('no') },
@@ -202,7 +203,7 @@ test('pages that go stale are read once more, all at once', async () => {
   )
 })
 
-test('a server that is away is asked less and less often, and what is known stays', async () => {
+test('Reflector backs off while the server is unavailable, and keeps its state', async () => {
   assert.deepEqual(
     await story([
       { watch: [added('a', 1), bookmark(3, true)], after: refused },
@@ -230,13 +231,13 @@ test('a server that is away is asked less and less often, and what is known stay
 
 const cut = new ConnectionError('https://x', { code: 'ECONNRESET', message: 'read ECONNRESET' })
 
-/** Every step takes that many milliseconds. */
+/** Returns a clock that advances by this many milliseconds with each reading. */
 function every(milliseconds: number): () => number {
   let now = 0
   return () => (now += milliseconds)
 }
 
-test('watches that a load balancer cuts are no failures, with news or without', async () => {
+test('Reflector does not count watches that a load balancer closes as failures', async () => {
   const told: unknown[] = []
   const lines = await story(
     [
@@ -252,7 +253,7 @@ test('watches that a load balancer cuts are no failures, with news or without', 
   assert.deepEqual(lines.slice(-3), ['put b', 'watch from 4', 'watch from 4'])
 })
 
-test('watches are asked to end before they are cut, and to last when nobody cuts them', async () => {
+test('Reflector shortens its watch timeout when watches are cut, and restores it afterwards', async () => {
   const asked: number[] = []
   const done = new AbortController()
   let now = 0
@@ -262,7 +263,7 @@ test('watches are asked to end before they are cut, and to last when nobody cuts
       asked.push(timeoutSeconds)
       if (resourceVersion === undefined) yield bookmark(1, true) as WatchEvent<T>
       if (asked.length === 12) done.abort()
-      // Cut after 20 s; from the seventh on never.
+      // The first six watches are cut after 20 s.
       if (timeoutSeconds > 20 && asked.length < 7) {
         now += 20_000
         throw cut
@@ -277,14 +278,14 @@ test('watches are asked to end before they are cut, and to last when nobody cuts
   assert.deepEqual(asked, [450, 14, 27, 14, 27, 14, 27, 54, 108, 216, 432, 450])
 })
 
-test('a state that a load balancer cuts comes in pages', async () => {
+test('Reflector switches to paging if a load balancer cuts the initial state', async () => {
   assert.deepEqual(
     await story([{ watch: [added('a', 1)], after: cut }, { list: page([pod('a', 1)], 5) }], { now: every(20_000) }),
     ['watch from initial', 'list limit=500 continue=-', 'replace [a]', 'watch from 5'],
   )
 })
 
-test('a server that names a time is not asked before', async () => {
+test('Reflector honours Retry-After', async () => {
   const busy = errors.tooManyRequests('later', 7)
   const lines = await story(
     [{ watch: [bookmark(3, true)] }, { watch: [], after: busy }, { watch: [{ type: 'ERROR', object: busy.status }] }],
@@ -293,7 +294,7 @@ test('a server that names a time is not asked before', async () => {
   assert.deepEqual(lines.slice(2), ['watch from 3', 'sleep 7000', 'watch from 3', 'sleep 7000', 'watch from 3'])
 })
 
-test('who follows hears what is new from now on, and a gap is passed over', async () => {
+test('Reflector without an initial state delivers only new changes and skips a gap', async () => {
   const steps: Step[] = [
     { list: page([pod('old', 1)], 9, 'more') },
     { watch: [added('a', 10), { type: 'DELETED', object: pod('a', 11) }, bookmark(12)] },
@@ -314,7 +315,7 @@ test('who follows hears what is new from now on, and a gap is passed over', asyn
   ])
 })
 
-test('watches that end at once are not asked for in a loop', async () => {
+test('Reflector backs off when watches end immediately', async () => {
   assert.deepEqual(await story([{ watch: [bookmark(3, true)] }, { watch: [] }, { watch: [] }]), [
     'watch from initial',
     'replace []',
@@ -326,7 +327,7 @@ test('watches that end at once are not asked for in a loop', async () => {
   ])
 })
 
-test('a state that breaks off is no state', async () => {
+test('Reflector discards an incomplete initial state', async () => {
   assert.deepEqual(await story([{ watch: [added('a', 1)] }, { watch: [added('a', 1), bookmark(2, true)] }]), [
     'watch from initial',
     'sleep 100',
@@ -336,14 +337,14 @@ test('a state that breaks off is no state', async () => {
   ])
 })
 
-test('forbidden is tried again and told', async () => {
+test('Reflector reports and retries Forbidden', async () => {
   const told: unknown[] = []
   const no = errors.forbidden({ group: '', resource: 'pods' }, '', 'no')
   await story([{ watch: [], after: no }, { watch: [bookmark(2, true)] }], { onError: (error) => told.push(error) })
   assert.deepEqual(told, [no])
 })
 
-test('a version from the future starts again', async () => {
+test('Reflector relists after ResourceVersionTooLarge', async () => {
   const future = errors.tooLargeResourceVersion(100, 5, 1)
   assert.deepEqual(
     await story([{ watch: [bookmark(100, true)] }, { watch: [], after: future }, { watch: [bookmark(5, true)] }]),

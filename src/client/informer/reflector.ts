@@ -1,7 +1,7 @@
 /**
- * Keeps a copy of a resource equal to the server's: WatchList where the server knows it, else a paged list and a watch;
- * bookmarks; a new start after 410; back-off with jitter while the server does not answer. Connections that somebody on the
- * way cuts are part of the course of things.
+ * Keeps a copy of a resource in sync with the server. It uses WatchList if the server supports it, and otherwise a
+ * paged list and a watch. It follows bookmarks, relists after 410 Gone, and backs off with jitter while the server is
+ * unavailable. A watch that a proxy closes is not a failure.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { KubeList, KubeObject } from '../../machinery/object.ts'
@@ -9,61 +9,61 @@ import { StatusError } from '../../machinery/status.ts'
 import type { Client, InformerOptions, Resource, WatchEvent } from '../contract.ts'
 import { ConnectionError, isAway } from '../errors.ts'
 
-/** Where the state goes. */
+/** Receives the objects and their changes. */
 export interface Sink<T extends KubeObject> {
-  /** The whole state at some moment. Without this, only what changes from now on is read. */
+  /** Receives the complete state. If this method is absent, the reflector delivers only future changes. */
   replace?(objects: readonly T[]): void
   put(object: T): void
   delete(object: T): void
 }
 
 export interface ReflectorOptions {
-  /** First and greatest pause after a failure, in milliseconds. @default [200, 30000] */
+  /** The initial and the maximum back-off after a failure, in milliseconds. @default [200, 30000] */
   readonly backoff?: readonly [first: number, most: number]
-  /** Numbers in [0, 1), for jitter. @default Math.random */
+  /** Returns a number in [0, 1), for jitter. @default Math.random */
   readonly random?: () => number
-  /** Milliseconds that only grow. @default performance.now */
+  /** Returns monotonic milliseconds. @default performance.now */
   readonly now?: () => number
-  /** Waits some milliseconds; rejects when the signal fires. @default a timer */
+  /** Waits, and rejects if the signal is aborted. @default a timer */
   readonly sleep?: (milliseconds: number, signal: AbortSignal) => Promise<void>
-  /** Seconds that a watch is asked to last; up to twice as many by chance. @default 300 */
+  /** The minimum watch timeout in seconds. Each watch requests a random value up to twice as long. @default 300 */
   readonly watchSeconds?: number
-  /** Milliseconds without an event after which an initial state by watch is given up for a list. @default 15000 */
+  /** After this many milliseconds without an event, WatchList is abandoned for a list. @default 15000 */
   readonly initialIdle?: number
   /** Objects per page of a list. @default 500 */
   readonly pageSize?: number
-  /** Hears of failures, which are tried again, and of handlers that throw. @default a warning of the process */
+  /** Receives failures, which are retried, and exceptions of handlers. @default emits a process warning */
   readonly onError?: (error: unknown) => void
 }
 
-/** A watch that lived so long was no failure, even if nothing happened, or it was cut; in milliseconds. */
+/** A watch that lasted this long did not fail, even if it delivered nothing or was cut. */
 const LASTING = 5000
-/** Seconds that a watch is asked to last at least. */
+/** The lower bound of the watch timeout. */
 const SHORTEST = 4
-/** Milliseconds that a watch may last longer than it was asked to: then its server is gone without a word. */
+/** If a watch outlasts its timeout by this much, the server is assumed to be gone. */
 const GRACE = 30_000
-/** So many rounds in a row of less than a second each may follow each other at once. */
+/** The number of consecutive watches of under a second after which the reflector backs off. */
 const QUICK_ROUNDS = 10
 const INITIAL_END = 'k8s.io/initial-events-end'
 
-/** The default of `onError`. A server that is away is everybody's news; what nobody else hears of is said. */
+/** The default `onError`. It ignores an unavailable server, because other requests report that too. */
 export function warn(error: unknown): void {
   if (!isAway(error)) process.emitWarning(error instanceof Error ? error : String(error))
 }
 
-/** The server's state is newer than what we asked for: only a fresh start helps. */
+/** Whether the server cannot serve the requested resourceVersion, so that only a relist helps. */
 function isExpired(error: unknown): boolean {
   if (!(error instanceof StatusError)) return false
   if (error.code === 410 || error.reason === 'Expired' || error.reason === 'Gone') return true
   return error.status.details?.causes?.some((cause) => cause.reason === 'ResourceVersionTooLarge') === true
 }
 
-/** The server does not know `sendInitialEvents`. */
+/** Whether the server rejected `sendInitialEvents`. */
 function isUnknownParameter(error: unknown): boolean {
   return error instanceof StatusError && [400, 405, 415, 422].includes(error.code)
 }
 
-/** An initial state by watch that does not come: a server which ignores the parameter. */
+/** The watch sent no initial state, because the server ignores `sendInitialEvents`. */
 class NoInitialState extends Error {}
 
 export class Reflector<T extends KubeObject> {
@@ -73,14 +73,14 @@ export class Reflector<T extends KubeObject> {
   readonly #unmanaged: boolean
   readonly #sink: Sink<T>
   readonly #options: Required<ReflectorOptions>
-  /** Where the next watch starts; '' when there is no state yet or it is too old. */
+  /** The resourceVersion of the next watch, or '' if there is no state yet or it has expired. */
   #version = ''
   #watchList = true
   #failures = 0
   #quick = 0
   /**
-   * Seconds that a watch is asked to last, up to twice as many by chance. Less than `watchSeconds` where watches are cut
-   * sooner: one that the server ends itself tells with a bookmark how far it came, so that the next need not start over.
+   * The current minimum watch timeout. It is lower than `watchSeconds` if a proxy cuts watches earlier: a watch that
+   * the server ends itself closes with a bookmark, from which the next watch can resume without a relist.
    */
   #seconds: number
 
@@ -110,12 +110,12 @@ export class Reflector<T extends KubeObject> {
     this.#seconds = this.#options.watchSeconds
   }
 
-  /** Runs until the signal fires. Never rejects. */
+  /** Runs until the signal is aborted. Never rejects. */
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const began = this.#options.now()
       try {
-        // Whatever a server does, it is not asked in a loop.
+        // Prevents a hot loop, whatever the server does.
         if (this.#quick > QUICK_ROUNDS) await this.#pause(signal)
         if (this.#version === '' && this.#sink.replace === undefined) await this.#now(signal)
         else if (this.#version === '' && !this.#watchList) await this.#list(signal)
@@ -135,7 +135,9 @@ export class Reflector<T extends KubeObject> {
     }
   }
 
-  /** Changes course after an error; false when there is nothing to do but wait. */
+  /**
+   * Switches to a list or a relist if that resolves the error. Returns false if the reflector must back off instead.
+   */
   #recover(error: unknown): boolean {
     const starting = this.#version === ''
     if (starting && this.#watchList && (error instanceof NoInitialState || isUnknownParameter(error))) {
@@ -149,22 +151,25 @@ export class Reflector<T extends KubeObject> {
     return false
   }
 
-  /** Whether an error is only that a watch was cut which had lasted for so many milliseconds. */
+  /**
+   * Whether the error only means that a proxy cut a watch after `lasted` milliseconds. If so, shortens the watch
+   * timeout.
+   */
   #cut(error: unknown, lasted: number): boolean {
     if (!(error instanceof ConnectionError) || !error.broken || lasted <= LASTING) return false
-    // A state that does not come whole in that time comes in pages.
+    // An initial state that takes longer than the proxy allows is listed in pages instead.
     if (this.#version === '') this.#watchList = false
     this.#failures = 0
     this.#seconds = Math.min(this.#options.watchSeconds, Math.max(SHORTEST, (lasted / 1000) * 0.45))
     return true
   }
 
-  /** `least`: milliseconds that the server asked for. */
+  /** @param least the milliseconds that the server asked the client to wait */
   async #pause(signal: AbortSignal, least = 0): Promise<void> {
     const [first, most] = this.#options.backoff
     const base = Math.min(most, first * 2 ** this.#failures)
     this.#failures = Math.min(this.#failures + 1, 30)
-    // Between half and one and a half, so that many clients do not come back at once.
+    // Jitter of 0.5 to 1.5 keeps clients from reconnecting at the same time.
     try {
       await this.#options.sleep(Math.max(least, base * (0.5 + this.#options.random())), signal)
     } catch (error) {
@@ -172,7 +177,7 @@ export class Reflector<T extends KubeObject> {
     }
   }
 
-  /** Where changes from now on begin. */
+  /** Reads the current resourceVersion, from which only future changes are watched. */
   async #now(signal: AbortSignal): Promise<void> {
     const { metadata } = await this.#client.list<T>(this.#resource, { ...this.#selection, limit: 1, signal })
     this.#version = metadata.resourceVersion
@@ -194,7 +199,7 @@ export class Reflector<T extends KubeObject> {
         })
       } catch (error) {
         if (next === undefined || !isExpired(error)) throw error
-        // Pages went stale while being read: once more, all at once.
+        // The continue token has expired, so the list is repeated without paging.
         objects = []
         page = undefined
         limit = 0
@@ -207,7 +212,7 @@ export class Reflector<T extends KubeObject> {
     this.#failures = 0
   }
 
-  /** One watch, until it ends. True when it brought something. */
+  /** Runs one watch until it ends. Returns whether it made progress. */
   async #watch(signal: AbortSignal): Promise<boolean> {
     const initial = this.#version === ''
     const { random, initialIdle } = this.#options
@@ -230,7 +235,8 @@ export class Reflector<T extends KubeObject> {
         if (signal.aborted) break
         timer?.refresh()
         if (event.type === 'ERROR') {
-          // Unless it is about load, what comes after this version is what the server cannot tell: start over.
+          // The server cannot continue from this version, so the reflector relists. 429 is temporary, and 410 is
+          // handled by `#recover`.
           if (event.object.code !== 429 && event.object.code !== 410) this.#version = ''
           throw new StatusError(event.object)
         }
@@ -262,14 +268,14 @@ export class Reflector<T extends KubeObject> {
   }
 }
 
-/** Takes an event of the initial state; true for the bookmark that ends it. */
+/** Adds an event to the initial state. Returns true for the bookmark that completes it. */
 function collect<T extends KubeObject>(
   state: Map<string, T>,
   event: Exclude<WatchEvent<T>, { type: 'ERROR' }>,
 ): boolean {
   const { metadata } = event.object
   if (event.type === 'BOOKMARK') {
-    // A server that ignores the parameter, on a resource where there is always something new.
+    // The server ignores `sendInitialEvents`, and frequent changes kept the idle timeout from firing.
     if (metadata.annotations?.[INITIAL_END] !== 'true') throw new NoInitialState()
     return true
   }
@@ -279,7 +285,7 @@ function collect<T extends KubeObject>(
   return false
 }
 
-/** Milliseconds that a server which refuses asks for. */
+/** Returns the milliseconds that the server asked the client to wait. */
 function retryAfter(error: unknown): number {
   return error instanceof StatusError ? (error.status.details?.retryAfterSeconds ?? 0) * 1000 : 0
 }

@@ -10,7 +10,7 @@ const manager = (name: string, field: string) => ({
   fieldsV1: { 'f:spec': { [field]: { '.': {}, 'f:name': {} } } },
 })
 
-test('managed fields are left out, wherever they stand in the metadata', () => {
+test('parseUnmanaged omits managed fields at any position in the metadata', () => {
   const managedFields = [manager('kubelet', 'k:{"type":"Ready"}'), manager('tenantry', 'k:{"ip":"10.0.0.1"}')]
   const rest = { spec: { list: [{ a: 1 }] }, status: {} }
   const event = (metadata: object) => JSON.stringify({ type: 'MODIFIED', object: { metadata, ...rest } })
@@ -24,7 +24,7 @@ test('managed fields are left out, wherever they stand in the metadata', () => {
   assert.throws(() => parseUnmanaged('{"metadata":{"name":"p","managedFields":[{}]},'), SyntaxError)
 })
 
-test('names that look like the end of the list change nothing but what is left out', () => {
+test('parseUnmanaged handles field names that resemble the end of the list', () => {
   const signs = fc.string({
     unit: fc.constantFrom('}', ']', '{', '[', ',', '"', '\\', ':', 'a', '"managedFields":['),
     maxLength: 8,

@@ -1,11 +1,11 @@
-/** Decodes what a server says of an object without its managed fields: a third of a pod, and half of the time that it takes. */
+/** Decodes an object without its managed fields, which are a third of a pod's size and half of its decoding time. */
 import { parseJson } from '../../machinery/codec/json.ts'
 
 const BEGIN = ',"managedFields":['
 
 /**
- * The value of a text, without the managed fields of the first object in it where they can be left out. For kinds that have such a
- * list nowhere but in their metadata.
+ * Parses JSON and, where possible, omits the first `managedFields` list. Use it only for kinds that have such a list
+ * nowhere but in their metadata.
  *
  * @throws SyntaxError
  */
@@ -16,12 +16,14 @@ export function parseUnmanaged(text: string): unknown {
   try {
     return parseJson(text.slice(0, begin) + text.slice(end))
   } catch {
-    // It was the end of something in a name. What is cut there is never JSON: its quotes do not match any more.
+    // The match was inside a string. Cutting there always unbalances the quotes, so the error is reliable.
     return parseJson(text)
   }
 }
 
-/** Where the list ends: after it comes another member, or the end of its object. In strings no quote stands by itself. */
+/**
+ * Finds the end of the list: `}]` before another member or the end of the object. Quotes in strings are always escaped.
+ */
 function endOf(text: string, from: number): number {
   for (let at = text.indexOf('}]', from); at >= 0; at = text.indexOf('}]', at + 2)) {
     const next = text.charAt(at + 2)

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { LineSplitter } from './watch-stream.ts'
 
-test('lines come out whole however they were cut', () => {
+test('LineSplitter returns whole lines for any chunk boundaries', () => {
   const line = fc.string({ unit: 'grapheme', minLength: 1 }).map((text) => text.replaceAll('\n', '_'))
   fc.assert(
     fc.property(fc.array(line), fc.array(fc.nat(40)), (lines, cuts) => {
@@ -23,13 +23,13 @@ test('lines come out whole however they were cut', () => {
   )
 })
 
-test('empty lines are no events, and the rest waits for its newline', () => {
+test('LineSplitter skips empty lines and buffers an incomplete one', () => {
   const splitter = new LineSplitter()
   assert.deepEqual(splitter.push(Buffer.from('\n{"a":1}\n\n{"b"')), ['{"a":1}'])
   assert.equal(splitter.end(), '{"b"')
 })
 
-test('a line without end is refused', () => {
+test('LineSplitter rejects a line that is too long', () => {
   const splitter = new LineSplitter()
   const chunk = Buffer.alloc(8 * 1024 * 1024, 'x')
   for (let i = 0; i < 8; i++) splitter.push(chunk)

@@ -1,18 +1,18 @@
-/** Splits a watch's body into its events: lines of JSON, or frames of protobuf. */
+/** Splits the body of a watch into events: JSON lines or protobuf frames. */
 
 const NEWLINE = 0x0a
-/** One event may be this long, in bytes: above what any API server stores. */
+/** The maximum size of an event, which exceeds what any API server stores. */
 const MAX_LINE = 64 * 1024 * 1024
 
-/** Collects chunks; a line may be spread over many, and a chunk may hold many lines. */
+/** A line may span many chunks, and a chunk may hold many lines. */
 export class LineSplitter {
   #parts: Uint8Array[] = []
   #length = 0
 
   /**
-   * The lines that a chunk completes, without empty ones.
+   * Returns the non-empty lines that the chunk completes.
    *
-   * @throws RangeError when a line is too long
+   * @throws RangeError if a line is too long
    */
   push(chunk: Uint8Array): string[] {
     const out: string[] = []
@@ -27,7 +27,7 @@ export class LineSplitter {
     return out
   }
 
-  /** What stands after the last newline. */
+  /** Returns and clears the text after the last newline. */
   end(): string {
     const [first] = this.#parts
     const whole = this.#parts.length === 1 ? first! : Buffer.concat(this.#parts, this.#length)
@@ -43,10 +43,10 @@ export class LineSplitter {
   }
 }
 
-/** Bytes that say how long a frame is. */
+/** The size of a frame's length prefix. */
 const HEAD = 4
 
-/** The same for frames. */
+/** Splits a stream into length-prefixed frames. */
 export class FrameSplitter {
   #rest: Buffer = Buffer.alloc(0)
 

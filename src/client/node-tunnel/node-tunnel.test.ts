@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { pauseAfter, placeOf } from './node-tunnel.ts'
 
-test('attempts are further and further apart, up to half a minute, and no two nodes keep in step', () => {
+test('the node tunnel backs off with jitter, up to 30 seconds', () => {
   const pauses = [1, 2, 3, 6, 7, 100].map((failures) => [pauseAfter(failures, 0), pauseAfter(failures, 1)])
   assert.deepEqual(pauses, [
     [250, 500],
@@ -14,7 +14,7 @@ test('attempts are further and further apart, up to half a minute, and no two no
   ])
 })
 
-test('connections go to the kubelet and to addresses that pods have', () => {
+test('the node tunnel connects only to the kubelet and to pod addresses', () => {
   const kubelet = { host: '127.0.0.1', port: 10_250 }
   assert.equal(placeOf('kubelet', kubelet), kubelet)
   assert.deepEqual(placeOf('10.244.0.5:8443', kubelet), { host: '10.244.0.5', port: 8443 })

@@ -1,4 +1,7 @@
-/** The node's end of its tunnel: holds a connection to the API server, and joins what comes through it to the kubelet and to pods. */
+/**
+ * The node's end of its tunnel. It keeps a connection to the API server, and forwards its streams to the kubelet and to
+ * pods.
+ */
 import type { ServerHttp2Session, ServerHttp2Stream } from 'node:http2'
 import { connect, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -16,31 +19,34 @@ export interface NodeTunnelOptions {
   readonly server: Pick<Streams, 'open'>
   /** Name of the node. */
   readonly node: string
-  /** Where its kubelet listens. */
+  /** The address of the node's kubelet. */
   readonly kubelet: Place
   readonly clock: Clock
-  /** A number in [0, 1). */
+  /** Returns a number in [0, 1). */
   random(): number
   readonly log: { info(text: string, fields?: object): void; warn(text: string, fields?: object): void }
 }
 
-/** Milliseconds between two looks at whether the server is still there: one without an answer is the last. */
+/** The interval between pings. One unanswered ping closes the tunnel. */
 const LOOK = 15_000
-/** Milliseconds for the server to take the connection, and for the kubelet to take one. */
+/** The timeout for connecting to the API server, the kubelet or a pod. */
 const CONNECT = 10_000
-/** Connections at a time through one tunnel. */
+/** The maximum number of concurrent connections through one tunnel. */
 const STREAMS = 256
 const FIRST_PAUSE = 500
 const LONGEST_PAUSE = 30_000
-/** Bytes of a refusal that are told. */
+/** The maximum size of an error response that is reported. */
 const MAX_REFUSAL = 2000
 
-/** Milliseconds until the next attempt after so many that failed, at least one. */
+/** Returns the milliseconds until the next attempt. `failures` is at least 1. */
 export function pauseAfter(failures: number, random: number): number {
   return Math.min(LONGEST_PAUSE, FIRST_PAUSE * 2 ** Math.min(failures - 1, 16)) * (0.5 + random / 2)
 }
 
-/** Where a connection goes to. What listens on the node for itself alone is nobody's but the kubelet. */
+/**
+ * Resolves the target of a connection. Of the services that listen only on the node itself, only the kubelet is
+ * reachable.
+ */
 export function placeOf(asked = '', kubelet: Place): Place | undefined {
   if (asked === KUBELET) return kubelet
   const [, bracketed, plain, port] = /^(?:\[([\da-f:.]+)\]|([\d.]+)):(\d{1,5})$/i.exec(asked) ?? []
@@ -48,7 +54,7 @@ export function placeOf(asked = '', kubelet: Place): Place | undefined {
   return isGlobalUnicast(host) ? { host, port: Number(port) } : undefined
 }
 
-/** Until the signal fires. A tunnel that breaks is made anew. */
+/** Keeps a tunnel open, and reconnects when it breaks, until the signal is aborted. */
 export async function keepNodeTunnel(options: NodeTunnelOptions, signal: AbortSignal): Promise<void> {
   const { node, clock, log, random } = options
   let failures = 0
@@ -58,18 +64,19 @@ export async function keepNodeTunnel(options: NodeTunnelOptions, signal: AbortSi
       log.info('the API server reaches this node', { node })
       const since = clock.steady()
       await serve(socket, options, signal)
-      // One that others take the place of is not to take it back at once.
+      // A short-lived tunnel keeps its back-off, so that two agents with one node name do not displace each other in a
+      // loop.
       if (clock.steady() - since > LONGEST_PAUSE) failures = 0
       if (!signal.aborted) log.warn('the tunnel broke', { node })
     } catch (error) {
       if (!signal.aborted) log.warn('no tunnel', { node, error: (error as Error).message })
     }
-    // All nodes lose theirs together when the server starts anew.
+    // Jitter matters here: all nodes lose their tunnels together when the API server restarts.
     await pause(clock, pauseAfter(++failures, random()), signal).catch(() => undefined)
   }
 }
 
-/** @throws Error when there is no server, or it refuses */
+/** @throws Error if the API server is unreachable or rejects the tunnel */
 async function openTunnel({ server, node, clock }: NodeTunnelOptions, signal: AbortSignal): Promise<Duplex> {
   const late = new AbortController()
   const cancel = clock.after(CONNECT, () => late.abort(new Error('the API server does not answer')))
@@ -91,7 +98,7 @@ async function openTunnel({ server, node, clock }: NodeTunnelOptions, signal: Ab
   }
 }
 
-/** Resolves when the tunnel is gone. */
+/** Resolves when the tunnel has closed. */
 function serve(socket: Duplex, options: NodeTunnelOptions, signal: AbortSignal): Promise<void> {
   const { performServerHandshake } = process.getBuiltinModule('node:http2')
   const settings = { maxConcurrentStreams: STREAMS, initialWindowSize: WINDOW.connection }
@@ -147,7 +154,7 @@ function connected({ host, port }: Place): Promise<Socket> {
   })
 }
 
-/** Each waits for the other one, and goes with it. */
+/** Pipes both directions with backpressure, and closes each side with the other. */
 function join(stream: ServerHttp2Stream, socket: Socket): void {
   socket.on('error', () => undefined)
   stream.pipe(socket).pipe(stream)

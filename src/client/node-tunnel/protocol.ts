@@ -1,26 +1,29 @@
 /**
- * The tunnel of a node that no API server reaches. The node asks for {@link NODE_TUNNELS} with its name and for another
- * protocol on that connection. From then on it is HTTP/2 whose client is the API server: each of its CONNECT requests is one
- * connection to what the node has, with a window of its own.
+ * The tunnel protocol for nodes that the API server cannot reach. The node requests {@link NODE_TUNNELS} followed by
+ * its name, with a protocol upgrade. The connection then carries HTTP/2 with the API server as the client. Each CONNECT
+ * request is one connection to the kubelet or a pod, with its own flow-control window.
  */
 
 import type { Duplex } from 'node:stream'
 
-/** Before the name of a node. */
+/** The path prefix, which is followed by the node's name. */
 export const NODE_TUNNELS = '/tenantry/node-tunnels/'
-/** What the connection is upgraded to. */
+/** The value of the Upgrade header. */
 export const TUNNEL = 'tenantry-node-tunnel'
-/** Where a connection goes to: the kubelet of the node; else the address and port of a pod. */
+/** The CONNECT authority for the node's kubelet. Any other authority is the address and port of a pod. */
 export const KUBELET = 'kubelet'
-/** In the answer to a request for a connection: why there is none. */
+/** The response header that explains why a CONNECT request failed. */
 export const WHY = 'x-why'
 
-/** Bytes that one connection, and all of a tunnel together, may have under way: what a way of 100 ms takes for a MiB a second. */
+/**
+ * The flow-control windows of one connection and of the whole tunnel, in bytes. 128 KiB allows 1 MiB/s at 100 ms
+ * latency.
+ */
 export const WINDOW = { connection: 128 * 1024, tunnel: 1024 * 1024 } as const
 
 /**
- * Says the last that is not HTTP/2; resolves to whether the connection is there still. Node ends the process when HTTP/2
- * begins on one that is being written to.
+ * Writes the last bytes before HTTP/2 starts, and returns whether the socket is still open. Node aborts the process if
+ * HTTP/2 starts on a socket with a pending write.
  */
 export async function lastWords(socket: Duplex, words: string): Promise<boolean> {
   await new Promise((resolve) => socket.write(words, resolve))

@@ -1,14 +1,14 @@
-/** A connection of this machine, and the streams that carry it: another one as long as the pod has not said anything. */
+/** Relays a local connection over a port-forward stream. Until the pod sends data, a broken stream can be replaced. */
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
-/** Bytes that are kept to be said again. */
+/** The maximum number of bytes that are buffered for replay. */
 const MAX_KEPT = 64 * 1024
 
 export class Carried {
   readonly #client: Socket
   readonly #gone = new AbortController()
-  /** What the client has said; undefined once it cannot be said again. */
+  /** The data that the client has sent, or undefined once it can no longer be replayed. */
   #said: Buffer[] | undefined = []
   #size = 0
   #ended = false
@@ -29,7 +29,7 @@ export class Carried {
     })
   }
 
-  /** Fires when the client is gone. */
+  /** Aborted when the client disconnects. */
   get gone(): AbortSignal {
     return this.#gone.signal
   }
@@ -39,9 +39,10 @@ export class Carried {
   }
 
   /**
-   * Resolves at the end of the connection.
-   * @param through called when the pod says something
-   * @throws Error when the stream broke before that: another one may carry it
+   * Relays the connection over a stream, and resolves when the connection ends.
+   *
+   * @param through called when the pod first sends data
+   * @throws Error if the stream broke before that, in which case the caller can retry with another stream
    */
   async by(far: Duplex, through: () => void): Promise<void> {
     if (this.over) {
@@ -72,13 +73,13 @@ export class Carried {
     const error = await failed
     this.#far = undefined
     if (error === undefined) {
-      // Both have said all; what was said last may still be on its way to the client.
+      // Both sides have finished, but the last data may not have reached the client yet.
       await new Promise<void>((resolve) => (this.over ? resolve() : client.once('close', () => resolve())))
     } else if (spoke || this.#said === undefined) this.breakOff()
     else throw error
   }
 
-  /** The client must not take this for a proper end. */
+  /** Resets the connection, so that the client does not mistake the failure for a clean close. */
   breakOff(): void {
     this.#gone.abort(new Error('the connection was given up'))
     this.#client.resetAndDestroy()
@@ -89,7 +90,7 @@ export class Carried {
     this.#size += piece.length
     if (this.#size > MAX_KEPT && far !== undefined) this.#said = undefined
     this.#said?.push(piece)
-    // It comes faster than it is taken, or nobody is there to take it.
+    // Applies backpressure if the stream is slow or there is no stream yet.
     if (far === undefined ? this.#size > MAX_KEPT : !far.write(piece)) this.#client.pause()
   }
 }

@@ -1,6 +1,7 @@
 /**
- * One TCP connection to a port of a pod, over the cluster's API server: as WebSocket, which proxies know, or as SPDY, which
- * old servers know. Each has a connection to the server of its own, so that none is held up, or ended, by another.
+ * Forwards one TCP connection to a pod's port through the API server. It uses WebSocket, which proxies support, or
+ * SPDY, which older servers need. Each forwarded connection has its own connection to the server, so that it cannot
+ * delay or break another.
  */
 import { randomBytes } from 'node:crypto'
 import { addAbortSignal, type Duplex } from 'node:stream'
@@ -21,20 +22,21 @@ export interface ForwardTarget {
 }
 
 export interface ForwardOptions {
-  /** Ends it, also while it is being made. */
+  /** Closes the connection, or aborts the attempt to open it. */
   readonly signal?: AbortSignal
-  /** Milliseconds between signs of life. @default 10000 */
+  /** The interval between pings in milliseconds. @default 10000 */
   readonly ping?: number
 }
 
 const PROTOCOL = 'portforward.k8s.io'
 const TUNNELLED = `SPDY/3.1+${PROTOCOL}`
-/** Bytes of a refusal. */
+/** The maximum size of an error response that is read. */
 const MAX_REFUSAL = 64 * 1024
 
 /**
- * Resolves when the node carries it; whether anybody listens there is told by the stream: ForwardError.
- * @throws StatusError when it is refused, Error when the cluster does not answer
+ * Resolves when the stream is established. If nothing listens on the port, the stream then fails with a ForwardError.
+ *
+ * @throws StatusError if the request is rejected, Error if the cluster is unreachable
  */
 export function forward(
   connection: Connection,
@@ -47,7 +49,7 @@ export function forward(
 type Way = 'websocket' | 'spdy'
 type Upgraded = Extract<Streamed, { readonly socket: Duplex }>
 
-/** Many to one cluster, which remembers how it lets them through. */
+/** Opens port-forward streams to one cluster, and remembers which protocol works. */
 export class Forwarder {
   readonly #streams: Pick<Streams, 'open'>
   #ways: readonly [Way, Way] = ['websocket', 'spdy']
@@ -70,10 +72,10 @@ export class Forwarder {
     const [first, second] = this.#ways
     const opened = await this.#ask(first, path, signal)
     if (!(opened instanceof StatusError)) return opened
-    // Somebody in between may be what refuses. A pod that is not there is not there for either.
+    // A proxy may have rejected the protocol, so the other one is tried, unless the pod does not exist.
     if (isReason(opened, 'NotFound')) throw opened
     const other = await this.#ask(second, path, signal)
-    // Every API server knows SPDY: what it says of that is the reason.
+    // Every API server supports SPDY, so its error for SPDY is the relevant one.
     if (other instanceof StatusError) throw second === 'spdy' ? other : opened
     this.#ways = [second, first]
     return other

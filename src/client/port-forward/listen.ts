@@ -1,6 +1,6 @@
 /**
- * A port of this machine whose connections are carried to a port of a pod. It outlives everything in between: a server that
- * restarts, a load balancer that cuts, a pod that is replaced.
+ * A local port whose connections are forwarded to a pod's port. The listener survives API server restarts, connections
+ * that a load balancer closes, and the replacement of the pod.
  */
 import { once } from 'node:events'
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
@@ -14,15 +14,17 @@ import { Forwarder, type ForwardTarget } from './forward.ts'
 
 export interface ListenOptions {
   readonly connection: Connection
-  /** Where connections go now. Asked at the first one, and again after one that broke. */
+  /** Returns the current target. Called for the first connection, and again after a failure. */
   readonly resolve: () => Promise<ForwardTarget>
   /** @default '127.0.0.1' */
   readonly address?: string
-  /** @default a free one */
+  /** @default a free port */
   readonly port?: number
-  /** Hears what is waited for, once it takes long, and that it goes on; a line each. */
+  /** Receives a line of text when connecting takes long or fails, and when it works again. */
   readonly say?: (line: string) => void
-  /** Milliseconds: after which a wait is told, after which a connection is given up, between signs of life. */
+  /**
+   * In milliseconds: the wait before it is reported, the wait before a connection is dropped, and the ping interval.
+   */
   readonly times?: { readonly tell?: number; readonly giveUp?: number; readonly ping?: number }
 }
 
@@ -30,14 +32,14 @@ export interface ForwardListener extends AsyncDisposable {
   readonly port: number
 }
 
-/** Connections at once; more are closed as soon as they come. */
+/** The maximum number of concurrent connections. Further connections are closed immediately. */
 export const MAX_CONNECTIONS = 1000
-/** Milliseconds for one attempt. */
+/** The timeout of one attempt. */
 const ATTEMPT = 15_000
-/** First and longest pause between attempts, in milliseconds. */
+/** The initial and the maximum pause between attempts. */
 const PAUSES = [100, 2000] as const
 
-/** Resolves when it listens. @throws Error when the port is taken */
+/** Resolves when the port is open. @throws Error if the port is in use */
 export async function listenForward(options: ListenOptions): Promise<ForwardListener> {
   const { address = '127.0.0.1', port = 0 } = options
   const listener = new Listener(options)
@@ -59,11 +61,11 @@ class Listener {
   readonly #forwarder: Forwarder
   readonly #closed = new AbortController()
   readonly #clients = new Set<Socket>()
-  /** Shared by all until a connection breaks. */
+  /** Shared by all connections until one fails. */
   #target: Promise<ForwardTarget> | undefined
-  /** What was told since a connection got through. */
+  /** The kinds of messages that were reported since the last successful connection. */
   readonly #told = new Set<string>()
-  /** When a connection last got through, by `performance.now()`. */
+  /** The time of the last successful connection, from `performance.now()`. */
   #last = -Infinity
 
   constructor(options: ListenOptions) {
@@ -114,7 +116,7 @@ class Listener {
     await closed
   }
 
-  /** `late` is called when there is no answer at the time `until`. */
+  /** Calls `late` if there is no response at the time `until`. */
   async #open(target: ForwardTarget, gone: AbortSignal, late: () => void, until: number): Promise<Duplex> {
     const attempt = new AbortController()
     const timers = [
@@ -131,7 +133,7 @@ class Listener {
     }
   }
 
-  /** Who waited while another got through knows an old reason: it is told when nobody gets through for as long again. */
+  /** Does not report a wait shortly after another connection has succeeded, because its reason may be outdated. */
   #wait(why: string): void {
     if (performance.now() - this.#last < this.#times.tell) return
     this.#say('wait', `waiting for ${this.#options.connection.server}: ${why}`)
@@ -143,7 +145,7 @@ class Listener {
     this.#told.clear()
   }
 
-  /** One line of a kind until a connection gets through. */
+  /** Reports one message of each kind until a connection succeeds. */
   #say(kind: string, line: string): void {
     if (this.#told.has(kind) || this.#closed.signal.aborted) return
     this.#told.add(kind)
@@ -151,7 +153,7 @@ class Listener {
   }
 }
 
-/** Nothing changes by trying again. */
+/** Whether a retry cannot succeed. */
 function isFinal(error: unknown): boolean {
   return error instanceof StatusError && [400, 401, 403, 405, 422].includes(error.code)
 }

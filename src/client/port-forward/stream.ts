@@ -1,38 +1,40 @@
-/** One TCP connection to a port of a pod, as kubelets carry it: a stream of data, and one that says what went wrong. */
+/** One forwarded TCP connection in the kubelet's protocol: a data stream and an error stream. */
 import { Duplex } from 'node:stream'
 import { SpdyClient } from '../streams/spdy.ts'
 
-/** Milliseconds between signs of life, as kubectl: load balancers cut what is silent. */
+/** The ping interval, as in kubectl. Load balancers close idle connections. */
 const PING = 10_000
-/** So many pings in a row without a byte that comes back: the other side is gone without a word. */
+/** After this many pings without any received byte, the peer is assumed to be gone. */
 const UNANSWERED = 6
-/** Milliseconds for which the end of a connection waits for its reason: container runtimes tell it last. */
+/** How long a closed data stream waits for an error message, which container runtimes send last. */
 const REASON = 1000
-/** Characters of a reason. */
+/** The maximum length of an error message. */
 const MAX_REASON = 4096
 
-/** What a kubelet says of a connection that it could not make or keep. */
+/** The kubelet could not open or keep the connection to the pod. */
 export class ForwardError extends Error {}
 
-/**
- * Ends when either side has said all. Errors: {@link ForwardError}, or that the way there was cut.
- */
+/** Ends when either side has finished. Fails with {@link ForwardError}, or if the connection to the cluster is lost. */
 export class ForwardedStream extends Duplex {
   readonly #spdy: SpdyClient
   readonly #errors: number
   readonly #data: number
   readonly #timer: NodeJS.Timeout
   #reason = ''
-  /** The pod says no more. */
+  /** Whether the pod has finished sending. */
   #ended = false
-  /** Whoever reads knows it. */
+  /** Whether the reader has been notified of the end. */
   #told = false
   #waiting: NodeJS.Timeout | undefined
   #drained: (() => void) | undefined
   #paused = false
   #silent = 0
 
-  /** `socket` speaks SPDY; `head` is what it has said already. `ping`: milliseconds. */
+  /**
+   * @param socket speaks SPDY
+   * @param head bytes that were already read from the socket
+   * @param ping the ping interval in milliseconds
+   */
   constructor(socket: Duplex, head: Buffer, port: number, ping = PING) {
     super()
     this.#spdy = new SpdyClient(socket, head, {
@@ -100,7 +102,7 @@ export class ForwardedStream extends Duplex {
     }
   }
 
-  /** What is said to the pod goes on. */
+  /** Ends the readable side. Writes to the pod remain possible. */
   #finish(): void {
     clearTimeout(this.#waiting)
     if (this.#told) return
@@ -109,7 +111,7 @@ export class ForwardedStream extends Duplex {
   }
 
   #beat(): void {
-    // Who does not read hears no answers either.
+    // A paused socket receives no replies, so its pings do not count.
     this.#silent = this.#paused ? 0 : this.#silent + 1
     if (this.#silent > UNANSWERED) this.destroy(new Error('the cluster no longer answers'))
     else this.#spdy.ping()

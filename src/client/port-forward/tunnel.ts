@@ -1,13 +1,13 @@
-/** SPDY in the binary messages of a WebSocket, for what stands in between and lets no other upgrade through. */
+/** Tunnels SPDY in the binary messages of a WebSocket, for proxies that allow no other upgrade. */
 import { Duplex } from 'node:stream'
 import { BINARY, Frames, maskedFrame } from '../streams/websocket-frames.ts'
 
-/** The bytes in the messages. */
+/** A byte stream of the messages' payloads. */
 export class Tunnel extends Duplex {
   readonly #socket: Duplex
   #ended = false
 
-  /** `head`: what the server has said already. */
+  /** @param head bytes that were already read from the socket */
   constructor(socket: Duplex, head: Buffer) {
     super()
     this.#socket = socket

@@ -19,7 +19,7 @@ function started() {
 
 const settle = () => new Promise((resolve) => setTimeout(resolve, 5))
 
-test('streams are opened with headers in one zlib stream', async () => {
+test('SpdyClient sends the headers of all streams in one zlib stream', async () => {
   const { client, sent } = started()
   assert.equal(client.open({ streamtype: 'error' }), 1)
   assert.equal(client.open({ streamtype: 'stdin' }), 3)
@@ -37,7 +37,7 @@ test('streams are opened with headers in one zlib stream', async () => {
   assert.equal(plain.toString('latin1'), pair('error') + pair('stdin'))
 })
 
-test('frames are read wherever they are cut', async () => {
+test('SpdyClient parses frames for any chunk boundaries', async () => {
   const data = (stream: number, text: string, flags = 0) =>
     Buffer.concat([Buffer.from([0, 0, 0, stream, flags, 0, 0, text.length]), Buffer.from(text)])
   const control = (type: number, body: number[]) => Buffer.from([0x80, 3, 0, type, 0, 0, 0, body.length, ...body])
@@ -57,7 +57,7 @@ test('frames are read wherever they are cut', async () => {
     await settle()
     const joined = heard.join(', ').replaceAll(/3: a, 3: b, 3: c|3: ab?, 3: b?c/g, '3: abc')
     assert.equal(joined, '3: abc, 3: d, 3 ended, 7 ended, 5 reset, 1: x', `pieces of ${size}`)
-    // A ping is answered.
+    // The client replies to a ping.
     assert.deepEqual([...sent()], [...control(6, [0, 0, 0, 2])])
     there.end()
     await settle()

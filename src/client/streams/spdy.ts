@@ -1,6 +1,6 @@
 /**
- * The client's side of SPDY/3.1 as container runtimes speak it: streams that are opened at once, data in both
- * directions, no flow control of its own (neither has upstream's library). Headers of answers are not looked at.
+ * A SPDY/3.1 client for the subset that container runtimes use: streams that open without waiting for a reply, data in
+ * both directions, and no flow control (upstream's library has none either). Response headers are ignored.
  */
 import type { Duplex } from 'node:stream'
 
@@ -9,19 +9,19 @@ const RST_STREAM = 3
 const PING = 6
 const GOAWAY = 7
 const FIN = 1
-/** Bytes of a control frame that is kept to be read; others are passed over. */
+/** Control frames up to this size are parsed. Larger ones are skipped. */
 const SHORT = 16
-/** Bytes of one frame that goes out; its length has three bytes. */
+/** The maximum payload of an outgoing frame. The length field has three bytes. */
 const MAX_DATA = 1024 * 1024
 
 const FLUSH = Buffer.from([0, 0, 0, 255, 255])
 
 export interface SpdyListener {
-  /** A piece of what a stream says. */
+  /** Receives data of a stream. */
   data(stream: number, piece: Buffer): void
-  /** A stream has said all. `whole`: it was not reset. */
+  /** A stream has ended. `whole` is false if it was reset. */
   end(stream: number, whole: boolean): void
-  /** Nothing more will come. */
+  /** The connection has closed. */
   close(): void
 }
 
@@ -31,7 +31,7 @@ export class SpdyClient {
   #last = -1
   #ping = -1
   #head: Buffer = Buffer.alloc(0)
-  /** What is left of the frame that is being read. */
+  /** The remaining bytes of the current frame. */
   #left = 0
   #stream = 0
   #fin = false
@@ -49,7 +49,7 @@ export class SpdyClient {
     socket.on('data', (piece: Buffer) => this.#read(piece))
   }
 
-  /** Opens a stream. Its number is odd and grows. */
+  /** Opens a stream and returns its id. Ids are odd and increasing. */
   open(headers: Readonly<Record<string, string>>): number {
     const stream = (this.#last += 2)
     const block = this.#block(headers)
@@ -59,7 +59,7 @@ export class SpdyClient {
     return stream
   }
 
-  /** False: wait for the socket's drain before more. */
+  /** Returns false if the caller should wait for `onDrain`. */
   write(stream: number, piece: Buffer): boolean {
     let more = true
     for (let at = 0; at < piece.length; at += MAX_DATA) {
@@ -69,12 +69,11 @@ export class SpdyClient {
     return more
   }
 
-  /** Says that a stream has nothing more to say. `sent`: all that it said has left this process. */
+  /** Half-closes a stream. `sent` is called when all its data has been flushed. */
   end(stream: number, sent?: () => void): void {
     this.#socket.write(dataHead(stream, FIN, 0), () => sent?.())
   }
 
-  /** Asks for a sign of life. */
   ping(): void {
     this.#control(PING, uint32((this.#ping += 2)))
   }
@@ -83,7 +82,7 @@ export class SpdyClient {
     this.#socket.destroy()
   }
 
-  /** No more is read until `resume`. */
+  /** Stops reading until `resume`. */
   pause(): void {
     this.#socket.pause()
   }
@@ -105,8 +104,8 @@ export class SpdyClient {
   }
 
   /**
-   * Headers as one zlib stream for the whole connection, in stored blocks: what they say is too short to pack, and a
-   * stream without the protocol's dictionary needs none to be read. An empty block behind them says: give out what came.
+   * Encodes headers in the connection's zlib stream as stored blocks. They are too short to compress, and stored blocks
+   * do not need the protocol's dictionary. A trailing empty block flushes the peer's decompressor.
    */
   #block(headers: Readonly<Record<string, string>>): Buffer {
     const parts: Buffer[] = [uint32(Object.keys(headers).length)]
@@ -156,14 +155,14 @@ export class SpdyClient {
       this.#left = length
       this.#fin = (head[4]! & FIN) !== 0
       this.#stream = control ? 0 : head.readUInt32BE(0)
-      // The headers of an answer may end its stream, which no server that is called here does.
+      // A reply's headers could end its stream, but the servers that this client talks to never do that.
       if (control) this.#fin = false
       if (length === 0 && this.#fin) this.#listener.end(this.#stream, true)
     }
   }
 
   #heard(type: number, body: Buffer): void {
-    // Odd ones are answers to our own.
+    // Odd ids are replies to this client's own pings.
     if (type === PING && (body[3]! & 1) === 0) this.#control(PING, body)
     else if (type === RST_STREAM && body.length >= 4) this.#listener.end(body.readUInt32BE(0), false)
   }

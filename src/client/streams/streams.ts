@@ -1,4 +1,4 @@
-/** Requests to one cluster that last as long as somebody listens: exec, attach, port-forward, logs. */
+/** Long-running requests to one cluster: exec, attach, port-forward and logs. */
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { systemClock, type Clock } from '../clock.ts'
@@ -9,19 +9,19 @@ import { hostOf } from '../url-host.ts'
 
 export interface StreamRequest {
   readonly method: string
-  /** From the root of the server, with its query. */
+  /** The absolute path, with the query string. */
   readonly path: string
-  /** Without who asks; with `connection` and `upgrade`, if another protocol is wanted. */
+  /** Headers without credentials. Include `connection` and `upgrade` to switch protocols. */
   readonly headers: OutgoingHttpHeaders
   readonly signal: AbortSignal
 }
 
-/** An answer, whose body comes as fast as it is read, or a connection that speaks the other protocol from now on. */
+/** A streaming response with backpressure, or an upgraded connection. */
 export type Streamed =
   | { readonly response: IncomingMessage; readonly socket?: undefined }
   | { readonly response: IncomingMessage; readonly socket: Duplex; readonly head: Buffer }
 
-/** Milliseconds of silence after which a connection is looked at. */
+/** The idle time before TCP keep-alive probes start. */
 const KEEP_ALIVE = 30_000
 
 export class Streams {
@@ -38,12 +38,12 @@ export class Streams {
     this.#credentials = new Credentials(connection, clock, this.#closed.signal)
   }
 
-  /** Other credentials from now on, for the same server. */
+  /** Replaces the credentials. The server stays the same. */
   use(connection: Connection): void {
     this.#credentials = new Credentials(connection, this.#clock, this.#closed.signal)
   }
 
-  /** Every one has a connection of its own, which ends with `signal`. @throws Error when the server does not answer */
+  /** Opens a request on its own connection, which `signal` closes. @throws Error if the server is unreachable */
   async open(asked: StreamRequest): Promise<Streamed> {
     const credential = await this.#credentials.current()
     const streamed = await this.#ask(asked, credential)
@@ -75,12 +75,12 @@ export class Streams {
       ALPNProtocols: ['http/1.1'],
     }
     return new Promise((resolve, reject) => {
-      // Not imported: Node reads every export of an imported module, and one of `node:http` loads what is not used.
+      // An import would evaluate every export of `node:http`, and one of them loads undici.
       const request =
         protocol === 'https:'
           ? process.getBuiltinModule('node:https').request({ ...options, ...tls })
           : process.getBuiltinModule('node:http').request(options)
-      // A server that is gone without a word is noticed by the kernel.
+      // TCP keep-alive detects a server that has disappeared.
       request.on('socket', (socket) => socket.setKeepAlive(true, KEEP_ALIVE))
       request.on('response', (response) => resolve({ response }))
       request.on('upgrade', (response, socket, head) => resolve({ response, socket, head }))
@@ -94,7 +94,7 @@ export class Streams {
   }
 }
 
-/** The text of a body, of which no more than so many bytes are read: a refusal of somebody who is not trusted. */
+/** Reads at most `limit` bytes of a body, for error responses from untrusted servers. */
 export async function textUpTo(body: AsyncIterable<Uint8Array>, limit: number): Promise<string> {
   const pieces: Uint8Array[] = []
   let size = 0

@@ -1,24 +1,24 @@
-/** Frames of WebSocket (RFC 6455), those that go out and those that come in. A client's are masked, a server's are not. */
+/** Encodes and decodes WebSocket frames (RFC 6455). Client frames are masked; server frames are not. */
 import { createHash, randomBytes } from 'node:crypto'
 
 const GUID = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11'
-/** First bytes of whole frames. */
+/** The first byte of an unfragmented frame: FIN and the opcode. */
 export const TEXT = 0x81
 export const BINARY = 0x82
 const CLOSE = 0x88
 const PONG = 0x8a
 const PING = 0x9
-/** Payload of a control frame. */
+/** The maximum payload of a control frame. */
 const MAX_CONTROL = 125
 const MASKED = 0x80
 
-/** What a server answers to a client's key. */
+/** Returns the Sec-WebSocket-Accept value for a client's key. */
 export const acceptOf = (key: string): string =>
   createHash('sha1')
     .update(key + GUID)
     .digest('base64')
 
-/** The head of a frame that is whole. */
+/** Returns the header of an unfragmented frame. */
 export function frameHead(first: number, length: number): Buffer {
   if (length <= MAX_CONTROL) return Buffer.from([first, length])
   if (length < 65_536) return Buffer.from([first, 126, length >> 8, length & 255])
@@ -29,7 +29,7 @@ export function frameHead(first: number, length: number): Buffer {
   return long
 }
 
-/** A whole frame as clients send it. */
+/** Returns a masked frame, as clients send it. */
 export function maskedFrame(first: number, payload: Buffer): Buffer {
   const head = frameHead(first, payload.length)
   head[1]! |= MASKED
@@ -39,23 +39,26 @@ export function maskedFrame(first: number, payload: Buffer): Buffer {
   return frame
 }
 
-/** 1000: a normal end. */
+/** Returns a close frame with status 1000 (normal closure). */
 export const closeFrame = (): Buffer => Buffer.concat([frameHead(CLOSE, 2), Buffer.from([0x03, 0xe8])])
 
 export interface FrameListener {
-  /** An answer that must go out. */
+  /** Receives a pong frame that must be sent. */
   pong(frame: Buffer): void
-  /** The other side ends it. */
+  /** The peer has sent a close frame. */
   close(): void
-  /** A piece of a message; `start`: of a new one. Without it messages are passed over unread. The piece may be kept. */
+  /**
+   * Receives part of a message, which the listener may keep. `start` marks a new message. If absent, messages are
+   * skipped.
+   */
   data?(piece: Buffer, start: boolean): void
 }
 
-/** Reads the frames of the other side. Nothing but heads and control frames is gathered. */
+/** Parses the peer's frames. Only headers and control frames are buffered. */
 export class Frames {
   readonly #listener: FrameListener
   #waiting: Buffer = Buffer.alloc(0)
-  /** Bytes of the payload that are still to come. */
+  /** The remaining bytes of the current payload. */
   #left = 0
   #mask: Buffer = Buffer.alloc(4)
   #turn = 0
@@ -67,7 +70,7 @@ export class Frames {
     this.#masked = from === 'client'
   }
 
-  /** The piece is unmasked where it is. False: the other side does not speak the protocol. */
+  /** Unmasks the chunk in place. Returns false on a protocol violation. */
   push(piece: Buffer): boolean {
     let bytes = this.#waiting.length === 0 ? piece : Buffer.concat([this.#waiting, piece])
     this.#waiting = Buffer.alloc(0)
@@ -125,7 +128,7 @@ export class Frames {
   }
 }
 
-/** Changes the bytes where they are; gives the turn that the next ones begin with. */
+/** Masks the bytes in place, and returns the mask offset for the bytes that follow. */
 function applyMask(bytes: Buffer, mask: Buffer, begin: number): number {
   let turn = begin
   for (let i = 0; i < bytes.length; i++) bytes[i]! ^= mask[turn++ & 3]!
