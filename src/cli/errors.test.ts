@@ -16,5 +16,5 @@ test('toCliError prints the message of an object-level validation rule without a
 
 test('toCliError reports a server that accepts connections but never responds', () => {
   const silent = new ConnectionError('https://x', { code: 'UND_ERR_HEADERS_TIMEOUT', message: 'Headers Timeout Error' })
-  assert.equal(explain(silent).message, 'https://x does not answer: it takes connections and says nothing')
+  assert.equal(explain(silent).message, 'https://x does not answer: it accepted the connection but sent no response')
 })

@@ -11,8 +11,8 @@ const BROKEN = new Set(['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'])
 
 /** Explanations for error codes whose own message does not name the cause. */
 const SAID: Readonly<Record<string, string>> = {
-  UND_ERR_HEADERS_TIMEOUT: 'it takes connections and says nothing',
-  UND_ERR_BODY_TIMEOUT: 'it stopped in the middle of an answer',
+  UND_ERR_HEADERS_TIMEOUT: 'it accepted the connection but sent no response',
+  UND_ERR_BODY_TIMEOUT: 'it stopped in the middle of a response',
 }
 
 /**
@@ -42,8 +42,8 @@ export class ConnectionError extends Error {
 export class ForeignAnswer extends Error {
   constructor(server: string, text: string) {
     const start = text.trim().replace(/\s+/g, ' ').slice(0, 60)
-    super(`${server} is no Kubernetes API: it answered ${start === '' ? 'nothing' : JSON.stringify(start)}`)
-    this.name = 'ForeignAnswer'
+    super(`${server} is not a Kubernetes API server: it returned ${start === '' ? 'nothing' : JSON.stringify(start)}`)
+    this.name = 'NotKubernetesError'
   }
 }
 
@@ -91,7 +91,7 @@ export function failureOf(code: number, body: string, retryAfter: number | undef
   } catch {
     parsed = undefined
   }
-  const [reason, message] = REASONS.get(code) ?? ['InternalError', `the server answered with ${code}`]
+  const [reason, message] = REASONS.get(code) ?? ['InternalError', `the server responded with status ${code}`]
   const status: Status = isStatus(parsed)
     ? { ...parsed, code: parsed.code ?? code }
     : {

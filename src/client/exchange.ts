@@ -22,7 +22,7 @@ export class NotSent extends Error {
 /** The request's guard threw, so the request was not sent. */
 export class Withheld extends Error {
   constructor(cause: unknown) {
-    super('the call was withheld', { cause })
+    super('the request was stopped by its guard', { cause })
   }
 }
 
@@ -75,7 +75,7 @@ class Collector implements Dispatcher.DispatchHandler {
     if (signal === undefined) return
     this.#abort = () => {
       // Without a controller the request is still waiting for a connection. The caller is released at once.
-      this.#controller?.abort(new Error('given up', { cause: signal.reason }))
+      this.#controller?.abort(new Error('the request was aborted', { cause: signal.reason }))
       reject(signal.reason)
     }
     signal.addEventListener('abort', this.#abort, { once: true })

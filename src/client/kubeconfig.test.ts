@@ -69,10 +69,10 @@ test('parseKubeconfig names the cause of an invalid kubeconfig', async () => {
   await refused('cloud', /the exec plugin of user "cloud": apiVersion "x" is not one of/)
   await refused('nowhere', /cluster "gone" does not exist/)
   await refused('none', /context "none" does not exist/)
-  assert.throws(() => parseKubeconfig('a: [b'), /is no YAML/)
+  assert.throws(() => parseKubeconfig('a: [b'), /is not valid YAML/)
   const broken = two.replace('certificate-authority: ca.pem', 'certificate-authority-data: "%%%"')
-  assert.throws(() => parseKubeconfig(broken), /certificate-authority-data is no base64: illegal base64 data/)
-  assert.throws(() => parseKubeconfig('[]'), /is no kubeconfig/)
+  assert.throws(() => parseKubeconfig(broken), /certificate-authority-data is not valid base64: illegal base64 data/)
+  assert.throws(() => parseKubeconfig('[]'), /is not a kubeconfig/)
   assert.throws(() => parseKubeconfig('clusters: 5'), /must be lists/)
   assert.throws(() => parseKubeconfig(''), /no current context/)
   await assert.rejects(loadKubeconfig({ path: join(directory, 'missing') }), /cannot read .*missing/)
@@ -88,9 +88,9 @@ current-context: x
 `
   const refused = (why: RegExp, ...args: Parameters<typeof text>) =>
     assert.throws(() => parseKubeconfig(text(...args)), why)
-  refused(/user "u" acts as another user/, '{token: t, as: root}')
+  refused(/user "u" uses impersonation/, '{token: t, as: root}')
   refused(/user "u" uses an auth-provider/, '{auth-provider: {name: gcp}}')
-  refused(/user "u" reaches its cluster by a proxy/, '{token: t}', ', proxy-url: "http://p"')
+  refused(/user "u" uses a proxy/, '{token: t}', ', proxy-url: "http://p"')
   refused(/the exec plugin of user "u" has no command/, '{exec: {apiVersion: client.authentication.k8s.io/v1}}')
   refused(
     /the exec plugin of user "u": interactiveMode must be/,

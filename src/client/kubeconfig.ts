@@ -35,14 +35,14 @@ export function readConfig(content: string | Uint8Array, source: string): Config
     // kubectl reads the first document only.
     value = decodeUserFile(content)[0]
   } catch (error) {
-    throw new KubeconfigError(`${source} is no YAML: ${(error as Error).message}`, error)
+    throw new KubeconfigError(`${source} is not valid YAML: ${(error as Error).message}`, error)
   }
   if (value === null || value === undefined) return {}
-  if (typeof value !== 'object' || Array.isArray(value)) throw new KubeconfigError(`${source} is no kubeconfig`)
+  if (typeof value !== 'object' || Array.isArray(value)) throw new KubeconfigError(`${source} is not a kubeconfig`)
   const config = value as Config
   for (const list of [config.clusters, config.users, config.contexts]) {
     if (list !== undefined && list !== null && !Array.isArray(list)) {
-      throw new KubeconfigError(`${source} is no kubeconfig: clusters, users and contexts must be lists`)
+      throw new KubeconfigError(`${source} is not a kubeconfig: clusters, users and contexts must be lists`)
     }
   }
   return config
@@ -71,7 +71,7 @@ const BASE64 = /^[A-Za-z0-9+/\r\n]*={0,2}[\r\n]*$/
 function dataOf(fields: Record<string, unknown>, name: string, directory: string): string | undefined {
   const inline = stringOf(fields, `${name}-data`)
   if (inline !== undefined) {
-    if (!BASE64.test(inline)) throw new KubeconfigError(`${name}-data is no base64: illegal base64 data`)
+    if (!BASE64.test(inline)) throw new KubeconfigError(`${name}-data is not valid base64: illegal base64 data`)
     return Buffer.from(inline, 'base64').toString('utf8')
   }
   const path = fileOf(fields, name, directory)
@@ -141,8 +141,8 @@ function refuseUnsupported(user: Record<string, unknown>, cluster: Record<string
   const of = (what: string) => new KubeconfigError(`${who} ${what}, which is not supported`)
   if ((user['auth-provider'] ?? null) !== null) throw of('uses an auth-provider')
   if (['as', 'as-uid', 'as-groups', 'as-user-extra'].some((field) => (user[field] ?? null) !== null))
-    throw of('acts as another user (as)')
-  if (stringOf(cluster, 'proxy-url') !== undefined) throw of('reaches its cluster by a proxy (proxy-url)')
+    throw of('uses impersonation (as)')
+  if (stringOf(cluster, 'proxy-url') !== undefined) throw of('uses a proxy (proxy-url)')
 }
 
 /** Returns the connection of a context in a kubeconfig. @throws KubeconfigError */

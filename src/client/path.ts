@@ -23,7 +23,7 @@ export function resourcePath(resource: Resource, namespace = '', name?: string, 
 
 function segment(text: string, what: string): string {
   if (text === '' || text === '.' || text === '..') {
-    throw new TypeError(`${JSON.stringify(text)} is no ${what} of a resource`)
+    throw new TypeError(`${JSON.stringify(text)} is not a valid resource ${what}`)
   }
   return encodeURIComponent(text)
 }

@@ -20,7 +20,7 @@ export function decodeObject(bytes: Buffer): KubeObject {
   const { apiVersion, kind, raw } = decodeEnvelope(bytes)
   const { group, version } = parseApiVersion(apiVersion) ?? { group: '', version: '' }
   const type = typeTable.kind(group, version, kind)
-  if (type === undefined) throw new DecodeError(`no message is known of ${kind} in ${apiVersion}`)
+  if (type === undefined) throw new DecodeError(`no protobuf schema for ${kind} in ${apiVersion}`)
   return { kind, apiVersion, ...decodeParts(raw, type) } as KubeObject
 }
 
@@ -67,6 +67,6 @@ export function decodeEvent(frame: Buffer): WatchEvent {
       reader.leave(outer)
     } else reader.skip(tag)
   }
-  if (object === undefined) throw new DecodeError(`an event ${type} without an object`)
+  if (object === undefined) throw new DecodeError(`a ${type} watch event has no object`)
   return { type, object } as unknown as WatchEvent
 }

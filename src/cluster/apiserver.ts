@@ -288,7 +288,7 @@ function createAuthenticator(
     frontProxy,
     mayBeAnonymous: (path) => bearers.mayBeAnonymous(path),
     onCertificate: (left) => metrics.access.certificate(left),
-    onRefused: (reason) => runtime.log.warn('a token was refused', { cluster: options.id, reason }),
+    onRefused: (reason) => runtime.log.warn('rejected a bearer token', { cluster: options.id, reason }),
     clock: runtime.clock,
   })
   const engine = options.engineKey === undefined ? undefined : engineAuthenticator(options.engineKey)

@@ -101,9 +101,9 @@ async function answerOf(
     ask(handler, identities, user, { ...call, signal }, sink, UNBOUNDED)
   })
   call.signal?.throwIfAborted()
-  if (left < 0) throw new StatusError(asStatus(`the answer has more than ${most} bytes`, 500))
+  if (left < 0) throw new StatusError(asStatus(`the response is larger than ${most} bytes`, 500))
   const text = Buffer.concat(pieces).toString('utf8')
-  if (broken || status === 0) throw new StatusError(asStatus('the answer broke off', 500))
+  if (broken || status === 0) throw new StatusError(asStatus('the response was cut off', 500))
   if (status < 400) return text
   throw new StatusError(asStatus(text, status))
 }
@@ -161,7 +161,7 @@ export function handlerWire(handler: () => Handler, identities: Identities, user
           },
           piece(piece) {
             left -= piece.length
-            if (left < 0) stream.destroy(new StatusError(asStatus(`more than ${MOST_STREAM} bytes came`, 500)))
+            if (left < 0) stream.destroy(new StatusError(asStatus(`the stream is larger than ${MOST_STREAM} bytes`, 500)))
             else if (status === 200) stream.push(piece)
             else failure.push(piece)
           },
@@ -169,7 +169,7 @@ export function handlerWire(handler: () => Handler, identities: Identities, user
             if (status !== 200)
               reject(new StatusError(asStatus(Buffer.concat(failure).toString('utf8'), status || 500)))
             else if (whole) stream.push(null)
-            else stream.destroy(new StatusError(asStatus('the answer broke off', 500)))
+            else stream.destroy(new StatusError(asStatus('the response was cut off', 500)))
           },
         }
         const signal = anyOf(call.signal, gone.signal)

@@ -69,7 +69,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         assert.deepEqual(events, ['101 put core/pods/d/a 2 (was 1)'])
         assert.throws(() => range.watch('core/pods/', 99, () => undefined), Compacted)
         const under = range.write([put('core/pods/d/a', '3')])
-        assert.throws(() => range.advance(200), /under way/)
+        assert.throws(() => range.advance(200), /pending/)
         await under
       })
     })

@@ -176,7 +176,7 @@ export class RevisionMismatch extends Error {
 
   constructor(key: string, expected: number, actual: number) {
     super(`key ${key}: expected revision ${expected}, found ${actual}`)
-    this.name = 'RevisionMismatch'
+    this.name = 'RevisionMismatchError'
     this.key = key
     this.expected = expected
     this.actual = actual
@@ -190,7 +190,7 @@ export class Compacted extends Error {
 
   constructor(revision: number, compacted: number) {
     super(`revision ${revision} has been compacted, oldest is ${compacted}`)
-    this.name = 'Compacted'
+    this.name = 'CompactedError'
     this.revision = revision
     this.compacted = compacted
   }

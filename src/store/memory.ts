@@ -84,7 +84,7 @@ class MemoryStore implements Store, Owner {
     const range = this.#ranges.get(id)
     if (range === undefined) return
     this.#ranges.delete(id)
-    range.close(new StoreError('dropped', `range ${id} was dropped`))
+    range.close(new StoreError('dropped', `keyspace ${id} was dropped`))
     await this.#idle?.promise
     this.#remembering.delete(range)
   }
@@ -135,7 +135,7 @@ class MemoryStore implements Store, Owner {
 /** The base of a keyspace must not change while the keyspace is open. */
 export function checkBase(range: StoredRange, base: OpenOptions['base']): void {
   if (base === undefined || range.hasBase(base)) return
-  throw new TypeError(`range ${range.identity.id} is open with another base`)
+  throw new TypeError(`keyspace ${range.identity.id} is open with another base`)
 }
 
 /** Discards history from before a time, and removes keyspaces without history from the set. */

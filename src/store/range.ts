@@ -104,7 +104,7 @@ export class StoredRange implements Range {
     const revision = options.revision ?? this.#revision
     this.#checkRevision(revision)
     if (revision > this.#revision)
-      throw new RangeError(`revision ${revision} is not there yet, newest is ${this.#revision}`)
+      throw new RangeError(`revision ${revision} is in the future; the latest is ${this.#revision}`)
     const { start, limit = Number.POSITIVE_INFINITY } = options
     const from = start !== undefined && compareKeys(start, prefix) > 0 ? start : prefix
 
@@ -153,7 +153,7 @@ export class StoredRange implements Range {
   write(writes: readonly Write[]): Promise<readonly Entry[]> {
     try {
       if (this.#closed !== undefined) throw this.#closed
-      if (this.#encoding) throw new Error('a write began while another one was being encoded')
+      if (this.#encoding) throw new Error('a write started while another one was being encoded')
       const changes = this.#encode(writes)
       if (changes.length === 0) return Promise.resolve([])
       this.#pendingRevision += changes.length
@@ -193,7 +193,7 @@ export class StoredRange implements Range {
   }
 
   advance(revision: number): void {
-    if (this.#pending !== undefined) throw new Error('the revision cannot be advanced while a write is under way')
+    if (this.#pending !== undefined) throw new Error('the revision cannot be advanced while a write is pending')
     if (revision <= this.#revision) return
     this.#revision = revision
     this.#pendingRevision = revision

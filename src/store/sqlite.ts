@@ -136,7 +136,7 @@ class SqliteStore implements Store, Owner {
 
   async open(id: string, { base, born }: OpenOptions = {}): Promise<Range> {
     if (this.#ended !== undefined) throw this.#ended
-    if (!id.isWellFormed()) throw new TypeError(`range id ${JSON.stringify(id)} is not well-formed`)
+    if (!id.isWellFormed()) throw new TypeError(`keyspace id ${JSON.stringify(id)} is not well-formed`)
     let range = this.#ranges.get(id)
     if (range === undefined) {
       range = this.#load(id, base, born)
@@ -234,7 +234,7 @@ class SqliteStore implements Store, Owner {
   async #release(id: string, open: Promise<StoredRange>): Promise<void> {
     const range = await open.catch(() => undefined)
     if (range === undefined) return
-    range.close(new StoreError('closed', `range ${id} was released`))
+    range.close(new StoreError('closed', `keyspace ${id} was released`))
     // An empty transaction is settled after all earlier ones of its keyspace.
     if (range.isWriting)
       await new Promise((settled) => this.submit({ range, changes: [], resolve: settled, reject: settled }))
@@ -248,7 +248,7 @@ class SqliteStore implements Store, Owner {
     await before?.catch(() => undefined)
     if (this.#ended !== undefined) throw this.#ended
     if (range !== undefined) {
-      const error = new StoreError('dropped', `range ${id} was dropped`)
+      const error = new StoreError('dropped', `keyspace ${id} was dropped`)
       range.close(error)
       range.aborted()
       this.#reject(range, error)

@@ -35,7 +35,7 @@ suite('a host that is none', { concurrency: 2 }, () => {
       for (const words of ['list', 'status a', 'create a', 'delete a', 'nodes', 'connect a']) {
         const { code, stderr } = await cli.run(`${words} --kubeconfig ${file}`)
         assert.equal(code, 5, `${words}: ${stderr}`)
-        assert.match(stderr, /http:\/\/127\.0\.0\.1:\d+ is no Kubernetes API: it answered/, words)
+        assert.match(stderr, /http:\/\/127\.0\.0\.1:\d+ is not a Kubernetes API server: it returned/, words)
         assert.match(stderr, says)
       }
     })

@@ -144,10 +144,10 @@ for (const engine of ['packed', 'dedicated'] as const) {
       }
       const before = await state()
       for (const [bytes, says] of [
-        [readFileSync(file).subarray(0, 4000), /cut off/],
-        [gzipSync(text.slice(0, text.indexOf('\n', 9000) + 1)), /cut off/],
+        [readFileSync(file).subarray(0, 4000), /truncated/],
+        [gzipSync(text.slice(0, text.indexOf('\n', 9000) + 1)), /truncated/],
         [gzipSync(text.replace('"version":1', '"version":99')), /version 99/],
-        [Buffer.from('kind: ConfigMap'), /no backup/],
+        [Buffer.from('kind: ConfigMap'), /not a Tenantry backup/],
       ] as const) {
         writeFileSync(join(cli.home, 'bad'), bytes)
         const { code, stderr } = await cli.run(`restore ${cli.home}/bad --kubeconfig ${cli.home}/host`)

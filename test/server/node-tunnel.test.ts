@@ -143,7 +143,7 @@ test('a server that is silent is left for a new connection', async () => {
   look!()
   look!()
   await eventually('it is made anew', () => sockets.length > before + 1)
-  assert.match(told[0]!, /the tunnel broke/)
+  assert.match(told[0]!, /the tunnel to the API server closed/)
   assert.equal(await ask('/x'), 'GET /x kube-apiserver-kubelet-client')
   attempt.abort()
   await kept
@@ -175,7 +175,7 @@ test("only a node's own pod or a cluster administrator may open its tunnel", asy
     [ofPod, 'far', /403.*tenantry-node-tunnel offers no tunnel of this node/],
     [await tokenOf(account.name, {}), 'other', /403.*tenantry-node-tunnel offers no tunnel of this node/],
     [await tokenOf('default', {}), 'other', /403.*cannot get path/],
-    [ofPod, '..%2Fother', /no tunnel/],
+    [ofPod, '..%2Fother', /failed to open the tunnel/],
   ]
   for (const [token, node, why] of refused) {
     const attempt = new AbortController()

@@ -218,14 +218,14 @@ test('exec plugin errors name the cause and the user', async () => {
       return true
     }) // prettier-ignore
   }
-  await fails(/is no ExecCredential of client.authentication.k8s.io\/v1$/, plugin('{}'))
+  await fails(/is not an ExecCredential of client.authentication.k8s.io\/v1$/, plugin('{}'))
   await fails(/has no status/, plugin(gives('undefined')))
   await fails(/neither a token nor a certificate/, plugin(gives('{}')))
   await fails(/only one of certificate and key/, plugin(gives("{clientKeyData: 'k'}")))
-  await fails(/is no time/, plugin(gives("{token: 't', expirationTimestamp: 'soon'}")))
-  await fails(/ended with 3/, plugin('process.exit(3)'))
+  await fails(/is not a valid timestamp/, plugin(gives("{token: 't', expirationTimestamp: 'soon'}")))
+  await fails(/exited with 3/, plugin('process.exit(3)'))
   await fails(/printed more than/, plugin("'x'.repeat(3e6)"))
-  await fails(/is no JSON/, { ...plugin(''), args: ['-e', 'console.log("{")'] })
+  await fails(/is not valid JSON/, { ...plugin(''), args: ['-e', 'console.log("{")'] })
   await fails(/ENOENT\nask somebody/, { ...plugin(''), command: join(directory, 'none'), installHint: 'ask somebody' })
   if (!process.stdin.isTTY) await fails(/must be interactive/, plugin('', { interactiveMode: 'Always' }))
 })

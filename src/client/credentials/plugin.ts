@@ -43,7 +43,7 @@ export async function runExecPlugin(plugin: ExecPlugin, signal?: AbortSignal): P
   try {
     value = parseJson(output)
   } catch (error) {
-    throw new Error(`${plugin.label}: what it printed is no JSON`, { cause: error })
+    throw new Error(`${plugin.label}: its output is not valid JSON`, { cause: error })
   }
   return credentialIn(plugin, value)
 }
@@ -68,28 +68,28 @@ function outputOf(plugin: ExecPlugin, info: string, interactive: boolean, signal
     child.on('close', (code, killed) => {
       if (output.length > MAX_OUTPUT) reject(new Error(`${label}: it printed more than ${MAX_OUTPUT} characters`))
       else if (code === 0) resolve(output)
-      else reject(new Error(`${label}: ${command} ended with ${killed ?? code}`))
+      else reject(new Error(`${label}: ${command} exited with ${killed ?? code}`))
     })
   })
 }
 
 function credentialIn({ label, apiVersion }: ExecPlugin, value: unknown): ExecCredential {
   if (!isObject(value) || value['kind'] !== 'ExecCredential' || value['apiVersion'] !== apiVersion)
-    throw new Error(`${label}: what it printed is no ExecCredential of ${apiVersion}`)
+    throw new Error(`${label}: its output is not an ExecCredential of ${apiVersion}`)
   const { status } = value
-  if (!isObject(status)) throw new Error(`${label}: what it printed has no status`)
+  if (!isObject(status)) throw new Error(`${label}: its output has no status`)
   const text = (field: string): string | undefined => {
     const found = status[field]
     return typeof found === 'string' && found !== '' ? found : undefined
   }
   const [token, certificate, key] = [text('token'), text('clientCertificateData'), text('clientKeyData')]
   if (token === undefined && certificate === undefined && key === undefined)
-    throw new Error(`${label}: it gave neither a token nor a certificate with a key`)
+    throw new Error(`${label}: it returned neither a token nor a certificate with a key`)
   if ((certificate === undefined) !== (key === undefined))
-    throw new Error(`${label}: it gave only one of certificate and key`)
+    throw new Error(`${label}: it returned only one of certificate and key`)
   const until = text('expirationTimestamp')
   const expires = until === undefined ? undefined : Date.parse(until)
-  if (Number.isNaN(expires)) throw new Error(`${label}: expirationTimestamp ${JSON.stringify(until)} is no time`)
+  if (Number.isNaN(expires)) throw new Error(`${label}: expirationTimestamp ${JSON.stringify(until)} is not a valid timestamp`)
   return {
     ...(token === undefined ? {} : { token }),
     ...(certificate === undefined || key === undefined ? {} : { certificate, key }),

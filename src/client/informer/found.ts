@@ -18,7 +18,7 @@ export async function found<T>(
   const informer = client.informer(resource, { ...options, signal: ended.signal })
   try {
     return await new Promise<T>((resolve, reject) => {
-      const timer = setTimeout(() => reject(new Error(`${what}: not after ${LIMIT / 1000} s`)), LIMIT)
+      const timer = setTimeout(() => reject(new Error(`timed out after ${LIMIT / 1000} s waiting until ${what}`)), LIMIT)
       const check = (): void => {
         const seen = look(informer.list())
         if (seen === undefined) return
@@ -49,6 +49,6 @@ export const nodesAreReady = (client: Client, count: number): Promise<true> =>
 
 /** Pods are rejected until their namespace has its default ServiceAccount. */
 export const podsCanBeMade = (client: Client): Promise<true> =>
-  found(client, resources.serviceaccounts, { namespace: 'default' }, 'the account of pods is there', (accounts) =>
+  found(client, resources.serviceaccounts, { namespace: 'default' }, 'the default ServiceAccount exists', (accounts) =>
     accounts.some(({ metadata }) => metadata.name === 'default') ? true : undefined,
   )

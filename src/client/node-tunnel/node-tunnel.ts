@@ -61,15 +61,15 @@ export async function keepNodeTunnel(options: NodeTunnelOptions, signal: AbortSi
   while (!signal.aborted) {
     try {
       const socket = await openTunnel(options, signal)
-      log.info('the API server reaches this node', { node })
+      log.info('opened the tunnel to the API server', { node })
       const since = clock.steady()
       await serve(socket, options, signal)
       // A short-lived tunnel keeps its back-off, so that two agents with one node name do not displace each other in a
       // loop.
       if (clock.steady() - since > LONGEST_PAUSE) failures = 0
-      if (!signal.aborted) log.warn('the tunnel broke', { node })
+      if (!signal.aborted) log.warn('the tunnel to the API server closed; reconnecting', { node })
     } catch (error) {
-      if (!signal.aborted) log.warn('no tunnel', { node, error: (error as Error).message })
+      if (!signal.aborted) log.warn('failed to open the tunnel to the API server', { node, error: (error as Error).message })
     }
     // Jitter matters here: all nodes lose their tunnels together when the API server restarts.
     await pause(clock, pauseAfter(++failures, random()), signal).catch(() => undefined)
@@ -89,9 +89,9 @@ async function openTunnel({ server, node, clock }: NodeTunnelOptions, signal: Ab
     })
     const { response, socket } = answer
     if (socket === undefined)
-      throw new Error(`the API server answers ${response.statusCode}: ${await textUpTo(response, MAX_REFUSAL)}`)
+      throw new Error(`the API server responded with ${response.statusCode}: ${await textUpTo(response, MAX_REFUSAL)}`)
     if (answer.head.length > 0) socket.unshift(answer.head)
-    if (!(await lastWords(socket, ''))) throw new Error('the API server has gone')
+    if (!(await lastWords(socket, ''))) throw new Error('the API server closed the connection')
     return socket
   } finally {
     cancel()
@@ -122,7 +122,7 @@ function serve(socket: Duplex, options: NodeTunnelOptions, signal: AbortSignal):
 function lookAfter(session: ServerHttp2Session, clock: Clock): () => void {
   let answered = true
   return every(clock, LOOK, () => {
-    if (!answered) return session.destroy(new Error('the API server is silent'))
+    if (!answered) return session.destroy(new Error('the API server did not reply to a ping'))
     answered = false
     session.ping((error) => void (answered = error === null))
   })
@@ -134,7 +134,7 @@ async function lead(stream: ServerHttp2Stream, to: string | undefined, { kubelet
     if (!stream.destroyed) stream.respond({ ':status': 502, [WHY]: why }, { endStream: true })
   }
   const place = placeOf(to, kubelet)
-  if (place === undefined) return refuse('only its kubelet and pods are reached through the tunnel of a node')
+  if (place === undefined) return refuse('a node tunnel can reach only the kubelet and pod addresses')
   try {
     const socket = await connected(place)
     if (stream.destroyed) return void socket.destroy()

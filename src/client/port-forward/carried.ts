@@ -24,7 +24,7 @@ export class Carried {
     client.on('drain', () => this.#far?.resume())
     client.on('error', () => undefined)
     client.on('close', () => {
-      this.#gone.abort(new Error('the client is gone'))
+      this.#gone.abort(new Error('the client disconnected'))
       this.#far?.destroy()
     })
   }
@@ -81,7 +81,7 @@ export class Carried {
 
   /** Resets the connection, so that the client does not mistake the failure for a clean close. */
   breakOff(): void {
-    this.#gone.abort(new Error('the connection was given up'))
+    this.#gone.abort(new Error('the connection was dropped'))
     this.#client.resetAndDestroy()
   }
 

@@ -115,7 +115,7 @@ async function refused({ response, socket }: Streamed): Promise<StatusError> {
   const { statusCode = 502, headers } = response
   if (socket !== undefined) {
     socket.destroy()
-    return errors.badRequest('the server upgraded the connection to a protocol that nobody asked for')
+    return errors.badRequest('the server upgraded the connection to a protocol that was not requested')
   }
   const text = await textUpTo(response, MAX_REFUSAL)
   response.destroy()

@@ -81,7 +81,7 @@ class Listener {
     const carried = new Carried(socket)
     const { tell, giveUp } = this.#times
     const began = performance.now()
-    let why = 'no answer yet'
+    let why = 'no response yet'
     for (let pause: number = PAUSES[0]; !carried.over; pause = Math.min(pause * 2, PAUSES[1])) {
       const target = (this.#target ??= this.#options.resolve())
       try {
@@ -93,7 +93,7 @@ class Listener {
         why = error instanceof Error ? error.message : String(error)
         const waited = performance.now() - began
         if (isFinal(error) || waited + pause > giveUp) {
-          this.#say(why, `a connection was given up: ${why}`)
+          this.#say(why, `dropped a connection: ${why}`)
           carried.breakOff()
           return
         }
@@ -104,7 +104,7 @@ class Listener {
   }
 
   full(): void {
-    this.#say('full', `more than ${MAX_CONNECTIONS} connections at once: what comes beyond is closed`)
+    this.#say('full', `more than ${MAX_CONNECTIONS} concurrent connections: further connections are closed`)
   }
 
   async close(server: Server): Promise<void> {
@@ -120,7 +120,7 @@ class Listener {
   async #open(target: ForwardTarget, gone: AbortSignal, late: () => void, until: number): Promise<Duplex> {
     const attempt = new AbortController()
     const timers = [
-      setTimeout(() => attempt.abort(new Error(`no answer within ${ATTEMPT / 1000} s`)), ATTEMPT),
+      setTimeout(() => attempt.abort(new Error(`no response within ${ATTEMPT / 1000} s`)), ATTEMPT),
       setTimeout(late, Math.max(0, until - performance.now())),
     ]
     try {
@@ -141,7 +141,7 @@ class Listener {
 
   #through(): void {
     this.#last = performance.now()
-    if (this.#told.delete('wait')) this.#options.say?.('connections get through again')
+    if (this.#told.delete('wait')) this.#options.say?.('port forwarding works again')
     this.#told.clear()
   }
 

@@ -42,7 +42,7 @@ export class ForwardedStream extends Duplex {
       end: (stream, whole) => this.#over(stream, whole),
       close: () => {
         if (this.#ended) this.#finish()
-        else this.destroy(new Error('the connection to the cluster was cut'))
+        else this.destroy(new Error('the connection to the cluster was lost'))
       },
     })
     const open = (streamtype: string): number => this.#spdy.open({ streamtype, port: String(port), requestid: '0' })
@@ -113,7 +113,7 @@ export class ForwardedStream extends Duplex {
   #beat(): void {
     // A paused socket receives no replies, so its pings do not count.
     this.#silent = this.#paused ? 0 : this.#silent + 1
-    if (this.#silent > UNANSWERED) this.destroy(new Error('the cluster no longer answers'))
+    if (this.#silent > UNANSWERED) this.destroy(new Error('the cluster stopped responding'))
     else this.#spdy.ping()
   }
 }

@@ -23,7 +23,7 @@ export function lastUses(api: () => Api, log: Log): (secret: KubeObject, day: st
       .catch((error: unknown) => {
         // The Secret was deleted or replaced.
         if (error instanceof StatusError && (error.code === 404 || error.code === 409)) return
-        log.warn('the last use of a token is not noted', { secret: key, error: String(error) })
+        log.warn('failed to record the last use of a token', { secret: key, error: String(error) })
       })
       .finally(() => under.delete(key))
   }

@@ -41,21 +41,21 @@ test('the backup reader rejects an invalid file and names the cause', async () =
   const whole = headLine(head) + a + endLine(1)
   const stored = gunzipSync(readFileSync(join(import.meta.dirname, 'testdata/version-1.backup'))).toString()
   for (const [text, says] of [
-    [a + endLine(1), /no backup/],
-    ['', /no backup|cut off/],
-    ['{"format":"other"}\n', /no backup/],
-    [headLine(head) + a, /cut off/],
-    [whole.slice(0, -1), /cut off/],
-    [whole.replace('"version":1', '"version":2'), /has version 2 of the format, this release reads up to 1/],
-    [headLine(head) + a + endLine(2), /should have 2 objects, and has 1/],
-    [headLine(head) + a + a + endLine(2), /not in its place/],
-    [headLine(head) + line('core/configmaps/d/b') + a + endLine(2), /not in its place/],
-    [headLine(head) + line('core/configmaps/d/a', { metadata: { name: 'b' } }) + endLine(1), /is another object/],
+    [a + endLine(1), /not a Tenantry backup/],
+    ['', /not a Tenantry backup|truncated/],
+    ['{"format":"other"}\n', /not a Tenantry backup/],
+    [headLine(head) + a, /truncated/],
+    [whole.slice(0, -1), /truncated/],
+    [whole.replace('"version":1', '"version":2'), /has format version 2, but this release reads only up to version 1/],
+    [headLine(head) + a + endLine(2), /counts 2 objects, but the file has 1/],
+    [headLine(head) + a + a + endLine(2), /out of order/],
+    [headLine(head) + line('core/configmaps/d/b') + a + endLine(2), /out of order/],
+    [headLine(head) + line('core/configmaps/d/a', { metadata: { name: 'b' } }) + endLine(1), /does not match the kind, name or namespace/],
     [headLine(head) + line('core/configmaps/d/a', { data: 1 }) + endLine(1), /cannot unmarshal number/],
-    [headLine(head) + line('core/configmaps') + endLine(1), /no object/],
-    [headLine(head) + '["core/configmaps/d/a",{]\n' + endLine(1), /no JSON/],
+    [headLine(head) + line('core/configmaps') + endLine(1), /not a \[key, object\] pair/],
+    [headLine(head) + '["core/configmaps/d/a",{]\n' + endLine(1), /not valid JSON/],
     [headLine(head) + line('tenantry.internal/states//x') + endLine(1), /is unknown/],
-    [stored.replace(/"serviceAccountKey":"[^"]+"/, '"serviceAccountKey":"x"'), /its keys are no good/],
+    [stored.replace(/"serviceAccountKey":"[^"]+"/, '"serviceAccountKey":"x"'), /certificates or keys are invalid/],
   ] as const) {
     await assert.rejects(read(gzipSync(text)), (error: unknown) => {
       assert.ok(error instanceof BackupError, String(error))
@@ -64,8 +64,8 @@ test('the backup reader rejects an invalid file and names the cause', async () =
     })
   }
   const bytes = gzipSync(whole)
-  await assert.rejects(read(bytes.subarray(0, -20)), /cut off|broken/)
+  await assert.rejects(read(bytes.subarray(0, -20)), /truncated|corrupt/)
   bytes[bytes.length - 6]! ^= 1
-  await assert.rejects(read(bytes), /broken/)
-  await assert.rejects(read(Buffer.from('kind: ConfigMap')), /no backup/)
+  await assert.rejects(read(bytes), /corrupt/)
+  await assert.rejects(read(Buffer.from('kind: ConfigMap')), /not a Tenantry backup/)
 })

@@ -76,7 +76,7 @@ const MAX_REVISION = 2 ** 52
 export const INTERNAL = 'tenantry.internal/'
 
 export const broken = (what: string): BackupError =>
-  new BackupError(`the backup is broken: ${what}`, 'Take another copy of it, or the backup before.')
+  new BackupError(`the backup is corrupt: ${what}`, 'Use another copy of the file, or an earlier backup.')
 
 /** Parses and validates backups line by line. */
 export class Lines {
@@ -94,12 +94,12 @@ export class Lines {
     }
     if (!Array.isArray(value)) {
       const { objects } = (value ?? {}) as { objects?: unknown }
-      if (objects !== this.#count) throw broken(`it should have ${String(objects)} objects, and has ${this.#count}`)
+      if (objects !== this.#count) throw broken(`the trailer counts ${String(objects)} objects, but the file has ${this.#count}`)
       this.#last = undefined
       return { end: this.#count }
     }
     const item = itemOf(value, line)
-    if (compareKeys(this.#last, item.key) >= 0) throw broken(`${item.key} is not in its place`)
+    if (compareKeys(this.#last, item.key) >= 0) throw broken(`${item.key} is out of order`)
     this.#last = item.key
     this.#count++
     return { item }
@@ -112,18 +112,18 @@ export class Lines {
 }
 
 export function cut(): BackupError {
-  return new BackupError('the backup is cut off: its end is missing', 'Take another copy of it, or the backup before.')
+  return new BackupError('the backup is truncated: its trailer is missing', 'Use another copy of the file, or an earlier backup.')
 }
 
 export function foreign(): BackupError {
-  return new BackupError('this is no backup of virtual clusters', 'Give a file that "tenantry backup" has written.')
+  return new BackupError('the file is not a Tenantry backup', 'Specify a file that "tenantry backup" created.')
 }
 
 function parse(line: Buffer, inside: boolean): unknown {
   try {
     return parseJson(line.toString('utf8'))
   } catch {
-    throw inside ? broken('a line is no JSON') : foreign()
+    throw inside ? broken('a line is not valid JSON') : foreign()
   }
 }
 
@@ -132,14 +132,14 @@ function headOf(value: unknown): Head {
   if (format !== FORMAT || !Number.isInteger(version)) throw foreign()
   if ((version as number) > VERSION)
     throw new BackupError(
-      `the backup has version ${String(version)} of the format, this release reads up to ${VERSION}`,
-      'Restore it with the release that made it, or a later one.',
+      `the backup has format version ${String(version)}, but this release reads only up to version ${VERSION}`,
+      'Restore it with the release that created it, or a later one.',
     )
   const { virtualCluster: of, state, taken } = head
   const sound =
     isText(of?.namespace) && isText(of.name) && typeof of.spec === 'object' && isText(taken) && isText(state?.id) &&
     /^[0-9a-f]{32}$/.test(state.seed) && Number.isSafeInteger(state.createdAt) && Number.isSafeInteger(state.revision) && state.revision < MAX_REVISION // prettier-ignore
-  if (!sound) throw broken('its head lacks something')
+  if (!sound) throw broken('a field of its header is missing or invalid')
   return head as Head
 }
 
@@ -148,7 +148,7 @@ const isText = (value: unknown): value is string => typeof value === 'string' &&
 function itemOf(value: readonly unknown[], line: Buffer): Item {
   const [key, object] = value as [string, KubeObject | null]
   const parts = isText(key) && key.isWellFormed() ? key.split('/') : []
-  if (value.length !== 2 || parts.length !== 4 || typeof object !== 'object') throw broken('a line is no object')
+  if (value.length !== 2 || parts.length !== 4 || typeof object !== 'object') throw broken('a line is not a [key, object] pair')
   const bytes = line.subarray(Buffer.byteLength(JSON.stringify(key)) + 2, -1)
   if (key.startsWith(INTERNAL)) checkInternal(key, object)
   else if (object !== null) check(key, parts, object)
@@ -160,7 +160,7 @@ function checkInternal(key: string, value: object | null): void {
   try {
     checkIdentity(value)
   } catch (error) {
-    throw broken(`its keys are no good: ${(error as Error).message}`)
+    throw broken(`its certificates or keys are invalid: ${(error as Error).message}`)
   }
 }
 
@@ -170,7 +170,7 @@ const OBJECT_META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'
 function check(key: string, [, , namespace, name]: readonly string[], object: KubeObject): void {
   const { kind, apiVersion, metadata } = object
   if (!isText(kind) || !isText(apiVersion) || metadata?.name !== name || (metadata?.namespace ?? '') !== namespace)
-    throw broken(`${key} is another object`)
+    throw broken(`${key} does not match the kind, name or namespace of its object`)
   const [version = '', group = ''] = apiVersion.split('/').reverse()
   const type = typeTable.kind(group, version, kind)
   try {

@@ -41,7 +41,7 @@ export interface Target {
 export async function restore(target: Target, incoming: Incoming): Promise<Range> {
   const parts = partsOf(createReadStream(incoming.file))
   const { value: first } = await parts.next()
-  if (first === undefined || !('head' in first)) throw broken('it has no head')
+  if (first === undefined || !('head' in first)) throw broken('it has no header')
   const { seed, createdAt, revision } = first.head.state
   const range = await openFor(target, incoming.copy ? undefined : { seed, createdAt })
   const newest = Math.max(target.seen, revision)

@@ -121,7 +121,7 @@ export function checkIdentity(value: unknown): void {
   for (const issued of server === undefined ? [admin] : [admin, server]) {
     createPrivateKey(issued.key)
     if (!new X509Certificate(issued.certificate).verify(new X509Certificate(ca.certificate).publicKey))
-      throw new Error('a certificate is of another authority')
+      throw new Error('a certificate is not signed by the cluster CA')
   }
   if (!Number.isInteger(port) || (server !== undefined && !Array.isArray(server.addresses)))
     throw new Error('addresses or port are missing')

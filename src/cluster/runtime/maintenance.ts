@@ -50,7 +50,7 @@ export class Upkeep {
       try {
         await chore.run()
       } catch (error) {
-        if (this.#chores.has(chore)) this.#log.error(`cannot ${name} yet`, { cluster, error: String(error) })
+        if (this.#chores.has(chore)) this.#log.error(`failed to ${name}; will retry`, { cluster, error: String(error) })
       }
       await yieldToOthers()
     }

@@ -5,24 +5,24 @@ import type { Registry } from '../../apiserver/metrics/registry.ts'
 export function processMetrics(registry: Registry): void {
   const gauge = (name: string, help: string, read: () => number) => void registry.gauge({ name, help }, read)
   const counter = (name: string, help: string, read: () => number) => void registry.counter({ name, help }, read)
-  gauge('process_resident_memory_bytes', 'Resident memory.', () => process.memoryUsage.rss())
-  counter('process_cpu_seconds_total', 'Processor time, of user and system.', () => {
+  gauge('process_resident_memory_bytes', 'Resident memory size in bytes.', () => process.memoryUsage.rss())
+  counter('process_cpu_seconds_total', 'Total user and system CPU time in seconds.', () => {
     const { user, system } = process.cpuUsage()
     return (user + system) / 1e6
   })
   const started = Date.now() / 1000 - process.uptime()
-  gauge('process_start_time_seconds', 'When the process started, since the epoch.', () => started)
+  gauge('process_start_time_seconds', 'Start time of the process in seconds since the epoch.', () => started)
   gauge('process_open_fds', 'Open file descriptors.', openFiles)
-  gauge('process_max_fds', 'File descriptors that may be open.', () => limit('Max open files'))
+  gauge('process_max_fds', 'Maximum number of open file descriptors.', () => limit('Max open files'))
   // The 23rd field of the line. The second field is a name in parentheses, which may contain spaces.
-  gauge('process_virtual_memory_bytes', 'Virtual memory.', () =>
+  gauge('process_virtual_memory_bytes', 'Virtual memory size in bytes.', () =>
     number(
       read('stat')
         .replace(/^.*\) /s, '')
         .split(' ')[20],
     ),
   )
-  gauge('process_virtual_memory_max_bytes', 'Virtual memory that may be taken.', () => limit('Max address space'))
+  gauge('process_virtual_memory_max_bytes', 'Maximum virtual memory size in bytes.', () => limit('Max address space'))
   counter('process_network_receive_bytes_total', 'Bytes received over the network.', () => octets('InOctets'))
   counter('process_network_transmit_bytes_total', 'Bytes sent over the network.', () => octets('OutOctets'))
 }

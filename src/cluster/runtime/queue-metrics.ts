@@ -9,14 +9,14 @@ const DURATIONS = [1e-8, 1e-7, 1e-6, 9.999999999999999e-6, 9.999999999999999e-5,
 export function queueMetrics(registry: Registry, backlog: () => number): EngineMetrics {
   const shared = { labels: ['name'], stability: 'BETA' } as const
   const name = (rest: string): string => `workqueue_${rest}`
-  const depth = registry.gauge({ name: name('depth'), help: 'Keys that wait, of all controllers.', ...shared })
+  const depth = registry.gauge({ name: name('depth'), help: 'Number of queued keys of all controllers.', ...shared })
   registry.onRender(() => depth.set(backlog(), ['controllers']))
-  const adds = registry.counter({ name: name('adds_total'), help: 'Keys that were worked on.', ...shared })
-  const retries = registry.counter({ name: name('retries_total'), help: 'Keys that failed and come again.', ...shared })
+  const adds = registry.counter({ name: name('adds_total'), help: 'Total number of keys that were processed.', ...shared })
+  const retries = registry.counter({ name: name('retries_total'), help: 'Total number of keys that failed and were requeued.', ...shared })
   const histogram = (rest: string, help: string) =>
     registry.histogram({ name: name(rest), help, buckets: DURATIONS, ...shared })
-  const waits = histogram('queue_duration_seconds', 'Seconds that keys waited.')
-  const works = histogram('work_duration_seconds', 'Seconds of work on a key.')
+  const waits = histogram('queue_duration_seconds', 'Seconds that a key waited in the queue.')
+  const works = histogram('work_duration_seconds', 'Seconds that processing a key took.')
   return {
     worked(_cluster, controller, waited, took, failed) {
       const labels = [controller]

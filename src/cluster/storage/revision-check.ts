@@ -13,7 +13,7 @@ export interface Seen {
 export class OutdatedError extends Error {
   constructor(seen: number) {
     super(`the state is older than revision ${seen}, which was seen before`)
-    this.name = 'OutdatedError'
+    this.name = 'StaleStateError'
   }
 }
 

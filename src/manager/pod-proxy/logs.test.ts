@@ -96,7 +96,7 @@ test("createLogSource rewrites host errors to name the tenant's pod", async (t) 
     `Internal error occurred: the host responded to the manager's request for the log with status ${code}`
   assert.deepEqual(told, [
     [404, 'pods "web" not found'],
-    [500, 'the server answered with 500: Get "https://node/containerLogs/shop/web/main": refused'],
+    [500, 'the server responded with status 500: Get "https://node/containerLogs/shop/web/main": refused'],
     [500, unsaid(403)],
     [500, unsaid(401)],
     [500, unsaid(302)],

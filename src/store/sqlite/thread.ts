@@ -140,7 +140,7 @@ export class DatabaseThread {
       case 5:
         return new StoreError('locked', `store ${this.#options.file} is in use by another process`)
       case 13:
-        return new StoreError('full', `store ${this.#options.file} has no room: ${message}`)
+        return new StoreError('full', `store ${this.#options.file} is full: ${message}`)
       case 11:
       case 26:
         return new StoreError('format', `store ${this.#options.file} cannot be used: ${message}`)
