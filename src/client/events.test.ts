@@ -8,7 +8,7 @@ import { createEventRecorder } from './events.ts'
 function setup(options: { pending?: number } = {}) {
   const created: KubeObject[] = []
   const patches: unknown[] = []
-  const told: unknown[] = []
+  const reported: unknown[] = []
   const state: { now: number; fail: Error | undefined } = { now: Date.UTC(2030, 0, 1), fail: undefined }
   const client = {
     create: async (_: unknown, object: KubeObject) => {
@@ -25,10 +25,10 @@ function setup(options: { pending?: number } = {}) {
     component: 'test',
     now: () => state.now,
     random: () => 0,
-    onError: (error) => told.push(error),
+    onError: (error) => reported.push(error),
     ...options,
   })
-  return { recorder, created, patches, told, state }
+  return { recorder, created, patches, reported, state }
 }
 
 const object = (name: string): KubeObject => ({
@@ -131,11 +131,11 @@ test('the event recorder limits events per object and in total', async () => {
 })
 
 test('the event recorder does not fail its caller when the server fails', async () => {
-  const { recorder, told, created, state } = setup()
+  const { recorder, reported, created, state } = setup()
   state.fail = new Error('away')
   recorder.record(object('a'), hello)
   await recorder.flush()
-  assert.deepEqual(told, [state.fail])
+  assert.deepEqual(reported, [state.fail])
   state.fail = undefined
   recorder.record(object('a'), hello)
   await recorder.flush()

@@ -291,37 +291,37 @@ test('FairQueue matches a naive reference model for any order of calls', async (
     fc.asyncProperty(fc.array(step, { maxLength: 80 }), async (steps) => {
       const clock = new ManualClock()
       const queue = createFairQueue<string>({ clock })
-      const twin = new NaiveQueue()
+      const model = new NaiveQueue()
       const out: Taken<string>[] = []
       for (const s of steps) {
         if (s.op === 'add') {
           queue.addAfter(s.flow, s.key, s.key, s.delay)
-          twin.add(s.flow, s.key, s.delay)
+          model.add(s.flow, s.key, s.delay)
         } else if (s.op === 'old') {
           queue.addOld(s.flow, s.key, s.key)
-          twin.add(s.flow, s.key, 0)
+          model.add(s.flow, s.key, 0)
         } else if (s.op === 'pass') {
           clock.advance(s.time)
-          twin.time += s.time
-          twin.settle()
+          model.time += s.time
+          model.settle()
         } else if (s.op === 'done') {
           const [one] = out.splice(s.index % Math.max(1, out.length), 1)
           if (one === undefined) continue
           one.done()
-          twin.states.get(`${one.flow}:${one.key}`)!.working = false
+          model.states.get(`${one.flow}:${one.key}`)!.working = false
         } else {
           const next = await taken(queue)
-          const candidates = twin.candidates()
+          const candidates = model.candidates()
           assert.equal(next === undefined, candidates.size === 0)
           if (next === undefined) continue
           const id = `${next.flow}:${next.key}`
           assert.ok(candidates.get(next.flow)?.includes(id), `${id} may not be handed out`)
-          const state = twin.states.get(id)!
+          const state = model.states.get(id)!
           state.entered = undefined
           state.working = true
           out.push(next)
         }
-        assert.equal(queue.length(), twin.length())
+        assert.equal(queue.length(), model.length())
         assert.ok(clock.timers.size <= 1)
       }
     }),

@@ -19,8 +19,8 @@ export function follow<T extends KubeObject = KubeObject>(
 ): () => void {
   const stopped = new AbortController()
   const sink = { put: onChange, delete: onDelete }
-  const places = selection.namespace === undefined ? client.namespaces : undefined
-  for (const where of places?.map((namespace) => ({ ...selection, namespace })) ?? [selection])
+  const namespaces = selection.namespace === undefined ? client.namespaces : undefined
+  for (const where of namespaces?.map((namespace) => ({ ...selection, namespace })) ?? [selection])
     void new Reflector<T>(client, resource, where, sink, options).run(stopped.signal)
   return () => stopped.abort()
 }

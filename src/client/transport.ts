@@ -140,13 +140,13 @@ export class Transport implements Wire {
     const { method, signal } = call
     const repeatable = call.repeatable ?? method === 'GET'
     /** Whether an earlier attempt may have succeeded. */
-    let unclear = false
-    let refused = false
+    let maybeApplied = false
+    let wasUnauthorized = false
     for (let repeated = 0; ; repeated++) {
       const credential = await this.#credentials.current()
-      let answer: Answer
+      let response: Answer
       try {
-        answer = await exchange(this.#poolsFor(credential).calls, this.#request(call, credential), signal, call.guard)
+        response = await exchange(this.#poolsFor(credential).calls, this.#request(call, credential), signal, call.guard)
       } catch (error) {
         if (error instanceof Withheld) throw error.cause
         signal?.throwIfAborted()
@@ -154,24 +154,24 @@ export class Transport implements Wire {
         const sent = !(error instanceof NotSent)
         const failure = new ConnectionError(this.server, error)
         if (!failure.broken || (sent && !repeatable) || repeated >= this.#retries) throw failure
-        unclear ||= sent
+        maybeApplied ||= sent
         // The first retry is immediate, because the usual cause is an idle connection that the server has closed.
         if (repeated > 0) await this.#pause(PAUSE * 3 ** (repeated - 1), signal)
         continue
       }
-      const { code, text, headers } = answer
+      const { code, text, headers } = response
       if (code >= 200 && code < 300) return text
-      if (code === 404 && unclear && method === 'DELETE') return DONE
-      if (code === 401 && !refused) {
-        refused = true
+      if (code === 404 && maybeApplied && method === 'DELETE') return DONE
+      if (code === 401 && !wasUnauthorized) {
+        wasUnauthorized = true
         if (await this.#credentials.renewed(credential)) continue
       }
       const retryAfter = secondsOf(headers['retry-after'], this.#clock.now())
-      const asked = retryAfter !== undefined && (code === 429 || (code >= 500 && (repeatable || ASKED.has(method))))
-      const again = asked ? retryAfter <= MAX_WAIT : repeatable && PASSING.has(code)
-      if (!again || repeated >= this.#retries) throw failureOf(code, await readable(text), retryAfter)
-      unclear ||= code !== 429
-      await this.#pause(asked ? retryAfter * 1000 : PAUSE * 3 ** repeated, signal)
+      const hasRetryAfter = retryAfter !== undefined && (code === 429 || (code >= 500 && (repeatable || ASKED.has(method))))
+      const shouldRetry = hasRetryAfter ? retryAfter <= MAX_WAIT : repeatable && PASSING.has(code)
+      if (!shouldRetry || repeated >= this.#retries) throw failureOf(code, await readable(text), retryAfter)
+      maybeApplied ||= code !== 429
+      await this.#pause(hasRetryAfter ? retryAfter * 1000 : PAUSE * 3 ** repeated, signal)
     }
   }
 
@@ -181,20 +181,20 @@ export class Transport implements Wire {
    * @throws StatusError, ConnectionError
    */
   async open(call: Call): Promise<AsyncIterable<Uint8Array>> {
-    for (let refused = false; ; refused = true) {
+    for (let wasUnauthorized = false; ; wasUnauthorized = true) {
       const credential = await this.#credentials.current()
-      let answer
+      let response
       try {
         const options = { ...this.#request(call, credential), signal: call.signal ?? null }
-        answer = await this.#poolsFor(credential).stream(options)
+        response = await this.#poolsFor(credential).stream(options)
       } catch (error) {
         call.signal?.throwIfAborted()
         throw new ConnectionError(this.server, error)
       }
-      const { statusCode, headers, body } = answer
+      const { statusCode, headers, body } = response
       if (statusCode === 200) return body
       const text = await readable(textOf(Buffer.from(await body.arrayBuffer())))
-      if (statusCode === 401 && !refused && (await this.#credentials.renewed(credential))) continue
+      if (statusCode === 401 && !wasUnauthorized && (await this.#credentials.renewed(credential))) continue
       throw failureOf(statusCode, text, secondsOf(headers['retry-after'], this.#clock.now()))
     }
   }

@@ -74,12 +74,12 @@ async function answerOf(
   identities: Identities,
   user: UserInfo,
   call: Call,
-  most = Infinity,
+  maxBytes = Infinity,
 ): Promise<string> {
   const pieces: Buffer[] = []
   let status = 0
   let broken = false
-  let left = most
+  let left = maxBytes
   const tooLarge = new AbortController()
   await new Promise<void>((resolve) => {
     const sink: Sink = {
@@ -97,11 +97,11 @@ async function answerOf(
         resolve()
       },
     }
-    const signal = most === Infinity ? call.signal : anyOf(call.signal, tooLarge.signal)
+    const signal = maxBytes === Infinity ? call.signal : anyOf(call.signal, tooLarge.signal)
     ask(handler, identities, user, { ...call, signal }, sink, UNBOUNDED)
   })
   call.signal?.throwIfAborted()
-  if (left < 0) throw new StatusError(asStatus(`the response is larger than ${most} bytes`, 500))
+  if (left < 0) throw new StatusError(asStatus(`the response is larger than ${maxBytes} bytes`, 500))
   const text = Buffer.concat(pieces).toString('utf8')
   if (broken || status === 0) throw new StatusError(asStatus('the response was cut off', 500))
   if (status < 400) return text

@@ -532,7 +532,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
       await fc.assert(
         fc.asyncProperty(fc.array(step, { maxLength: 60, size: 'max' }), fc.boolean(), async (steps, withBase) => {
           const range = await fresh(withBase ? twinBase : undefined)
-          await new Twin(range, withBase ? twinBase : []).run(steps)
+          await new Model(range, withBase ? twinBase : []).run(steps)
         }),
         { numRuns: 60 },
       )
@@ -585,7 +585,7 @@ interface Fact {
   readonly created: number
 }
 
-class Twin {
+class Model {
   readonly #range: Range
   /** The state at each revision, starting at revision 1. */
   readonly #states: ReadonlyMap<string, Fact>[]

@@ -20,17 +20,17 @@ describe('SortedKeys', () => {
     fc.assert(
       fc.property(steps, (list) => {
         const keys = new SortedKeys()
-        const twin = new Set<string>()
+        const model = new Set<string>()
         for (const [what, name] of list) {
           if (what > 0) {
             keys.add(name)
-            twin.add(name)
+            model.add(name)
           } else {
             keys.remove(name)
-            twin.delete(name)
+            model.delete(name)
           }
         }
-        const sorted = [...twin].sort(bytes)
+        const sorted = [...model].sort(bytes)
         assert.deepEqual(all(keys), sorted)
         for (const prefix of ['', 'core/pods/n3/', 'core/pods/n5/p1', 'd']) {
           const count = keys.seek(isBefore, prefix).until(keys.seek(isNotBehind, prefix))

@@ -199,9 +199,9 @@ class SqliteStore implements Store, Owner {
   }
 
   submit(transaction: Transaction): void {
-    const line = this.#waiting.get(transaction.range)
-    if (line === undefined) this.#waiting.set(transaction.range, { transactions: [transaction], taken: 0 })
-    else line.transactions.push(transaction)
+    const queue = this.#waiting.get(transaction.range)
+    if (queue === undefined) this.#waiting.set(transaction.range, { transactions: [transaction], taken: 0 })
+    else queue.transactions.push(transaction)
     this.#submitted++
     this.#schedule()
   }
@@ -325,20 +325,20 @@ class SqliteStore implements Store, Owner {
     const transactions: Transaction[] = []
     let writes = 0
     let bytes = 0
-    for (const [range, line] of this.#waiting) {
-      const until = Math.min(line.taken + TURN, line.transactions.length)
-      while (line.taken < until && writes < BATCH_WRITES && bytes < BATCH_BYTES) {
-        const transaction = line.transactions[line.taken++]!
+    for (const [range, queue] of this.#waiting) {
+      const until = Math.min(queue.taken + TURN, queue.transactions.length)
+      while (queue.taken < until && writes < BATCH_WRITES && bytes < BATCH_BYTES) {
+        const transaction = queue.transactions[queue.taken++]!
         transactions.push(transaction)
         writes += transaction.changes.length
         for (const { entry } of transaction.changes) bytes += entry.bytes.length
       }
       // Moves the keyspace to the end of the map, where this loop reaches it again.
       this.#waiting.delete(range)
-      if (line.taken < line.transactions.length) this.#waiting.set(range, line)
-      if (line.taken * 2 > line.transactions.length) {
-        line.transactions.splice(0, line.taken)
-        line.taken = 0
+      if (queue.taken < queue.transactions.length) this.#waiting.set(range, queue)
+      if (queue.taken * 2 > queue.transactions.length) {
+        queue.transactions.splice(0, queue.taken)
+        queue.taken = 0
       }
       if (writes >= BATCH_WRITES || bytes >= BATCH_BYTES) break
     }
@@ -411,9 +411,9 @@ class SqliteStore implements Store, Owner {
 
   /** Rejects the queued transactions of a keyspace. */
   #reject(range: StoredRange, error: StoreError): void {
-    const line = this.#waiting.get(range)
+    const queue = this.#waiting.get(range)
     this.#waiting.delete(range)
-    for (const transaction of line?.transactions.slice(line.taken) ?? []) transaction.reject(error)
+    for (const transaction of queue?.transactions.slice(queue.taken) ?? []) transaction.reject(error)
   }
 }
 

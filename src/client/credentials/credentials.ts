@@ -59,8 +59,8 @@ export class Credentials {
    * @throws Error if the exec plugin fails, or if the token file cannot be read and was never read before
    */
   current(): Credential | Promise<Credential> {
-    const good = this.#clock.now() < this.#until && this.#clock.steady() < this.#look
-    return this.#current !== undefined && good ? this.#current : this.#again()
+    const isValid = this.#clock.now() < this.#until && this.#clock.steady() < this.#look
+    return this.#current !== undefined && isValid ? this.#current : this.#again()
   }
 
   /** Called after the server has rejected `used`. Returns whether a different credential is available now. */
@@ -84,12 +84,12 @@ export class Credentials {
     const { files, tokenFile, source } = this.#connection
     const inFiles = files !== undefined || tokenFile !== undefined || source !== undefined
     // The cache time counts from the read, not from the end of a slow exec plugin.
-    const look = this.#clock.steady() + FILE_AGE
+    const reloadAt = this.#clock.steady() + FILE_AGE
     const found = inFiles ? await this.#fromFiles() : fixed(this.#connection)
     const given = asksProgram(this.#connection) ? await this.#fromProgram() : undefined
     const credential = { ...found, ...given?.credential }
     this.#until = given?.until ?? Number.POSITIVE_INFINITY
-    this.#look = inFiles ? look : Number.POSITIVE_INFINITY
+    this.#look = inFiles ? reloadAt : Number.POSITIVE_INFINITY
     // An unchanged credential keeps its identity.
     if (this.#current === undefined || !equal(this.#current, credential)) this.#current = credential
     return this.#current

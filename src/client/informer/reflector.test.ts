@@ -163,9 +163,9 @@ test('Reflector relists after a pause when a watch reports an error', async () =
 
 test('Reflector backs off when each watch delivers only one change', async () => {
   const rounds = Array.from({ length: 20 }, (_, i) => ({ watch: [added('a', i + 10)] }))
-  const told = await story([{ watch: [bookmark(5, true)] }, ...rounds], { now: () => 0 })
-  assert.equal(told.filter((line) => line === 'put a').length, 20)
-  assert.equal(told.filter((line) => line.startsWith('sleep')).length, 11)
+  const reported = await story([{ watch: [bookmark(5, true)] }, ...rounds], { now: () => 0 })
+  assert.equal(reported.filter((line) => line === 'put a').length, 20)
+  assert.equal(reported.filter((line) => line.startsWith('sleep')).length, 11)
 })
 
 test('Reflector relists after 410 Gone', async () => {
@@ -238,7 +238,7 @@ function every(milliseconds: number): () => number {
 }
 
 test('Reflector does not count watches that a load balancer closes as failures', async () => {
-  const told: unknown[] = []
+  const reported: unknown[] = []
   const lines = await story(
     [
       { watch: [added('a', 1), bookmark(3, true)], after: cut },
@@ -246,10 +246,10 @@ test('Reflector does not count watches that a load balancer closes as failures',
       { watch: [added('b', 4)], after: cut },
       { watch: [], after: cut },
     ],
-    { now: every(20_000), onError: (error) => told.push(error) },
+    { now: every(20_000), onError: (error) => reported.push(error) },
   )
   assert.deepEqual(lines.filter((line) => line.startsWith('sleep')), []) // prettier-ignore
-  assert.deepEqual(told, [])
+  assert.deepEqual(reported, [])
   assert.deepEqual(lines.slice(-3), ['put b', 'watch from 4', 'watch from 4'])
 })
 
@@ -338,10 +338,10 @@ test('Reflector discards an incomplete initial state', async () => {
 })
 
 test('Reflector reports and retries Forbidden', async () => {
-  const told: unknown[] = []
+  const reported: unknown[] = []
   const no = errors.forbidden({ group: '', resource: 'pods' }, '', 'no')
-  await story([{ watch: [], after: no }, { watch: [bookmark(2, true)] }], { onError: (error) => told.push(error) })
-  assert.deepEqual(told, [no])
+  await story([{ watch: [], after: no }, { watch: [bookmark(2, true)] }], { onError: (error) => reported.push(error) })
+  assert.deepEqual(reported, [no])
 })
 
 test('Reflector relists after ResourceVersionTooLarge', async () => {

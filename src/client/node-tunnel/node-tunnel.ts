@@ -47,9 +47,9 @@ export function pauseAfter(failures: number, random: number): number {
  * Resolves the target of a connection. Of the services that listen only on the node itself, only the kubelet is
  * reachable.
  */
-export function placeOf(asked = '', kubelet: Place): Place | undefined {
-  if (asked === KUBELET) return kubelet
-  const [, bracketed, plain, port] = /^(?:\[([\da-f:.]+)\]|([\d.]+)):(\d{1,5})$/i.exec(asked) ?? []
+export function placeOf(authority = '', kubelet: Place): Place | undefined {
+  if (authority === KUBELET) return kubelet
+  const [, bracketed, plain, port] = /^(?:\[([\da-f:.]+)\]|([\d.]+)):(\d{1,5})$/i.exec(authority) ?? []
   const host = bracketed ?? plain ?? ''
   return isGlobalUnicast(host) ? { host, port: Number(port) } : undefined
 }
@@ -130,18 +130,18 @@ function lookAfter(session: ServerHttp2Session, clock: Clock): () => void {
 
 async function lead(stream: ServerHttp2Stream, to: string | undefined, { kubelet }: NodeTunnelOptions): Promise<void> {
   stream.on('error', () => undefined)
-  const refuse = (why: string): void => {
-    if (!stream.destroyed) stream.respond({ ':status': 502, [WHY]: why }, { endStream: true })
+  const rejectStream = (reason: string): void => {
+    if (!stream.destroyed) stream.respond({ ':status': 502, [WHY]: reason }, { endStream: true })
   }
-  const place = placeOf(to, kubelet)
-  if (place === undefined) return refuse('a node tunnel can reach only the kubelet and pod addresses')
+  const target = placeOf(to, kubelet)
+  if (target === undefined) return rejectStream('a node tunnel can reach only the kubelet and pod addresses')
   try {
-    const socket = await connected(place)
+    const socket = await connected(target)
     if (stream.destroyed) return void socket.destroy()
     stream.respond({ ':status': 200 })
     join(stream, socket)
   } catch (error) {
-    refuse((error as Error).message)
+    rejectStream((error as Error).message)
   }
 }
 

@@ -16,7 +16,7 @@ export class Carried {
 
   constructor(client: Socket) {
     this.#client = client
-    client.on('data', (piece: Buffer) => this.#hear(piece))
+    client.on('data', (chunk: Buffer) => this.#hear(chunk))
     client.on('end', () => {
       this.#ended = true
       this.#far?.end()
@@ -41,41 +41,41 @@ export class Carried {
   /**
    * Relays the connection over a stream, and resolves when the connection ends.
    *
-   * @param through called when the pod first sends data
+   * @param onFirstData called when the pod first sends data
    * @throws Error if the stream broke before that, in which case the caller can retry with another stream
    */
-  async by(far: Duplex, through: () => void): Promise<void> {
+  async by(upstream: Duplex, onFirstData: () => void): Promise<void> {
     if (this.over) {
-      far.destroy()
+      upstream.destroy()
       return
     }
     const client = this.#client
-    let spoke = false
+    let hasResponded = false
     const failed = new Promise<Error | undefined>((resolve) => {
-      far.on('error', resolve)
-      far.on('close', () => resolve(undefined))
+      upstream.on('error', resolve)
+      upstream.on('close', () => resolve(undefined))
     })
-    far.on('data', (piece: Buffer) => {
-      if (!spoke) through()
-      spoke = true
+    upstream.on('data', (chunk: Buffer) => {
+      if (!hasResponded) onFirstData()
+      hasResponded = true
       this.#said = undefined
-      if (!client.write(piece)) far.pause()
+      if (!client.write(chunk)) upstream.pause()
     })
-    far.on('end', () => {
-      spoke = true
+    upstream.on('end', () => {
+      hasResponded = true
       client.end()
     })
-    far.on('drain', () => client.resume())
-    this.#far = far
-    for (const piece of this.#said ?? []) far.write(piece)
-    if (this.#ended) far.end()
+    upstream.on('drain', () => client.resume())
+    this.#far = upstream
+    for (const chunk of this.#said ?? []) upstream.write(chunk)
+    if (this.#ended) upstream.end()
     client.resume()
     const error = await failed
     this.#far = undefined
     if (error === undefined) {
       // Both sides have finished, but the last data may not have reached the client yet.
       await new Promise<void>((resolve) => (this.over ? resolve() : client.once('close', () => resolve())))
-    } else if (spoke || this.#said === undefined) this.breakOff()
+    } else if (hasResponded || this.#said === undefined) this.breakOff()
     else throw error
   }
 
@@ -85,12 +85,12 @@ export class Carried {
     this.#client.resetAndDestroy()
   }
 
-  #hear(piece: Buffer): void {
-    const far = this.#far
-    this.#size += piece.length
-    if (this.#size > MAX_KEPT && far !== undefined) this.#said = undefined
-    this.#said?.push(piece)
+  #hear(chunk: Buffer): void {
+    const upstream = this.#far
+    this.#size += chunk.length
+    if (this.#size > MAX_KEPT && upstream !== undefined) this.#said = undefined
+    this.#said?.push(chunk)
     // Applies backpressure if the stream is slow or there is no stream yet.
-    if (far === undefined ? this.#size > MAX_KEPT : !far.write(piece)) this.#client.pause()
+    if (upstream === undefined ? this.#size > MAX_KEPT : !upstream.write(chunk)) this.#client.pause()
   }
 }

@@ -81,15 +81,15 @@ export class Forwarder {
     return other
   }
 
-  #ask(way: Way, path: string, signal: AbortSignal): Promise<Pick<Upgraded, 'socket' | 'head'> | StatusError> {
-    return way === 'spdy' ? this.#spdy(path, signal) : this.#webSocket(path, signal)
+  #ask(protocolName: Way, path: string, signal: AbortSignal): Promise<Pick<Upgraded, 'socket' | 'head'> | StatusError> {
+    return protocolName === 'spdy' ? this.#spdy(path, signal) : this.#webSocket(path, signal)
   }
 
   async #spdy(path: string, signal: AbortSignal): Promise<Upgraded | StatusError> {
     const headers = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': PROTOCOL }
     const streamed = await this.#streams.open({ method: 'POST', path, headers, signal })
-    const spoken = streamed.response.headers.upgrade?.toLowerCase() === 'spdy/3.1'
-    return streamed.socket !== undefined && spoken ? streamed : refused(streamed)
+    const isSpdy = streamed.response.headers.upgrade?.toLowerCase() === 'spdy/3.1'
+    return streamed.socket !== undefined && isSpdy ? streamed : refused(streamed)
   }
 
   async #webSocket(path: string, signal: AbortSignal): Promise<Pick<Upgraded, 'socket' | 'head'> | StatusError> {

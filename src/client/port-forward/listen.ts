@@ -78,27 +78,27 @@ class Listener {
   async accept(socket: Socket): Promise<void> {
     this.#clients.add(socket)
     socket.once('close', () => this.#clients.delete(socket))
-    const carried = new Carried(socket)
+    const relay = new Carried(socket)
     const { tell, giveUp } = this.#times
-    const began = performance.now()
-    let why = 'no response yet'
-    for (let pause: number = PAUSES[0]; !carried.over; pause = Math.min(pause * 2, PAUSES[1])) {
+    const startedAt = performance.now()
+    let reason = 'no response yet'
+    for (let pause: number = PAUSES[0]; !relay.over; pause = Math.min(pause * 2, PAUSES[1])) {
       const target = (this.#target ??= this.#options.resolve())
       try {
-        const stream = await this.#open(await target, carried.gone, () => this.#wait(why), began + tell)
-        await carried.by(stream, () => this.#through())
+        const stream = await this.#open(await target, relay.gone, () => this.#wait(reason), startedAt + tell)
+        await relay.by(stream, () => this.#through())
       } catch (error) {
         if (this.#target === target) this.#target = undefined
-        if (carried.over) return
-        why = error instanceof Error ? error.message : String(error)
-        const waited = performance.now() - began
+        if (relay.over) return
+        reason = error instanceof Error ? error.message : String(error)
+        const waited = performance.now() - startedAt
         if (isFinal(error) || waited + pause > giveUp) {
-          this.#say(why, `dropped a connection: ${why}`)
-          carried.breakOff()
+          this.#say(reason, `dropped a connection: ${reason}`)
+          relay.breakOff()
           return
         }
-        if (waited > tell) this.#wait(why)
-        await sleep(pause, undefined, { signal: carried.gone }).catch(() => undefined)
+        if (waited > tell) this.#wait(reason)
+        await sleep(pause, undefined, { signal: relay.gone }).catch(() => undefined)
       }
     }
   }
@@ -134,9 +134,9 @@ class Listener {
   }
 
   /** Does not report a wait shortly after another connection has succeeded, because its reason may be outdated. */
-  #wait(why: string): void {
+  #wait(reason: string): void {
     if (performance.now() - this.#last < this.#times.tell) return
-    this.#say('wait', `waiting for ${this.#options.connection.server}: ${why}`)
+    this.#say('wait', `waiting for ${this.#options.connection.server}: ${reason}`)
   }
 
   #through(): void {

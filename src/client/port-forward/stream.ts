@@ -38,7 +38,7 @@ export class ForwardedStream extends Duplex {
   constructor(socket: Duplex, head: Buffer, port: number, ping = PING) {
     super()
     this.#spdy = new SpdyClient(socket, head, {
-      data: (stream, piece) => this.#heard(stream, piece),
+      data: (stream, chunk) => this.#heard(stream, chunk),
       end: (stream, whole) => this.#over(stream, whole),
       close: () => {
         if (this.#ended) this.#finish()
@@ -63,8 +63,8 @@ export class ForwardedStream extends Duplex {
     this.#spdy.resume()
   }
 
-  override _write(piece: Buffer, _: BufferEncoding, done: (error?: Error | null) => void): void {
-    if (this.#spdy.write(this.#data, piece)) done()
+  override _write(chunk: Buffer, _: BufferEncoding, done: (error?: Error | null) => void): void {
+    if (this.#spdy.write(this.#data, chunk)) done()
     else this.#drained = done
   }
 
@@ -80,11 +80,11 @@ export class ForwardedStream extends Duplex {
     done(error)
   }
 
-  #heard(stream: number, piece: Buffer): void {
+  #heard(stream: number, chunk: Buffer): void {
     if (stream === this.#errors) {
-      this.#reason = (this.#reason + piece.toString()).slice(0, MAX_REASON)
+      this.#reason = (this.#reason + chunk.toString()).slice(0, MAX_REASON)
     } else if (!this.#ended) {
-      if (this.push(piece)) return
+      if (this.push(chunk)) return
       this.#paused = true
       this.#spdy.pause()
     }

@@ -11,16 +11,16 @@ export class Tunnel extends Duplex {
   constructor(socket: Duplex, head: Buffer) {
     super()
     this.#socket = socket
-    const heard = {
+    const listener = {
       pong: (frame: Buffer) => void socket.write(frame),
       close: () => this.#end(),
-      data: (piece: Buffer) => {
-        if (!this.#ended && !this.push(piece)) socket.pause()
+      data: (chunk: Buffer) => {
+        if (!this.#ended && !this.push(chunk)) socket.pause()
       },
     }
-    const frames = new Frames(heard, 'server')
-    const read = (piece: Buffer): void => {
-      if (!frames.push(piece)) this.destroy(new Error('the server broke the WebSocket protocol'))
+    const frames = new Frames(listener, 'server')
+    const read = (chunk: Buffer): void => {
+      if (!frames.push(chunk)) this.destroy(new Error('the server broke the WebSocket protocol'))
     }
     socket.on('error', (error) => this.destroy(error))
     socket.on('end', () => this.#end())
@@ -33,8 +33,8 @@ export class Tunnel extends Duplex {
     this.#socket.resume()
   }
 
-  override _write(piece: Buffer, _: BufferEncoding, done: (error?: Error | null) => void): void {
-    this.#socket.write(maskedFrame(BINARY, piece), done)
+  override _write(chunk: Buffer, _: BufferEncoding, done: (error?: Error | null) => void): void {
+    this.#socket.write(maskedFrame(BINARY, chunk), done)
   }
 
   override _destroy(error: Error | null, done: (error?: Error | null) => void): void {

@@ -44,12 +44,12 @@ export class Streams {
   }
 
   /** Opens a request on its own connection, which `signal` closes. @throws Error if the server is unreachable */
-  async open(asked: StreamRequest): Promise<Streamed> {
+  async open(request: StreamRequest): Promise<Streamed> {
     const credential = await this.#credentials.current()
-    const streamed = await this.#ask(asked, credential)
+    const streamed = await this.#ask(request, credential)
     if (streamed.response.statusCode !== 401 || !(await this.#credentials.renewed(credential))) return streamed
     streamed.response.destroy()
-    return this.#ask(asked, await this.#credentials.current())
+    return this.#ask(request, await this.#credentials.current())
   }
 
   #ask({ method, path, headers, signal }: StreamRequest, credential: Credential): Promise<Streamed> {

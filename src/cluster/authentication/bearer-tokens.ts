@@ -65,7 +65,7 @@ export class BearerTokens implements TokenSource {
     const now = () => clock.now()
     const own = tokens.audiences
     const authentication = this.#authentication
-    const outsiders =
+    const oidc =
       authentication === undefined || (authentication.config.jwt ?? []).length === 0
         ? []
         : [forAudiences(idTokens({ authentication, dialler, now, steady: () => clock.steady() }), own)]
@@ -74,7 +74,7 @@ export class BearerTokens implements TokenSource {
       forAudiences(legacyTokens(range, tokens.keys, this.#options.legacy), own),
       tokens,
       forAudiences(bootstrapTokens(range, now), own),
-      ...outsiders,
+      ...oidc,
     ])
   }
 }

@@ -9,12 +9,12 @@ const USER: UserInfo = { name: 'system:apiserver', groups: ['system:masters', 's
 
 /** Returns a function that labels a Secret in the background. Concurrent uses of one Secret cause a single write. */
 export function lastUses(api: () => Api, log: Log): (secret: KubeObject, day: string) => void {
-  const under = new Set<string>()
+  const inFlight = new Set<string>()
   return ({ metadata }, day) => {
     const { name = '', namespace = '', uid } = metadata
     const key = `${namespace}/${name}`
-    if (under.has(key)) return
-    under.add(key)
+    if (inFlight.has(key)) return
+    inFlight.add(key)
     const resource = api().catalog.find('', 'v1', 'secrets')!
     const patch = { metadata: { uid, labels: { [LAST_USED]: day } } }
     const call = { user: USER, fieldManager: 'kube-apiserver', authorized: true }
@@ -25,6 +25,6 @@ export function lastUses(api: () => Api, log: Log): (secret: KubeObject, day: st
         if (error instanceof StatusError && (error.code === 404 || error.code === 409)) return
         log.warn('failed to record the last use of a token', { secret: key, error: String(error) })
       })
-      .finally(() => under.delete(key))
+      .finally(() => inFlight.delete(key))
   }
 }

@@ -26,7 +26,7 @@ export async function* partsOf(source: AsyncIterable<Uint8Array>): AsyncGenerato
   const lines = new Lines()
   const bytes = pipeline(source, gunzip, () => undefined)
   // The chunks of a line that is not complete yet.
-  let begun: Buffer[] = []
+  let partial: Buffer[] = []
   let length = 0
   let empty = true
   try {
@@ -35,13 +35,13 @@ export async function* partsOf(source: AsyncIterable<Uint8Array>): AsyncGenerato
       let from = 0
       for (let end; (end = chunk.indexOf(10, from)) >= 0; from = end + 1) {
         const rest = chunk.subarray(from, end)
-        const line = begun.length === 0 ? rest : Buffer.concat([...begun, rest])
-        begun = []
+        const line = partial.length === 0 ? rest : Buffer.concat([...partial, rest])
+        partial = []
         length = 0
         yield lines.read(line)
       }
       if (from === chunk.length) continue
-      begun.push(chunk.subarray(from))
+      partial.push(chunk.subarray(from))
       length += chunk.length - from
       if (length > MAX_LINE) throw broken('a line is too long')
     }

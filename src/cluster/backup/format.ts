@@ -136,10 +136,10 @@ function headOf(value: unknown): Head {
       'Restore it with the release that created it, or a later one.',
     )
   const { virtualCluster: of, state, taken } = head
-  const sound =
+  const isValid =
     isText(of?.namespace) && isText(of.name) && typeof of.spec === 'object' && isText(taken) && isText(state?.id) &&
     /^[0-9a-f]{32}$/.test(state.seed) && Number.isSafeInteger(state.createdAt) && Number.isSafeInteger(state.revision) && state.revision < MAX_REVISION // prettier-ignore
-  if (!sound) throw broken('a field of its header is missing or invalid')
+  if (!isValid) throw broken('a field of its header is missing or invalid')
   return head as Head
 }
 

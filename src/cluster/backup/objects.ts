@@ -23,17 +23,17 @@ export interface Manner {
 export function broughtBack(
   { key, object }: Item,
   now: () => KubeObject | undefined,
-  manner: Manner,
+  mode: Manner,
 ): KubeObject | null {
   if (object === null) return null
-  if (key.startsWith(INTERNAL)) return manner.copy ? null : object
-  if (key.startsWith('core/pods/')) return pod(object, manner.running ? now() : undefined)
+  if (key.startsWith(INTERNAL)) return mode.copy ? null : object
+  if (key.startsWith('core/pods/')) return pod(object, mode.running ? now() : undefined)
   if (key.startsWith('core/persistentvolumeclaims/'))
-    return keepExpansion(manner.newVolumes ? unbound(object) : object, now())
-  if (key.startsWith('core/services/') && manner.copy && manner.hostedServices === true) return withoutAddresses(object)
+    return keepExpansion(mode.newVolumes ? unbound(object) : object, now())
+  if (key.startsWith('core/services/') && mode.copy && mode.hostedServices === true) return withoutAddresses(object)
   const volumeKind = findVolumeKind(key)
-  if (volumeKind !== undefined) return restoreVolume(volumeKind, object, now(), manner.copy)
-  if (key.startsWith('core/secrets/') && manner.copy) return withoutToken(object)
+  if (volumeKind !== undefined) return restoreVolume(volumeKind, object, now(), mode.copy)
+  if (key.startsWith('core/secrets/') && mode.copy) return withoutToken(object)
   return object
 }
 

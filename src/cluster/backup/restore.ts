@@ -46,9 +46,9 @@ export async function restore(target: Target, incoming: Incoming): Promise<Range
   const range = await openFor(target, incoming.copy ? undefined : { seed, createdAt })
   const newest = Math.max(target.seen, revision)
   if (range.revision < newest) range.advance(newest + AHEAD)
-  const back = new Return(range, target.base, incoming)
-  for await (const part of parts) if ('item' in part) await back.take(part.item)
-  await back.finish()
+  const restorer = new Return(range, target.base, incoming)
+  for await (const part of parts) if ('item' in part) await restorer.take(part.item)
+  await restorer.finish()
   return range
 }
 
@@ -57,9 +57,9 @@ async function openFor({ store, id, base }: Target, born: { seed: string; create
   const range = await store.open(id, { base, ...(born && { born }) })
   if (born === undefined || range.identity.seed === born.seed) return range
   await store.drop(id)
-  const anew = await store.open(id, { base, born })
-  anew.advance(range.revision + AHEAD)
-  return anew
+  const created = await store.open(id, { base, born })
+  created.advance(range.revision + AHEAD)
+  return created
 }
 
 class Return {
@@ -71,10 +71,10 @@ class Return {
   /** All keys before this one are restored. */
   #next = ''
 
-  constructor(range: Range, base: readonly BaseEntry[], manner: Manner) {
+  constructor(range: Range, base: readonly BaseEntry[], mode: Manner) {
     this.#range = range
     this.#base = new Map(base.map((one) => [one.key, one]))
-    this.#manner = manner
+    this.#manner = mode
   }
 
   async take(item: Item): Promise<void> {
@@ -92,13 +92,13 @@ class Return {
     const items = new Map(this.#items.map((item) => [item.key, item]))
     this.#items = []
     this.#bytes = 0
-    for (let over = false; !over;) {
+    for (let isDone = false; !isDone;) {
       const { entries, remaining } = this.#range.list('', { start: this.#next, limit: MOST.items })
-      const there = last === undefined ? entries : entries.filter(({ key }) => compareKeys(key, last) <= 0)
-      over = remaining === 0 || there.length < entries.length
-      const until = over ? last : there.at(-1)!.key
+      const stored = last === undefined ? entries : entries.filter(({ key }) => compareKeys(key, last) <= 0)
+      isDone = remaining === 0 || stored.length < entries.length
+      const until = isDone ? last : stored.at(-1)!.key
       const writes: Write[] = []
-      for (const entry of there) {
+      for (const entry of stored) {
         const write = this.#change(entry, items.get(entry.key))
         if (write !== undefined) writes.push(write)
         items.delete(entry.key)

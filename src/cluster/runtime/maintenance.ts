@@ -25,9 +25,9 @@ export class Upkeep {
   }
 
   /** Returns a function that removes the task. */
-  add(chore: Chore): () => void {
-    this.#chores.add(chore)
-    return () => void this.#chores.delete(chore)
+  add(task: Chore): () => void {
+    this.#chores.add(task)
+    return () => void this.#chores.delete(task)
   }
 
   /** Runs the due tasks one at a time. A later call retries a task that fails. */
@@ -44,13 +44,13 @@ export class Upkeep {
   }
 
   async #round(now: number): Promise<void> {
-    for (const chore of this.#chores) {
-      if (chore.due > now) continue
-      const { name, cluster } = chore
+    for (const task of this.#chores) {
+      if (task.due > now) continue
+      const { name, cluster } = task
       try {
-        await chore.run()
+        await task.run()
       } catch (error) {
-        if (this.#chores.has(chore)) this.#log.error(`failed to ${name}; will retry`, { cluster, error: String(error) })
+        if (this.#chores.has(task)) this.#log.error(`failed to ${name}; will retry`, { cluster, error: String(error) })
       }
       await yieldToOthers()
     }

@@ -7,7 +7,7 @@ import type { Entry, Range } from '../../store/contract.ts'
 import { bucketOf } from '../../store/key.ts'
 
 export class Sleepers<Facts> {
-  readonly #wake: (sleeper: Sleeper<Facts>) => void
+  readonly #wake: (controller: Sleeper<Facts>) => void
   #asleep: readonly Sleeper<Facts>[]
   #stop: (() => void) | undefined
 
@@ -15,12 +15,12 @@ export class Sleepers<Facts> {
   constructor(
     range: Range,
     controllers: readonly Sleeper<Facts>[],
-    wake: (sleeper: Sleeper<Facts>) => void,
+    start: (controller: Sleeper<Facts>) => void,
     after: number | undefined,
   ) {
-    this.#wake = wake
+    this.#wake = start
     this.#asleep = controllers
-    if (after === undefined) this.#rouse((sleeper) => sleeper.restores === true || hasWork(range, sleeper))
+    if (after === undefined) this.#rouse((controller) => controller.restores === true || hasWork(range, controller))
     if (this.#asleep.length === 0) return
     this.#stop = range.watch('', range.revision, ({ type, revision, entry }) => {
       if (revision > (after ?? 0)) this.#changed(type, entry)
@@ -45,12 +45,12 @@ export class Sleepers<Facts> {
     if (this.#asleep.some(isDue)) this.#rouse(isDue)
   }
 
-  #rouse(isDue: (sleeper: Sleeper<Facts>) => boolean): void {
+  #rouse(isDue: (controller: Sleeper<Facts>) => boolean): void {
     const due = this.#asleep.filter(isDue)
     if (due.length === 0) return
     this.#asleep = this.#asleep.filter((one) => !due.includes(one))
     if (this.#asleep.length === 0) this.stop()
-    for (const sleeper of due) this.#wake(sleeper)
+    for (const controller of due) this.#wake(controller)
   }
 }
 

@@ -24,20 +24,20 @@ export class Risers {
   }
 
   /** Queues a task. Returns a function that removes it. */
-  add(rise: () => void): () => void {
-    this.#waiting.add(rise)
+  add(task: () => void): () => void {
+    this.#waiting.add(task)
     if (!this.#running) void this.#run()
-    return () => void this.#waiting.delete(rise)
+    return () => void this.#waiting.delete(task)
   }
 
   /** Starts the urgent items, and then the others while the time budget lasts. The remaining items are queued. */
-  begin<T extends { readonly urgent?: boolean }>(ones: readonly T[], start: (one: T) => void): void {
-    const began = performance.now()
-    for (const one of ones) if (one.urgent === true) start(one)
-    for (const one of ones) {
-      if (one.urgent === true) continue
-      if (performance.now() - began < QUICK) start(one)
-      else this.add(() => start(one))
+  begin<T extends { readonly urgent?: boolean }>(items: readonly T[], start: (item: T) => void): void {
+    const startedAt = performance.now()
+    for (const item of items) if (item.urgent === true) start(item)
+    for (const item of items) {
+      if (item.urgent === true) continue
+      if (performance.now() - startedAt < QUICK) start(item)
+      else this.add(() => start(item))
     }
   }
 
@@ -45,21 +45,21 @@ export class Risers {
     this.#running = true
     // Work that was scheduled in this tick goes first.
     await pause(PAUSE)
-    for (const rise of this.#waiting) {
-      this.#waiting.delete(rise)
+    for (const task of this.#waiting) {
+      this.#waiting.delete(task)
       const start = performance.now()
       try {
-        rise()
+        task()
       } catch (error) {
         this.#onError(error)
       }
-      const rest = Math.max(PAUSE, REST * (performance.now() - start))
+      const pauseMs = Math.max(PAUSE, REST * (performance.now() - start))
       let { active } = performance.eventLoopUtilization()
-      for (let rested = 0; rested < LONGEST_REST; rested += REST) {
+      for (let paused = 0; paused < LONGEST_REST; paused += REST) {
         const before = active
-        await pause(rest)
+        await pause(pauseMs)
         ;({ active } = performance.eventLoopUtilization())
-        if (active - before < rest / 2) break
+        if (active - before < pauseMs / 2) break
       }
     }
     this.#running = false

@@ -45,9 +45,9 @@ export class DatabaseThread {
     return this.#listen(worker)
   }
 
-  #listen<T extends Side>(side: T): T {
-    side.on('message', (reply) => this.#receive(reply))
-    return side
+  #listen<T extends Side>(worker: T): T {
+    worker.on('message', (reply) => this.#receive(reply))
+    return worker
   }
 
   /** @throws StoreError */
@@ -113,9 +113,9 @@ export class DatabaseThread {
   }
 
   #answer(): Promise<Reply> {
-    const owed = Promise.withResolvers<Reply>()
-    if (this.#owed.push(owed) === 1) this.#worker.ref()
-    return owed.promise
+    const pending = Promise.withResolvers<Reply>()
+    if (this.#owed.push(pending) === 1) this.#worker.ref()
+    return pending.promise
   }
 
   #receive(reply: Reply): void {
@@ -123,15 +123,15 @@ export class DatabaseThread {
       this.#onTrouble(this.#errorOf(reply.failure))
       return
     }
-    const owed = this.#owed.shift()!
+    const pending = this.#owed.shift()!
     if (this.#owed.length === 0) this.#worker.unref()
-    if (reply.type === 'failure') owed.reject(this.#errorOf(reply))
-    else owed.resolve(reply)
+    if (reply.type === 'failure') pending.reject(this.#errorOf(reply))
+    else pending.resolve(reply)
   }
 
   #die(error: StoreError): void {
     this.dead ??= error
-    for (const owed of this.#owed.splice(0)) owed.reject(this.dead)
+    for (const pending of this.#owed.splice(0)) pending.reject(this.dead)
   }
 
   #errorOf({ code, message }: Failure): StoreError {
