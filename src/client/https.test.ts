@@ -159,7 +159,8 @@ test('HttpsClient detects a server that is not a Kubernetes API', async (t) => {
   const answers = ['<html><body>Please log in</body></html>', '{"message":"hello"}', '[]', 'null', '"text"', '']
   const { client } = await serve(t, (_, response) => response.end(answers.shift()))
   const says = [/"<html><body>Please log in/, /hello/, /"\[\]"/, /"null"/, /text/, /it returned nothing$/]
-  for (const message of says) await assert.rejects(client.list(resources.nodes), { name: 'NotKubernetesError', message })
+  for (const message of says)
+    await assert.rejects(client.list(resources.nodes), { name: 'NotKubernetesError', message })
 })
 
 test('HttpsClient retries after Retry-After, up to a limit', async (t) => {

@@ -1,4 +1,3 @@
-
 /** A kubeconfig is missing or invalid. The message names the file or entry. */
 export class KubeconfigError extends Error {
   constructor(message: string, cause?: unknown) {

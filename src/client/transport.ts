@@ -167,7 +167,8 @@ export class Transport implements Wire {
         if (await this.#credentials.renewed(credential)) continue
       }
       const retryAfter = secondsOf(headers['retry-after'], this.#clock.now())
-      const hasRetryAfter = retryAfter !== undefined && (code === 429 || (code >= 500 && (repeatable || ASKED.has(method))))
+      const hasRetryAfter =
+        retryAfter !== undefined && (code === 429 || (code >= 500 && (repeatable || ASKED.has(method))))
       const shouldRetry = hasRetryAfter ? retryAfter <= MAX_WAIT : repeatable && PASSING.has(code)
       if (!shouldRetry || repeated >= this.#retries) throw failureOf(code, await readable(text), retryAfter)
       maybeApplied ||= code !== 429

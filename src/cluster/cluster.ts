@@ -201,7 +201,7 @@ class EmbeddedCluster implements Cluster {
   async #listen(revisionAdvanced: boolean): Promise<void> {
     const options = this.#options
     // A cluster that was restored, or whose revision was advanced, has been used before.
-    const isLazy = options.rests === true && !revisionAdvanced && options.incoming === undefined
+    const isLazy = options.lazyStart === true && !revisionAdvanced && options.incoming === undefined
     const unused = isLazy ? readNewIdentity(this.range, this.#buildNaming(this.#extraNames)) : undefined
     const { identity, changed } = unused ?? readIdentity(this.range, this.#buildNaming(this.#extraNames))
     this.#identity = identity
@@ -408,7 +408,7 @@ function startControllers(options: ClusterOptions, client: Client, facts: Cluste
   const { runtime, id } = options
   const turn = (inFlight = 1) => runtime.fairShare.follow(id, inFlight)
   // Only tenants are throttled: the controllers of a host cluster work for all of them.
-  const throttled = options.rests === true && { client: new PacedClient(client, turn), turn }
+  const throttled = options.lazyStart === true && { client: new PacedClient(client, turn), turn }
   const controllers = runtime.engine.add({ id, client, ...throttled }, [])
   runtime.risers.begin(options.controllers?.(facts) ?? [], (factory) => controllers.start(factory, true))
   return controllers

@@ -62,7 +62,7 @@ export interface ClusterOptions {
    * identity. A cluster that was used before is also started by the startup queue.
    * @default false
    */
-  readonly rests?: boolean
+  readonly lazyStart?: boolean
   /** Returns the controllers that start with the cluster. Called once. */
   controllers?(facts: ClusterFacts): readonly ControllerFactory[]
   /** Controllers that start when the first object that concerns them appears. All clusters can share one array. */

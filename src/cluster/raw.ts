@@ -161,7 +161,8 @@ export function handlerWire(handler: () => Handler, identities: Identities, user
           },
           piece(piece) {
             left -= piece.length
-            if (left < 0) stream.destroy(new StatusError(asStatus(`the stream is larger than ${MOST_STREAM} bytes`, 500)))
+            if (left < 0)
+              stream.destroy(new StatusError(asStatus(`the stream is larger than ${MOST_STREAM} bytes`, 500)))
             else if (status === 200) stream.push(piece)
             else failure.push(piece)
           },

@@ -242,7 +242,7 @@ export const command: Command = {
       ...(virtual &&
         manager !== undefined && {
           // A new cluster writes its initial objects directly, without starting a controller.
-          rests: true,
+          lazyStart: true,
           services: manager.connections.services,
           logs: manager.logs,
           vacant: manager.vacant,

@@ -89,7 +89,8 @@ function credentialIn({ label, apiVersion }: ExecPlugin, value: unknown): ExecCr
     throw new Error(`${label}: it returned only one of certificate and key`)
   const until = text('expirationTimestamp')
   const expires = until === undefined ? undefined : Date.parse(until)
-  if (Number.isNaN(expires)) throw new Error(`${label}: expirationTimestamp ${JSON.stringify(until)} is not a valid timestamp`)
+  if (Number.isNaN(expires))
+    throw new Error(`${label}: expirationTimestamp ${JSON.stringify(until)} is not a valid timestamp`)
   return {
     ...(token === undefined ? {} : { token }),
     ...(certificate === undefined || key === undefined ? {} : { certificate, key }),

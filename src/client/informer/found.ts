@@ -18,7 +18,10 @@ export async function found<T>(
   const informer = client.informer(resource, { ...options, signal: ended.signal })
   try {
     return await new Promise<T>((resolve, reject) => {
-      const timer = setTimeout(() => reject(new Error(`timed out after ${LIMIT / 1000} s waiting until ${what}`)), LIMIT)
+      const timer = setTimeout(
+        () => reject(new Error(`timed out after ${LIMIT / 1000} s waiting until ${what}`)),
+        LIMIT,
+      )
       const check = (): void => {
         const seen = look(informer.list())
         if (seen === undefined) return

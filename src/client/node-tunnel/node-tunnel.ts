@@ -69,7 +69,8 @@ export async function keepNodeTunnel(options: NodeTunnelOptions, signal: AbortSi
       if (clock.steady() - since > LONGEST_PAUSE) failures = 0
       if (!signal.aborted) log.warn('the tunnel to the API server closed; reconnecting', { node })
     } catch (error) {
-      if (!signal.aborted) log.warn('failed to open the tunnel to the API server', { node, error: (error as Error).message })
+      if (!signal.aborted)
+        log.warn('failed to open the tunnel to the API server', { node, error: (error as Error).message })
     }
     // Jitter matters here: all nodes lose their tunnels together when the API server restarts.
     await pause(clock, pauseAfter(++failures, random()), signal).catch(() => undefined)

@@ -50,7 +50,10 @@ test('the backup reader rejects an invalid file and names the cause', async () =
     [headLine(head) + a + endLine(2), /counts 2 objects, but the file has 1/],
     [headLine(head) + a + a + endLine(2), /out of order/],
     [headLine(head) + line('core/configmaps/d/b') + a + endLine(2), /out of order/],
-    [headLine(head) + line('core/configmaps/d/a', { metadata: { name: 'b' } }) + endLine(1), /does not match the kind, name or namespace/],
+    [
+      headLine(head) + line('core/configmaps/d/a', { metadata: { name: 'b' } }) + endLine(1),
+      /does not match the kind, name or namespace/,
+    ],
     [headLine(head) + line('core/configmaps/d/a', { data: 1 }) + endLine(1), /cannot unmarshal number/],
     [headLine(head) + line('core/configmaps') + endLine(1), /not a \[key, object\] pair/],
     [headLine(head) + '["core/configmaps/d/a",{]\n' + endLine(1), /not valid JSON/],

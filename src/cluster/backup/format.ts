@@ -94,7 +94,8 @@ export class Lines {
     }
     if (!Array.isArray(value)) {
       const { objects } = (value ?? {}) as { objects?: unknown }
-      if (objects !== this.#count) throw broken(`the trailer counts ${String(objects)} objects, but the file has ${this.#count}`)
+      if (objects !== this.#count)
+        throw broken(`the trailer counts ${String(objects)} objects, but the file has ${this.#count}`)
       this.#last = undefined
       return { end: this.#count }
     }
@@ -112,7 +113,10 @@ export class Lines {
 }
 
 export function cut(): BackupError {
-  return new BackupError('the backup is truncated: its trailer is missing', 'Use another copy of the file, or an earlier backup.')
+  return new BackupError(
+    'the backup is truncated: its trailer is missing',
+    'Use another copy of the file, or an earlier backup.',
+  )
 }
 
 export function foreign(): BackupError {
@@ -148,7 +152,8 @@ const isText = (value: unknown): value is string => typeof value === 'string' &&
 function itemOf(value: readonly unknown[], line: Buffer): Item {
   const [key, object] = value as [string, KubeObject | null]
   const parts = isText(key) && key.isWellFormed() ? key.split('/') : []
-  if (value.length !== 2 || parts.length !== 4 || typeof object !== 'object') throw broken('a line is not a [key, object] pair')
+  if (value.length !== 2 || parts.length !== 4 || typeof object !== 'object')
+    throw broken('a line is not a [key, object] pair')
   const bytes = line.subarray(Buffer.byteLength(JSON.stringify(key)) + 2, -1)
   if (key.startsWith(INTERNAL)) checkInternal(key, object)
   else if (object !== null) check(key, parts, object)

@@ -20,11 +20,7 @@ export interface Manner {
  *
  * @param now returns the object that is currently stored under the key
  */
-export function broughtBack(
-  { key, object }: Item,
-  now: () => KubeObject | undefined,
-  mode: Manner,
-): KubeObject | null {
+export function broughtBack({ key, object }: Item, now: () => KubeObject | undefined, mode: Manner): KubeObject | null {
   if (object === null) return null
   if (key.startsWith(INTERNAL)) return mode.copy ? null : object
   if (key.startsWith('core/pods/')) return pod(object, mode.running ? now() : undefined)

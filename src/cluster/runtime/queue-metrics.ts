@@ -11,8 +11,16 @@ export function queueMetrics(registry: Registry, backlog: () => number): EngineM
   const name = (rest: string): string => `workqueue_${rest}`
   const depth = registry.gauge({ name: name('depth'), help: 'Number of queued keys of all controllers.', ...shared })
   registry.onRender(() => depth.set(backlog(), ['controllers']))
-  const adds = registry.counter({ name: name('adds_total'), help: 'Total number of keys that were processed.', ...shared })
-  const retries = registry.counter({ name: name('retries_total'), help: 'Total number of keys that failed and were requeued.', ...shared })
+  const adds = registry.counter({
+    name: name('adds_total'),
+    help: 'Total number of keys that were processed.',
+    ...shared,
+  })
+  const retries = registry.counter({
+    name: name('retries_total'),
+    help: 'Total number of keys that failed and were requeued.',
+    ...shared,
+  })
   const histogram = (rest: string, help: string) =>
     registry.histogram({ name: name(rest), help, buckets: DURATIONS, ...shared })
   const waits = histogram('queue_duration_seconds', 'Seconds that a key waited in the queue.')

@@ -68,7 +68,9 @@ export class Runtime {
     const metrics = queueMetrics(this.registry, () => this.engine.backlog())
     this.engine = new ControllerEngine({ log: options.log, metrics, clock: this.clock, random: this.random })
     this.upkeep = new Upkeep(options.log)
-    this.risers = new Risers((error) => options.log.error('failed to start a cluster or controller from the startup queue', { error: String(error) }))
+    this.risers = new Risers((error) =>
+      options.log.error('failed to start a cluster or controller from the startup queue', { error: String(error) }),
+    )
     this.#endLooks = every(this.clock, LOOK, () => {
       this.store.compact(HISTORY)
       // Periodic resyncs read every object, so they produce garbage even without requests.

@@ -10,7 +10,7 @@ import { Runtime } from '../runtime/runtime.ts'
 const IDENTITY = 'tenantry.internal/identity//cluster'
 
 /** Returns the stored objects of a new virtual cluster, without the fields that differ between clusters. */
-async function stored(rests: boolean, endpoint: string, serviceIp: string): Promise<Record<string, string>> {
+async function stored(lazyStart: boolean, endpoint: string, serviceIp: string): Promise<Record<string, string>> {
   const complaints: string[] = []
   const complain = (text: string, fields?: object): void => void complaints.push(`${text} ${JSON.stringify(fields)}`)
   const log = { debug: () => {}, info: () => {}, warn: complain, error: complain }
@@ -20,7 +20,7 @@ async function stored(rests: boolean, endpoint: string, serviceIp: string): Prom
     runtime,
     id: 'one',
     name: 'one',
-    rests,
+    lazyStart,
     advertiseAddress: endpoint,
     serviceIp,
     sleepers: virtualControllers,

@@ -211,7 +211,7 @@ export class PackedEngine implements Engine {
       ...(address !== undefined && { address }),
       ...(advertiseAddress !== undefined && { advertiseAddress }),
       names: spec.names,
-      rests: true,
+      lazyStart: true,
       ...(spec.authentication !== undefined && { authentication: spec.authentication }),
       ...(spec.audit !== undefined && { audit: { policy: spec.audit, output: this.#log(spec) } }),
       // Tenants must not reach everything that this process can reach.
