@@ -1,6 +1,7 @@
 /**
  * Measures 1,000 CRDs on the embedded server and on kube-apiserver with etcd: time until they are served, the cost of
  * discovery and OpenAPI after adding one more, memory, and the latency that other clients see meanwhile.
+ *
  * Usage: node bench/crds.ts [--count 1000] [--only memory,sqlite,real] [--prof DIR]
  */
 import { parseArgs } from 'node:util'

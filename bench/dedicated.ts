@@ -1,6 +1,7 @@
 /**
  * Measures the startup time and memory of virtual clusters on the dedicated engine, with the published build and
  * durable SQLite.
+ *
  * Usage: node bench/dedicated.ts [ROUNDS]
  */
 import { execFileSync } from 'node:child_process'

@@ -1,6 +1,7 @@
 /**
  * Compares cluster DNS with CoreDNS and its `kubernetes` plugin, in responses per CPU second. Each server runs in its
  * own process and serves the same objects.
+ *
  * Usage: node bench/dns.ts [ANSWERS]
  */
 import { spawn } from 'node:child_process'

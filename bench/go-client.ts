@@ -1,6 +1,7 @@
 /**
  * Compares the embedded API server (durable SQLite) with kube-apiserver and etcd, using a Go client in a separate
  * process on the same cores. Measures pod creation on a cold and on a warm server. Controllers are off on both.
+ *
  * Usage: node bench/go-client.ts [PODS]
  */
 import { spawnSync } from 'node:child_process'

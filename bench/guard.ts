@@ -2,6 +2,7 @@
  * Fails if a virtual cluster, a synced pod or a write costs over 10% more than `guard.json` records. It measures no
  * durations, only figures that do not depend on machine load: writes and their bytes, JavaScript allocations and
  * retained heap, idle resident memory, and the progress of other tenants.
+ *
  * Compare with the baseline: node --expose-gc --no-opt bench/guard.ts
  * Record a new baseline:     node --expose-gc --no-opt bench/guard.ts --accept
  */

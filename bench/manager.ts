@@ -1,6 +1,7 @@
 /**
  * Measures a standalone manager (durable SQLite) whose host runs in another process: its resource usage per virtual
  * cluster, pod and node, and its requests to the host. docs/operations/sizing.md is derived from the results.
+ *
  * Usage: node bench/manager.ts [VIRTUAL CLUSTERS] [PODS IN EACH] [NODES]
  */
 import { readFileSync } from 'node:fs'

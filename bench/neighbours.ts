@@ -4,6 +4,7 @@
  * separate processes, and idle and loaded rounds alternate. Each round also measures two baselines: an echo process
  * that is busy for as long as an unloaded GET, which shows the cost of sharing CPUs, and a tenant on the dedicated
  * engine.
+ *
  * Usage: node bench/neighbours.ts [ROUNDS] [SECONDS]
  */
 import { spawn, type ChildProcessByStdio } from 'node:child_process'

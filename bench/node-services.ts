@@ -1,6 +1,7 @@
 /**
  * Measures the node agent: the time to apply 100 Services to one sandbox, the time for a change to reach all sandboxes
  * of a node, and the cost of 10,000 endpoints in one tenant. Needs root and nft.
+ *
  * Usage: node bench/node-services.ts [SANDBOXES]
  */
 import { spawn } from 'node:child_process'

@@ -1,6 +1,7 @@
 /**
  * Compares pods created through virtual clusters (durable SQLite) with the same pods created directly on the host:
  * added latency at a steady rate, bursts, and one greedy tenant among ten.
+ *
  * Usage: node bench/pods.ts [steady|burst|greedy …]
  */
 import { spawn } from 'node:child_process'

@@ -3,7 +3,9 @@
  * plane: etcd, kube-apiserver, kube-controller-manager and kube-scheduler with simulated nodes. The manager runs in its
  * own process so that its CPU time can be measured. In both cases the control plane has half of the CPUs to itself,
  * because in production the manager does not run on its machines.
+ *
  * The baseline of a burst creates the already translated pods directly on the host. No syncer can be faster.
+ *
  * Usage: node bench/real.ts [PODS/TENANTS …], for example 500/1 2000/1 10000/100
  */
 import { execFileSync } from 'node:child_process'

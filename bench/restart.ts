@@ -1,5 +1,6 @@
 /**
  * Measures a full resync of pods, and the time until pods run again after a manager restart, on durable SQLite.
+ *
  * Usage: node --expose-gc bench/restart.ts [TENANTS] [PODS IN EACH] [IDLE VIRTUAL CLUSTERS]
  */
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -1,6 +1,7 @@
 /**
  * Compares the embedded API server with kube-apiserver and etcd: 16 concurrent requests from one client over TLS and
  * HTTP/2, then memory and idle usage. Controllers are off on all servers.
+ *
  * Usage: node bench/server.ts [--scale 1] [--rounds 1] [--only sqlite,memory,real] [--idle SECONDS] [--prof DIR]
  */
 import { readFileSync } from 'node:fs'

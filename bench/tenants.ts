@@ -1,5 +1,6 @@
 /**
  * Measures the startup time, creation rate and idle cost of virtual clusters on durable SQLite.
+ *
  * Usage: node --expose-gc bench/tenants.ts [COUNT]
  */
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -2,6 +2,7 @@
  * Measures the cost of each isolation profile on a real node: time until a pod is ready, its memory, and its system
  * calls. The profiles alternate, so that background load affects all of them equally. Needs the prerequisites of a real
  * node (CONTRIBUTING.md) and gVisor.
+ *
  * Usage: node bench/walls.ts
  */
 import type { Client } from '../src/client/contract.ts'

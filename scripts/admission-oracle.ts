@@ -1,6 +1,7 @@
 /**
  * Records kube-apiserver's responses to the scenarios in `test/server/admission/scenarios`. The admission test compares
  * the embedded server with them.
+ *
  * Usage: node scripts/admission-oracle.ts
  */
 import { execFileSync } from 'node:child_process'

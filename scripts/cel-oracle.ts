@@ -1,6 +1,7 @@
 /**
  * Records the results of Kubernetes' CEL implementation for `src/machinery/cel/testdata/expressions.txt`, which the
  * tests compare with. Needs Go, unless `CEL_ORACLE` names a prebuilt binary.
+ *
  * Usage: node scripts/cel-oracle.ts
  */
 import { execFileSync, spawnSync } from 'node:child_process'

@@ -1,6 +1,7 @@
 /**
  * Records the on-disk data of another version for test/compatibility: a data directory with four active virtual
  * clusters, once after a clean shutdown and once after a kill.
+ *
  * Prepare: git worktree add ../then COMMIT && npm --prefix ../then ci
  * Usage:   node bin/run.js scripts/compatibility.ts ../then
  */

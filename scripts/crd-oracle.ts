@@ -1,6 +1,7 @@
 /**
  * Records kube-apiserver's responses to the cases and scenarios in `src/apiserver/crd/testdata`, which the custom
  * resource tests compare with.
+ *
  * Usage: node scripts/crd-oracle.ts
  */
 import { readFileSync, writeFileSync } from 'node:fs'

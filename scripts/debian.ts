@@ -1,6 +1,7 @@
 /**
  * Pins the latest versions, including security updates, of the Debian packages that the image uses
  * (tools/image/debian.json).
+ *
  * Usage: node scripts/debian.ts
  */
 import { writeFileSync } from 'node:fs'

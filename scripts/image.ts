@@ -1,6 +1,7 @@
 /**
  * Builds the container image without a container engine. The build is reproducible: one commit yields the same bytes
  * everywhere. docs/guides/install-and-upgrade.md describes the contents.
+ *
  * Usage: npm run image -- FILE.tar [--name NAME] [--platform linux/amd64|linux/arm64] [--debian URL]
  */
 import { execFileSync } from 'node:child_process'

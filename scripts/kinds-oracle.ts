@@ -1,8 +1,10 @@
 /**
  * Sends the cases in `src/machinery/kinds/testdata/*.yaml` to kube-apiserver and records each response in the adjacent
  * JSON file, which the unit tests compare with.
+ *
  * The binaries come from `$XDG_CACHE_HOME/tenantry/kubernetes/v1.37.1` (scripts/kubernetes.ts builds them).
  * Certificates, keys and etcd's data are kept in a temporary directory that is removed afterwards.
+ *
  * Usage: node scripts/kinds-oracle.ts [name of a YAML file without extension ...]
  */
 import { execFileSync, spawn } from 'node:child_process'

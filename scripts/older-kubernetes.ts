@@ -1,8 +1,10 @@
 /**
  * Downloads older Kubernetes control planes for version-skew tests into the cache of scripts/kubernetes.ts, whose etcd
  * they use. They come from conda-forge, which takes a minute instead of a 15-minute build each.
+ *
  * Needs micromamba on PATH. Without it, nothing is fetched and the exit code is 0 (tests report what they skip), or 1
  * with CI=true.
+ *
  * Usage: node scripts/older-kubernetes.ts [VERSION …] (default: the versions that the tests need)
  */
 import { spawnSync } from 'node:child_process'

@@ -1,6 +1,8 @@
 /**
- * Fills in `src/machinery/**\/*.oracle.json` with the results of the published Kubernetes libraries. Needs Go; `node
- * scripts/oracle.ts [FILE …]`. The tests only read the committed results.
+ * Fills in `src/machinery/**\/*.oracle.json` with the results of the published Kubernetes libraries. Needs Go. The
+ * tests only read the committed results.
+ *
+ * Usage: node scripts/oracle.ts [FILE …]
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

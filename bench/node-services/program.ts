@@ -1,6 +1,7 @@
 /**
  * Runs the node agent with the network namespaces of the given processes as pod sandboxes. Prints a line when a
  * sandbox's rules are applied.
+ *
  * Usage: node program.ts KUBECONFIG PID …
  */
 import { systemClock } from '../../src/client/clock.ts'

@@ -1,6 +1,7 @@
 /**
  * Bundles the program into a few large JavaScript files, because Node takes longer to find and read hundreds of small
  * files than to run them.
+ *
  * Bundled code locates sibling files through `machinery/own-file.ts`. Code that the first response does not need is
  * loaded after it, and the database thread starts in parallel.
  */

@@ -2,6 +2,7 @@
  * Service routing for pods whose traffic bypasses kube-proxy. The node agent keeps a small model of each tenant's
  * Services (model.ts), computes what changed (diff.ts), and applies the change to the pod sandboxes: as nftables rules
  * in network namespaces, and as iptables rules in Kata guest kernels.
+ *
  * A tenant's rules exist only in its own sandboxes, so two tenants may use the same addresses.
  */
 

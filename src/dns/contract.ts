@@ -1,10 +1,12 @@
 /**
  * Cluster DNS for virtual clusters (Kubernetes DNS-Based Service Discovery 1.1), served from objects that the process
  * already holds.
+ *
  * Guarantees:
  * 1. A cluster without queries costs only its two sockets: no watch, index or timer.
  * 2. Responses reflect the cluster's objects at the time of the query.
  * 3. One cluster's queries and responses are never used for another cluster.
+ *
  * Informers run only while queries arrive, and encoded replies are cached until the objects change. The codec is built
  * in (`wire.ts`, `encode.ts`) because the usual package is three times slower and does not compress names, so only a
  * third as many addresses fit in a message. During a flood, the cluster's UDP socket is briefly connected to itself:

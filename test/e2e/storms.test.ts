@@ -1,6 +1,7 @@
 /**
  * Injects random, concurrent host faults on a real control plane. After each round, every tenant has exactly its
  * expected host objects, and no foreign object has changed.
+ *
  * TENANTRY_STORM_ROUNDS sets the number of rounds, and TENANTRY_STORM_SEED the seed.
  */
 import assert from 'node:assert/strict'

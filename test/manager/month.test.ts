@@ -2,6 +2,7 @@
  * Simulates a month, or TENANTRY_MONTH_DAYS days, on a host with virtual clusters. The clock advances in steps, and all
  * due work runs between steps. Each day, the clients from the first day must still be served; each week must use no
  * more resources than the week before.
+ *
  * The last simulated day is today, because TLS checks certificates against the real time.
  */
 import assert from 'node:assert/strict'

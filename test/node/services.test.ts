@@ -38,93 +38,84 @@ const service = (name: string, spec: object = {}): object => ({
   spec: { selector: { app: 'web' }, ports: [{ port: 80, targetPort: 8080 }], ...spec },
 })
 
-test(
-  "pods reach their tenant's Services although the node does not route them",
-  { skip: skipWithoutNode() },
-  async (t) => {
-    const dir = mkdtempSync(join(tmpdir(), 'tenantry-services-'))
-    t.after(() => rmSync(dir, { recursive: true, force: true }))
-    const image = join(dir, 'image.tar')
-    execFileSync(process.execPath, [join(import.meta.dirname, '../../scripts/image.ts'), image], { stdio: 'pipe' })
-    await using node = await startNode()
-    await node.importImage(image)
-    await tenantryOn(node, 'install', '--set', 'persistence.enabled=false', '--set', 'nodeServices.enabled=true')
-    await tenantryOn(node, 'create', 'led', '--set', 'isolation.services=node')
-    await tenantryOn(node, 'create', 'unled')
-    using ends = new DisposableStack()
-    const [led, unled, host] = [
-      ends.use(await adminOf(node, 'led')),
-      ends.use(await adminOf(node, 'unled')),
-      ends.use(new Kubectl(join(kubernetesDir(), 'kubectl'), node.kubeconfig)),
-    ]
-    const create = (who: Kubectl, ...items: readonly object[]): Promise<string> =>
-      who.run('create -f -', { stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) })
-    const ready = (who: Kubectl): Promise<string> => who.run('wait --for=condition=Ready pod --all --timeout=300s')
-    const get = async (who: Kubectl, url: string, from = 'shell', seconds = 60): Promise<string> => {
-      const ask = ['curl', '--silent', '--insecure', '--max-time', String(seconds), url]
-      const { code, stdout } = await who.try(['exec', from, '--', ...ask])
-      return code === 0 ? stdout : `code ${code}`
-    }
-    /** Nothing routes to that address. */
-    const lost = async (who: Kubectl, url: string) => assert.equal(await get(who, url, 'shell', 3), 'code 28')
-    for (const who of [led, unled]) await create(who, service('web'), web('web-1'), shell('shell'))
-    for (const who of [led, unled]) await ready(who)
-    // The node's own processes and the host's pods keep working.
-    const addresses = await host.run('get pods --all-namespaces --selector tenantry.dev/cluster-uid -o jsonpath={.items[*].status.podIP}') // prettier-ignore
-    await node.run('nft', [
-      `add table ip unled; add chain ip unled pods { type filter hook prerouting priority -300; }; add rule ip unled pods ip saddr { ${addresses.trim().split(/\s+/).join(', ')} } ip daddr ${SERVICES} drop`,
-    ])
+test('pods reach Services that the node does not route', { skip: skipWithoutNode() }, async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), 'tenantry-services-'))
+  t.after(() => rmSync(dir, { recursive: true, force: true }))
+  const image = join(dir, 'image.tar')
+  execFileSync(process.execPath, [join(import.meta.dirname, '../../scripts/image.ts'), image], { stdio: 'pipe' })
+  await using node = await startNode()
+  await node.importImage(image)
+  await tenantryOn(node, 'install', '--set', 'persistence.enabled=false', '--set', 'nodeServices.enabled=true')
+  await tenantryOn(node, 'create', 'led', '--set', 'isolation.services=node')
+  await tenantryOn(node, 'create', 'unled')
+  using ends = new DisposableStack()
+  const [led, unled, host] = [
+    ends.use(await adminOf(node, 'led')),
+    ends.use(await adminOf(node, 'unled')),
+    ends.use(new Kubectl(join(kubernetesDir(), 'kubectl'), node.kubeconfig)),
+  ]
+  const create = (who: Kubectl, ...items: readonly object[]): Promise<string> =>
+    who.run('create -f -', { stdin: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) })
+  const ready = (who: Kubectl): Promise<string> => who.run('wait --for=condition=Ready pod --all --timeout=300s')
+  const get = async (who: Kubectl, url: string, from = 'shell', seconds = 60): Promise<string> => {
+    const ask = ['curl', '--silent', '--insecure', '--max-time', String(seconds), url]
+    const { code, stdout } = await who.try(['exec', from, '--', ...ask])
+    return code === 0 ? stdout : `code ${code}`
+  }
+  /** Nothing routes to that address. */
+  const lost = async (who: Kubectl, url: string) => assert.equal(await get(who, url, 'shell', 3), 'code 28')
+  for (const who of [led, unled]) await create(who, service('web'), web('web-1'), shell('shell'))
+  for (const who of [led, unled]) await ready(who)
+  // The node's own processes and the host's pods keep working.
+  const addresses = await host.run('get pods --all-namespaces --selector tenantry.dev/cluster-uid -o jsonpath={.items[*].status.podIP}') // prettier-ignore
+  await node.run('nft', [
+    `add table ip unled; add chain ip unled pods { type filter hook prerouting priority -300; }; add rule ip unled pods ip saddr { ${addresses.trim().split(/\s+/).join(', ')} } ip daddr ${SERVICES} drop`,
+  ])
 
-    await t.test('by address and by name, the API server as well', async () => {
-      const address = await led.run('get service web -o jsonpath={.spec.clusterIP}')
-      await eventually('it is led there', async () => (await get(led, `http://${address}/hostname`)) === 'web-1')
-      assert.equal(await get(led, 'http://web/hostname'), 'web-1')
-      assert.match(await get(led, 'https://kubernetes.default/version'), /"major"/)
-      const other = await unled.run('get service web -o jsonpath={.spec.clusterIP}')
-      await lost(unled, `http://${other}/hostname`)
-      // Other tenants' Services are not routed.
-      await lost(led, `http://${other}/hostname`)
+  await t.test('by address and by name, the API server as well', async () => {
+    const address = await led.run('get service web -o jsonpath={.spec.clusterIP}')
+    await eventually('it is led there', async () => (await get(led, `http://${address}/hostname`)) === 'web-1')
+    assert.equal(await get(led, 'http://web/hostname'), 'web-1')
+    assert.match(await get(led, 'https://kubernetes.default/version'), /"major"/)
+    const other = await unled.run('get service web -o jsonpath={.spec.clusterIP}')
+    await lost(unled, `http://${other}/hostname`)
+    // Other tenants' Services are not routed.
+    await lost(led, `http://${other}/hostname`)
+  })
+
+  await t.test('what changes is in force at once', async () => {
+    await create(led, web('web-2'), service('sticky', { sessionAffinity: 'ClientIP' }), service('empty', { selector: { app: 'none' } })) // prettier-ignore
+    await ready(led)
+    const seen = new Set<string>()
+    await eventually('both endpoints answer', async () => seen.add(await get(led, 'http://web/hostname')).size === 2)
+    assert.deepEqual([...seen].toSorted(), ['web-1', 'web-2'])
+    const stays = new Set<string>()
+    await eventually('the Service is led to', async () => (await get(led, 'http://sticky/hostname')).startsWith('web-'))
+    for (let i = 0; i < 8; i++) stays.add(await get(led, 'http://sticky/hostname'))
+    assert.equal(stays.size, 1)
+    await eventually('nobody is behind it', async () => (await get(led, 'http://empty/')) === 'code 7')
+    await led.run('delete service empty')
+    await led.run('delete pod web-1')
+    await eventually('the other one answers alone', async () => {
+      for (let i = 0; i < 8; i++) if ((await get(led, 'http://web/hostname')) !== 'web-2') return false
+      return true
     })
+  })
 
-    await t.test('what changes is in force at once', async () => {
-      await create(led, web('web-2'), service('sticky', { sessionAffinity: 'ClientIP' }), service('empty', { selector: { app: 'none' } })) // prettier-ignore
-      await ready(led)
-      const seen = new Set<string>()
-      await eventually('both endpoints answer', async () => seen.add(await get(led, 'http://web/hostname')).size === 2)
-      assert.deepEqual([...seen].toSorted(), ['web-1', 'web-2'])
-      const stays = new Set<string>()
-      await eventually('the Service is led to', async () =>
-        (await get(led, 'http://sticky/hostname')).startsWith('web-'),
-      )
-      for (let i = 0; i < 8; i++) stays.add(await get(led, 'http://sticky/hostname'))
-      assert.equal(stays.size, 1)
-      await eventually('nobody is behind it', async () => (await get(led, 'http://empty/')) === 'code 7')
-      await led.run('delete service empty')
-      await led.run('delete pod web-1')
-      await eventually('the other one answers alone', async () => {
-        for (let i = 0; i < 8; i++) if ((await get(led, 'http://web/hostname')) !== 'web-2') return false
-        return true
-      })
-    })
-
-    await t.test(
-      'a pod starts once its rules are applied, and its init container is hidden from the tenant',
-      async () => {
-        const [set, selector] = ['daemonset/tenantry-node', 'tenantry.dev/component=node']
-        const nowhere = JSON.stringify({ spec: { template: { spec: { nodeSelector: { nowhere: 'yes' } } } } })
-        await host.run(['--namespace=tenantry', 'patch', set, '--patch', nowhere])
-        await host.run(`--namespace=tenantry wait --for=delete pod --selector ${selector} --timeout=300s`)
-        await create(led, shell('late'))
-        const state = (): Promise<string> =>
+  await t.test('a hidden init container delays a pod until its rules are applied', async () => {
+    const [set, selector] = ['daemonset/tenantry-node', 'tenantry.dev/component=node']
+    const nowhere = JSON.stringify({ spec: { template: { spec: { nodeSelector: { nowhere: 'yes' } } } } })
+    await host.run(['--namespace=tenantry', 'patch', set, '--patch', nowhere])
+    await host.run(`--namespace=tenantry wait --for=delete pod --selector ${selector} --timeout=300s`)
+    await create(led, shell('late'))
+    const state = (): Promise<string> =>
       host.run('get pods --all-namespaces --field-selector metadata.name=late -o jsonpath={.items[0].status.initContainerStatuses[0].state}') // prettier-ignore
-        await eventually('it is held', async () => (await state()).includes('running'))
-        const seen = JSON.parse(await led.run('get pod late -o json')) as { spec: object; status: object }
-        assert.ok(!('initContainers' in seen.spec) && !('initContainerStatuses' in seen.status))
-        const everywhere = JSON.stringify({ spec: { template: { spec: { nodeSelector: null } } } })
-        await host.run(['--namespace=tenantry', 'patch', set, '--patch', everywhere])
-        await ready(led)
-        assert.equal(await get(led, 'http://web/hostname', 'late'), 'web-2')
-      },
-    )
-  },
-)
+    await eventually('it is held', async () => (await state()).includes('running'))
+    const seen = JSON.parse(await led.run('get pod late -o json')) as { spec: object; status: object }
+    assert.ok(!('initContainers' in seen.spec) && !('initContainerStatuses' in seen.status))
+    const everywhere = JSON.stringify({ spec: { template: { spec: { nodeSelector: null } } } })
+    await host.run(['--namespace=tenantry', 'patch', set, '--patch', everywhere])
+    await ready(led)
+    assert.equal(await get(led, 'http://web/hostname', 'late'), 'web-2')
+  })
+})

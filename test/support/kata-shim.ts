@@ -3,6 +3,7 @@
  * commit 7c6ba40 of Kata Containers: GET and PUT of /iptables and /ip6tables, 500 with the reason if the agent fails,
  * and 501 for other methods. Like the Kata agent, it runs `iptables-restore --wait 5`, in a network namespace that
  * represents the guest.
+ *
  * Usage: node kata-shim.ts SOCKET GUEST-PID -id SANDBOX
  */
 import { spawnSync } from 'node:child_process'
