@@ -3,7 +3,6 @@
  * and the CLI use some of them too, so their names and values must not change.
  */
 import type { KubeObject, StringMap } from '../machinery/object.ts'
-import type { Tenant } from './types.ts'
 
 /** The prefix of all label and annotation keys that Tenantry owns. */
 export const DOMAIN = 'tenantry.dev'
@@ -68,7 +67,7 @@ export function identityOf(host: KubeObject): Identity | undefined {
 /** Builds the labels and annotations that identify the host object of `source`. */
 export function marks(
   source: KubeObject,
-  tenant: Tenant,
+  tenant: { readonly uid: string; readonly namespace: string; readonly name: string },
 ): { readonly labels: StringMap; readonly annotations: StringMap } {
   const own: StringMap = {
     [annotations.cluster]: `${tenant.namespace}/${tenant.name}`,
@@ -80,3 +79,9 @@ export function marks(
   if (controller !== undefined) own[annotations.owner] = `${controller.kind}/${controller.name}`
   return { labels: { [labels.managedBy]: MANAGER, [labels.cluster]: tenant.uid }, annotations: own }
 }
+
+/** On the copy of a generated Secret: the resourceVersion of the host's Secret. */
+export const SOURCE = `${DOMAIN}/source-version`
+
+/** On the copy of a generated Secret: the keys of the labels and annotations that came from the host, as JSON. All others are the tenant's. */
+export const COPIED_KEYS_ANNOTATION = `${DOMAIN}/copied-keys`

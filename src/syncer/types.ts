@@ -19,19 +19,11 @@ import type { Client, Resource } from '../client/contract.ts'
 import type { KubeObject, StringMap } from '../machinery/object.ts'
 import type { LabelSelectorObject } from '../machinery/selector/labels.ts'
 import type { StatusError } from '../machinery/status.ts'
-import type { ClassKind } from './from-host/classes.ts'
-import type { Own, Target } from './resources/gateway/shape.ts'
-import type { HostAddresses } from './host/addresses.ts'
-import type { Server } from './host/control-plane-services.ts'
-import type { Placement } from './translate/placement.ts'
 import type { Walls } from './policy/isolation.ts'
 import type { Node, Toleration } from '../controllers/objects.ts'
-import type { LabelledNodes } from './from-host/nodes/choice.ts'
-import type { Priority } from './resources/pod/priority.ts'
-import type { Runtime } from './resources/pod/runtime.ts'
-import type { LinkedService } from './resources/pod/variables.ts'
 import type { HostRules } from './policy/host-rules.ts'
-import type { TenantStorage } from './resources/storage/host-storage.ts'
+import type { ServicePort, ServiceSpec } from '../machinery/types/generated/kinds.ts'
+import type { HostAddresses } from './policy/network-isolation.ts'
 
 /** One virtual cluster, as the syncer knows it. */
 export interface Tenant {
@@ -235,4 +227,112 @@ export interface Descriptor {
   lost?(object: KubeObject, view: TenantView): object | undefined
   /** Returns the changes that the tenant object takes over from the host object. */
   toTenant?(object: KubeObject, host: KubeObject, view: TenantView): Upward
+}
+
+export type ClassKind =
+  | 'IngressClass'
+  | 'StorageClass'
+  | 'VolumeAttributesClass'
+  | 'VolumeSnapshotClass'
+  | 'DeviceClass'
+  | 'RuntimeClass'
+  | 'PriorityClass'
+  | 'GatewayClass'
+
+/** The source of a cross-namespace reference. */
+export interface Own {
+  /** @default the Gateway API group */
+  readonly group?: string
+  readonly kind: string
+  readonly namespace: string
+}
+
+export interface Target {
+  /** @default '' */
+  readonly group?: string
+  readonly kind: string
+  readonly namespace: string
+  readonly name: string
+}
+
+/** One port of an API server or DNS server. */
+export interface Server {
+  readonly answers: 'api' | 'dns'
+  readonly protocol: 'TCP' | 'UDP'
+  readonly portName: string
+  /** The addresses that tenant pods connect to. */
+  readonly clusterIPs: readonly string[]
+  /** The endpoint addresses behind the cluster IPs. */
+  readonly addresses: readonly string[]
+  readonly port: number
+}
+
+/** Maps the namespaces and names of one tenant to those on the host: see translate/placement.ts. */
+export interface Placement {
+  readonly mode: 'namespaces' | 'single'
+  /** The host namespace for objects of this tenant namespace. */
+  namespace(tenantNamespace: string): string
+  /**
+   * Returns the readable host name of a namespaced object: at most 63 characters in `single`, and a DNS-1123 label if
+   * `name` is one. A foreign object may have this name, so it is never used for an object that a pod refers to. A
+   * cluster-scoped object gets a sealed name.
+   */
+  name(tenantNamespace: string, name: string): string
+  /**
+   * Returns a host name with a hash suffix that only the syncer generates.
+   *
+   * @param max the maximum length; 253 by default
+   */
+  sealed(tenantNamespace: string, name: string, max?: number): string
+  /** Returns the host name of an object that a host controller generates and that the tenant sees as `name`. */
+  made(tenantNamespace: string, name: string): string
+  /** Returns the tenant's name for a sealed or generated host name, if that name belongs to this namespace. */
+  unsealed(tenantNamespace: string, hostName: string): string | undefined
+  /** The ServiceAccount of the tenant's pods in each host namespace. It has no permissions and adds nothing to pods. */
+  readonly account: string
+  /** Labels that the mode adds to namespaced host objects. */
+  labels(tenantNamespace: string): StringMap
+}
+
+export interface LabelledNodes {
+  /** Keys of the labels that the tenant added to nodes. */
+  readonly keys: ReadonlySet<string>
+  /** The host's nodes, with the tenant's labels merged in. */
+  nodes(): readonly Node[]
+}
+
+/** A host priority class that the host administrator allows. */
+export interface Priority {
+  readonly name: string
+  readonly value: number
+  /** Whether its pods preempt pods of lower priority. */
+  readonly preempts: boolean
+}
+
+/** A host runtime class that the host administrator allows. */
+export interface Runtime {
+  readonly name: string
+  readonly handler: string
+}
+
+/** A Service for which the host's kubelet would inject no variables, or wrong ones. */
+export interface LinkedService {
+  readonly name: string
+  readonly spec: Omit<ServiceSpec, 'ports'> & { readonly ports?: readonly Omit<ServicePort, 'targetPort'>[] }
+}
+
+export type StorageKind = 'PersistentVolumeClaim' | 'VolumeSnapshot'
+
+/** Lookups of the host objects that store one tenant's data. */
+export interface TenantStorage {
+  /**
+   * The host name by which a pod, claim or snapshot refers to a claim or snapshot. Returns undefined while the usual name
+   * belongs to other data and the object has no host object of its own.
+   *
+   * @param uid of the tenant's object, if the object exists
+   */
+  resolveName(kind: StorageKind, namespace: string, name: string, uid: string | undefined): string | undefined
+  /** The host objects of a volume or content. There are two while a volume moves between namespaces. */
+  listByVolume(kind: StorageKind, volumeName: string): readonly KubeObject[]
+  listRetained(kind: StorageKind): readonly KubeObject[]
 }

@@ -8,8 +8,9 @@ import {
   type KubeObject,
   type TestVirtualCluster,
 } from '../../src/index.ts'
-import { placement, type Placement } from '../../src/syncer/translate/placement.ts'
+import { placement } from '../../src/syncer/translate/placement.ts'
 import { eventually } from './eventually.ts'
+import type { Placement } from '../../src/syncer/types.ts'
 
 export const at = { namespace: 'default' }
 

@@ -11,7 +11,6 @@ import type { PodGuard } from '../../apiserver/admission/pod-guard.ts'
 import type { ClusterFacts } from '../../cluster/contract.ts'
 import { OutdatedError } from '../../cluster/storage/revision-check.ts'
 import { ONLY_CLUSTER, openStore } from '../../cluster/storage/store.ts'
-import type { PodRules } from '../../syncer/policy/isolation.ts'
 import { integer, text, type Command } from '../command.ts'
 import { authenticationOf, authenticationOptions } from '../serving/authentication.ts'
 import { auditOf, auditOptions } from '../serving/audit.ts'
@@ -23,6 +22,7 @@ import { reachOf, reachOptions } from '../serving/reach.ts'
 import { interrupted, parentEnded } from '../signals.ts'
 import { applyHttp2Option, runOptions } from '../serving/run-options.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
+import type { PodRules } from '../../syncer/resources/pod/guard.ts'
 
 /** A tenant's process starts its database thread only after this many commits, because the thread costs 10 MiB. */
 const LOOP_COMMITS = 50
@@ -342,6 +342,6 @@ function serviceRange(range: string | undefined, hosted: boolean): string | unde
 
 /** Imports the isolation policy lazily, because only virtual clusters need it. */
 async function podGuardOf(rules: PodRules): Promise<PodGuard> {
-  const { guardOf } = await import('../../syncer/policy/isolation.ts')
+  const { guardOf } = await import('../../syncer/resources/pod/guard.ts')
   return guardOf(rules)
 }

@@ -3,10 +3,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../machinery/object.ts'
 import { translated } from '../../syncer/resources/translation.ts'
-import { explanationOf, type Known } from '../../syncer/explain/explanation.ts'
+import { explanationOf } from '../../syncer/explain/explanation.ts'
 import { tenantPod, tenantView, type ViewOptions } from '../../syncer/fixture.ts'
 import { descriptors, type SyncedKind } from '../../syncer/resources/registry.ts'
 import { explanationText } from './text.ts'
+import type { Known } from '../../syncer/explain/blockers.ts'
 
 const NOW = Date.parse('2026-01-01T00:05:00Z')
 

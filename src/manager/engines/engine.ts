@@ -4,13 +4,13 @@ import type { Readable } from 'node:stream'
 import type { AuditPolicy } from '../../apiserver/audit/policy.ts'
 import type { CheckedAuthentication } from '../../apiserver/authn/oidc/config.ts'
 import type { Client } from '../../client/contract.ts'
-import type { PodRules } from '../../syncer/policy/isolation.ts'
 import type { Incoming } from '../../cluster/backup/restore.ts'
 import type { About } from '../../cluster/backup/create.ts'
 import type { Seen } from '../../cluster/storage/revision-check.ts'
 import type { StoreStatus } from '../memory/status.ts'
 import type { StateId } from '../api/ids.ts'
 import type { ApiServerAddress } from '../networking/address.ts'
+import type { PodRules } from '../../syncer/resources/pod/guard.ts'
 
 /** The settings of one control plane. */
 export interface ControlPlaneSpec {

@@ -18,13 +18,13 @@ import type { Elsewhere } from '../../apiserver/connect/elsewhere.ts'
 import type { LogSource } from '../../apiserver/connect/logs.ts'
 import type { Runtime } from '../../cluster/runtime/runtime.ts'
 import { hostControllers, mixedControllers, virtualControllers } from '../../controllers/sets.ts'
-import { guardOf } from '../../syncer/policy/isolation.ts'
 import type { ControlPlane, ControlPlaneSpec, Engine } from './engine.ts'
 import type { MemoryBudget } from '../memory/budget.ts'
 import { measureWithBackup } from '../memory/restore.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import { RunningPlanes } from './running.ts'
 import { toStateId, type StateId } from '../api/ids.ts'
+import { guardOf } from '../../syncer/resources/pod/guard.ts'
 
 export interface PackedOptions {
   readonly runtime: Runtime

@@ -10,12 +10,12 @@ import type { Log } from '../../controllers/contract.ts'
 import type { NameServer } from '../../dns/name-server.ts'
 import { NameServers } from '../../dns/name-servers.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
-import type { Placement } from '../../syncer/translate/placement.ts'
 import { DEFAULT_DNS_PORT_RANGE, DnsPorts, type PortRange } from './dns-ports.ts'
 import type { Fronts } from './host-services.ts'
 import { publishKubeDns } from './kube-dns.ts'
 import { readHostDomains, type HostDomains } from './resolv-conf.ts'
 import type { StateId } from '../api/ids.ts'
+import type { Placement } from '../../syncer/types.ts'
 
 export interface NamesOptions {
   readonly services: Fronts

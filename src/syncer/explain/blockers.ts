@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import { isApplied, touchedSince } from '../translate/last-applied.ts'
 import { BLOCKING_REASONS } from '../engine/warning-events.ts'
-import type { Upward } from '../types.ts'
+import type { Upward, Descriptor, TenantView } from '../types.ts'
 import { identityOf } from '../identity.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { keepHostAdditions } from '../translate/merge/host-additions.ts'
@@ -10,8 +10,8 @@ import { findDependency } from '../lifecycle/dependencies.ts'
 import { REPLACING } from '../engine/pending/blocker.ts'
 import { VOLUME_PROBLEM } from '../lifecycle/pod/volume-users.ts'
 import { renameReferences, type ReferredKind } from '../resources/pod/references.ts'
-import type { Known } from './explanation.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
+import type { Translated } from '../resources/translation.ts'
 
 /** Why an object of each kind may not be synced at all. */
 const UNWANTED: Partial<Readonly<Record<SyncedKind, string>>> = {
@@ -178,3 +178,26 @@ function lacking({ metadata, spec }: KubeObject, there: Known['there']): string[
 
 /** Locates an object that a pod refers to. */
 export type There = (kind: ReferredKind, name: string) => 'nowhere' | 'tenant' | 'host'
+
+/** The state of one object in both clusters. */
+export interface Known {
+  readonly kind: SyncedKind
+  readonly descriptor: Descriptor
+  readonly view: TenantView
+  /** The tenant object. */
+  readonly object: KubeObject
+  /** Whether the object should be synced to the host at all. */
+  readonly wanted: boolean
+  readonly translated: Translated
+  /** The namespace and name that the host object has, or would have. */
+  readonly place: { readonly namespace: string; readonly name: string }
+  readonly host: KubeObject | undefined
+  /** Why the host does not serve this kind, if it does not. */
+  readonly missing: string | undefined
+  /** Locates the objects that a pod refers to. */
+  readonly there: There
+  /** Whether a Service exists in the virtual cluster. @default always true */
+  readonly hasService?: (namespace: string, name: string) => boolean
+  /** The object's events in each cluster, oldest first. */
+  readonly events: { readonly tenant: readonly KubeObject[]; readonly host: readonly KubeObject[] }
+}

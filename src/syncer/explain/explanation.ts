@@ -3,8 +3,7 @@
  * translation, so it cannot disagree with what the syncer does.
  */
 import type { KubeObject } from '../../machinery/object.ts'
-import type { Descriptor, TenantView } from '../types.ts'
-import type { Translated } from '../resources/translation.ts'
+import type { TenantView } from '../types.ts'
 import { DOMAIN, identityOf } from '../identity.ts'
 import { toTenantEvent } from '../resources/event.ts'
 import type { SyncedKind } from '../resources/registry.ts'
@@ -12,31 +11,8 @@ import { labelKey } from '../translate/metadata.ts'
 import { isOwnershipKey } from '../policy/host-keys.ts'
 import { matches } from '../policy/host-rules.ts'
 import { differences, inner, type Difference } from './differences.ts'
-import { holdsOf, type There } from './blockers.ts'
+import { holdsOf, type Known } from './blockers.ts'
 import { givenFields, reasonOf } from './reasons.ts'
-
-/** The state of one object in both clusters. */
-export interface Known {
-  readonly kind: SyncedKind
-  readonly descriptor: Descriptor
-  readonly view: TenantView
-  /** The tenant object. */
-  readonly object: KubeObject
-  /** Whether the object should be synced to the host at all. */
-  readonly wanted: boolean
-  readonly translated: Translated
-  /** The namespace and name that the host object has, or would have. */
-  readonly place: { readonly namespace: string; readonly name: string }
-  readonly host: KubeObject | undefined
-  /** Why the host does not serve this kind, if it does not. */
-  readonly missing: string | undefined
-  /** Locates the objects that a pod refers to. */
-  readonly there: There
-  /** Whether a Service exists in the virtual cluster. @default always true */
-  readonly hasService?: (namespace: string, name: string) => boolean
-  /** The object's events in each cluster, oldest first. */
-  readonly events: { readonly tenant: readonly KubeObject[]; readonly host: readonly KubeObject[] }
-}
 
 export interface Change extends Difference {
   readonly why: string

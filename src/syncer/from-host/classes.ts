@@ -9,11 +9,11 @@ import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import { annotations } from '../identity.ts'
 import { GROUP } from '../resources/gateway/shape.ts'
-import type { Priority } from '../resources/pod/priority.ts'
-import type { Runtime } from '../resources/pod/runtime.ts'
 import { OptionalInformer } from '../host/optional-informer.ts'
 import { volumeSnapshotClasses } from '../resources/storage/snapshot-api.ts'
 import { matches, type HostRules } from '../policy/host-rules.ts'
+import type { ClassKind, Priority, Runtime } from '../types.ts'
+import { isView, VIEW } from '../resources/classes.ts'
 
 interface Kind {
   readonly resource: Resource
@@ -96,34 +96,12 @@ const KINDS = {
       spec: pick(host['spec'] as KubeObject, 'controllerName', 'description'),
     }),
   },
-} as const satisfies Readonly<Record<string, Kind>>
+} as const satisfies Readonly<Record<ClassKind, Kind>>
 
-export type ClassKind = keyof typeof KINDS
 export const CLASS_KINDS = Object.keys(KINDS) as readonly ClassKind[]
 
 export const classResource = (kind: ClassKind): Resource => KINDS[kind].resource
 export const classAnnotations = (kind: ClassKind): readonly string[] => KINDS[kind].annotations
-
-/** Returns the message for an object whose class the host does not offer. @param field a field of the spec */
-export function notOffered(
-  view: { offered(kind: ClassKind): readonly string[] },
-  kind: ClassKind,
-  field: string,
-  name: string | undefined,
-): string {
-  const names = view.offered(kind)
-  const offered = names.length === 0 ? 'the host administrator offers none' : `offered: ${names.join(', ')}`
-  const problem =
-    name === undefined
-      ? 'is not set, and no class is the default'
-      : `is ${JSON.stringify(name)}, which the host does not offer`
-  return `spec.${field} ${problem}; ${offered}`
-}
-
-const VIEW = 'host'
-
-/** Whether a tenant's object mirrors a host object. */
-export const isView = ({ metadata }: KubeObject): boolean => metadata.annotations?.[annotations.view] === VIEW
 
 export class Classes {
   readonly #informers: Readonly<Record<ClassKind, OptionalInformer>>

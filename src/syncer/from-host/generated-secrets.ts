@@ -10,7 +10,7 @@ import type { Made } from '../types.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
 import type { Complain } from '../engine/warning-events.ts'
 import type { Host } from '../host/host.ts'
-import { annotations, DOMAIN, marks } from '../identity.ts'
+import { annotations, DOMAIN, marks, SOURCE, COPIED_KEYS_ANNOTATION } from '../identity.ts'
 import { tenantText } from '../resources/event.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { labelKey } from '../translate/metadata.ts'
@@ -19,10 +19,6 @@ import type { Session } from '../tenant/session.ts'
 const VIEW = 'host'
 /** On the host's Secret: the tenant object that it was generated for, as `kind/namespace/name`. */
 const MADE = `${DOMAIN}/made-for`
-/** On the copy: the resourceVersion of the host's Secret. */
-export const SOURCE = `${DOMAIN}/source-version`
-/** On the copy: the keys of the labels and annotations that came from the host, as JSON. All others are the tenant's. */
-export const COPIED_KEYS_ANNOTATION = `${DOMAIN}/copied-keys`
 /** Keys that describe the host's Secret to the syncer or to kubectl. The second would expose the manifest on the host. */
 const HOST_ONLY_KEY = /^([^/]+\.)?tenantry\.dev\/|^kubectl\.kubernetes\.io\/last-applied-configuration$/
 

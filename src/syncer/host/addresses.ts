@@ -12,17 +12,8 @@ import { contains, firstAddress, formatAddress, isInRange, parseAddress, spannin
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import { podAddresses } from '../policy/endpoint-addresses.ts'
+import { PRIVATE, type HostAddresses } from '../policy/network-isolation.ts'
 
-export interface HostAddresses {
-  /** The CIDRs that contain pods of any tenant or of the host. */
-  readonly pods: readonly string[]
-  /** Node addresses within `pods`. Traffic from a node port or load balancer may have one as its source. */
-  readonly nodes: readonly string[]
-  /** The addresses of nodes and API servers, and the Service CIDRs. */
-  readonly own: readonly string[]
-}
-
-export const PRIVATE = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'] as const
 /** The prefix length to which the pod network is widened, which is the usual size of a cluster's. */
 const WIDTH = { IPv4: 16, IPv6: 56 } as const
 /** Limit on the nodes that one policy lists, because host objects have a maximum size. */

@@ -6,23 +6,12 @@ import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { annotations, DOMAIN } from '../identity.ts'
+import type { Server } from '../types.ts'
 
 /** Label on a control plane Service and its EndpointSlices: `api` or `dns`. */
 export const ANSWERS = `${DOMAIN}/answers`
 /** Annotation on such an EndpointSlice: the cluster IPs of its Service, which are restored if the Service is deleted. */
 export const ADDRESSES = `${DOMAIN}/addresses`
-
-/** One port of an API server or DNS server. */
-export interface Server {
-  readonly answers: 'api' | 'dns'
-  readonly protocol: 'TCP' | 'UDP'
-  readonly portName: string
-  /** The addresses that tenant pods connect to. */
-  readonly clusterIPs: readonly string[]
-  /** The endpoint addresses behind the cluster IPs. */
-  readonly addresses: readonly string[]
-  readonly port: number
-}
 
 /** The namespace and name of a VirtualCluster. */
 export interface Owner {

@@ -8,6 +8,7 @@
  *
  * Objects that the host puts into every namespace do not count as foreign, because they return with the namespace.
  */
+import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
@@ -15,7 +16,14 @@ import { isHeldUp } from './namespace-termination.ts'
 import type { Host } from './host.ts'
 import { annotations, labels, MANAGER } from '../identity.ts'
 import { Inhabitants } from './foreign-objects.ts'
-import type { Session } from '../tenant/session.ts'
+import type { TenantView } from '../types.ts'
+
+/** The part of a tenant's session that this file needs. */
+interface NamespaceOwner extends Pick<TenantView, 'tenant' | 'rules'> {
+  /** The tenant's own namespaces. */
+  readonly namespaces: Informer
+  readonly stopped: boolean
+}
 
 /** A host namespace that held foreign objects is not inspected again for this long. */
 const LOOK_AGAIN = 60 * 60_000
@@ -27,7 +35,7 @@ export class Namespaces {
   /** Creations in flight. Concurrent callers share one request. */
   readonly #making = new Map<string, Promise<KubeObject>>()
   /** The namespaces of virtual clusters with placement `single`, which the syncer does not own. */
-  readonly #shared = new WeakMap<Session, Promise<KubeObject>>()
+  readonly #shared = new WeakMap<NamespaceOwner, Promise<KubeObject>>()
   /** The earliest time of the next inspection, by the host namespace's uid. */
   readonly #kept = new Map<string, number>()
   /** Tenants with an inspection in progress. Each tenant gets one at a time. */
@@ -40,7 +48,7 @@ export class Namespaces {
   }
 
   /** Returns the host namespace of a tenant namespace, and creates it if necessary. */
-  async ensure(session: Session, namespace: string): Promise<KubeObject> {
+  async ensure(session: NamespaceOwner, namespace: string): Promise<KubeObject> {
     const { placement } = session.tenant
     const name = placement.namespace(namespace)
     if (placement.mode === 'single') {
@@ -65,7 +73,7 @@ export class Namespaces {
    * autoscalers treat a pod without an owner as lost on eviction. The namespace is the only owner that is never
    * deleted by accident while its pods should stay.
    */
-  async ensureForPod(session: Session, namespace: string): Promise<OwnerReference> {
+  async ensureForPod(session: NamespaceOwner, namespace: string): Promise<OwnerReference> {
     const { metadata } = await this.ensure(session, namespace)
     const { placement } = session.tenant
     if (session.rules.serviceAccount === undefined) {
@@ -77,7 +85,7 @@ export class Namespaces {
   }
 
   /** Returns why the host namespace cannot be created for now, or undefined if it exists or soon can. */
-  obstacle({ tenant }: Session, namespace: string): string | undefined {
+  obstacle({ tenant }: NamespaceOwner, namespace: string): string | undefined {
     if (tenant.placement.mode === 'single') return undefined
     const existing = this.#host.informers.Namespace.get('', tenant.placement.namespace(namespace))
     return existing !== undefined && isHeldUp(existing)
@@ -94,7 +102,7 @@ export class Namespaces {
     return creation
   }
 
-  async #make({ tenant }: Session, namespace: string, name: string): Promise<KubeObject> {
+  async #make({ tenant }: NamespaceOwner, namespace: string, name: string): Promise<KubeObject> {
     const object: KubeObject = {
       apiVersion: 'v1',
       kind: 'Namespace',
@@ -122,7 +130,7 @@ export class Namespaces {
     }
   }
 
-  async #makeAccount({ tenant }: Session, namespace: string): Promise<KubeObject> {
+  async #makeAccount({ tenant }: NamespaceOwner, namespace: string): Promise<KubeObject> {
     const account: KubeObject = {
       apiVersion: 'v1',
       kind: 'ServiceAccount',
@@ -146,7 +154,7 @@ export class Namespaces {
    * Deletes the host namespace if the tenant namespace is gone and nothing is left in it. Returns the milliseconds
    * after which to call again, if that is needed.
    */
-  async tidy(session: Session, namespace: string): Promise<number | undefined> {
+  async tidy(session: NamespaceOwner, namespace: string): Promise<number | undefined> {
     const { placement, uid } = session.tenant
     if (placement.mode === 'single') return undefined
     const host = this.#host.informers.Namespace.get('', placement.namespace(namespace))

@@ -5,7 +5,6 @@ import { identityOf, type Identity } from '../identity.ts'
 import { isWallPolicy } from '../resources/network-policy.ts'
 import { checkClaimLimits } from '../resources/pod/outdated.ts'
 import type { SyncedKind } from '../resources/registry.ts'
-import type { StorageKind } from '../resources/storage/host-storage.ts'
 import type { Retention } from '../resources/storage/retention.ts'
 import type { Session } from '../tenant/session.ts'
 import type { HookContext, HooksOf, LifecycleHooks } from './hooks.ts'
@@ -13,6 +12,7 @@ import { createPodHooks } from './pod/hooks.ts'
 import type { LegacyPods } from './pod/legacy-pods.ts'
 import { createServiceHooks } from './service/hooks.ts'
 import type { ServiceRequests } from '../resources/service/requests.ts'
+import type { StorageKind } from '../types.ts'
 
 /** The stateful parts that only some kinds use. */
 export interface KindServices {

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { defaultPlugins } from '../../apiserver/admission/plugins.ts'
 import { call, pod, refusalOf, testCluster } from '../../apiserver/registry/fixture.ts'
 import { defaultRules } from './host-rules.ts'
-import { guardOf } from './isolation.ts'
+import { guardOf } from '../resources/pod/guard.ts'
 
 test('the pod guard rejects isolation violations and warns about a CSI driver that is not allowed', async () => {
   const guard = guardOf({ walls: { podSecurity: 'baseline' }, rules: defaultRules })

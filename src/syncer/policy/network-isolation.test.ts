@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { suite, test } from 'node:test'
 import type { KubeObject } from '../../machinery/object.ts'
 import { tenantView } from '../fixture.ts'
-import { networkPolicies, WALL_POLICIES, wallPolicy, type PolicySpec } from '../resources/network-policy.ts'
+import { networkPolicies, WALL_POLICIES, wallPolicy } from '../resources/network-policy.ts'
 import { hostAddresses } from '../host/addresses.ts'
-import type { NetworkWall } from './network-isolation.ts'
+import type { NetworkWall, PolicySpec } from './network-isolation.ts'
 import { allows, type Connection, type ModelPod } from '../resources/network-policy-fixture.ts'
 
 const nodes = [

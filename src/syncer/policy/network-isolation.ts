@@ -2,10 +2,10 @@
  * Computes the traffic that network isolation (`spec.isolation.networkPolicy`) allows besides that between a tenant's
  * own pods. The tenant's NetworkPolicies can only narrow it.
  */
-import type { Peer, PolicySpec, Port } from '../resources/network-policy.ts'
 import { DOMAIN, labels } from '../identity.ts'
 import { common, covers, without, type Block } from './ip-blocks.ts'
-import { PRIVATE, type HostAddresses } from '../host/addresses.ts'
+import type { NetworkPolicyPeer, NetworkPolicyPort, NetworkPolicySpec } from '../../machinery/types/kinds.ts'
+import type { DeepReadonly } from '../translate/deep-readonly.ts'
 
 type Rules<Side extends 'ingress' | 'egress'> = NonNullable<PolicySpec[Side]>
 
@@ -35,6 +35,8 @@ export interface Opening {
   /** @default all */
   readonly ports?: readonly Port[]
 }
+
+export const PRIVATE = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'] as const
 
 const EVERYTHING = ['0.0.0.0/0', '::/0'] as const
 /** Private, loopback and link-local ranges. The last includes cloud metadata services. */
@@ -139,3 +141,18 @@ function commonPort(a: Port, b: Port): Port | undefined {
  * the pod.
  */
 export const POLICED = `${DOMAIN}/policies`
+
+export interface HostAddresses {
+  /** The CIDRs that contain pods of any tenant or of the host. */
+  readonly pods: readonly string[]
+  /** Node addresses within `pods`. Traffic from a node port or load balancer may have one as its source. */
+  readonly nodes: readonly string[]
+  /** The addresses of nodes and API servers, and the Service CIDRs. */
+  readonly own: readonly string[]
+}
+
+export type Peer = DeepReadonly<NetworkPolicyPeer>
+
+export type Port = DeepReadonly<NetworkPolicyPort>
+
+export type PolicySpec = DeepReadonly<Partial<NetworkPolicySpec>>

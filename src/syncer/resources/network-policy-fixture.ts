@@ -1,7 +1,8 @@
 /** A model of NetworkPolicy semantics, for tests that compare a virtual cluster with its host. */
 import type { StringMap } from '../../machinery/object.ts'
 import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
-import { isIn, type Peer, type PolicySpec, type Port } from './network-policy.ts'
+import { isIn } from './network-policy.ts'
+import type { Peer, PolicySpec, Port } from '../policy/network-isolation.ts'
 
 export interface ModelPod {
   readonly namespace: string

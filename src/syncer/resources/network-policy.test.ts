@@ -2,21 +2,14 @@ import assert from 'node:assert/strict'
 import { suite, test } from 'node:test'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { stamp } from '../translate/last-applied.ts'
-import type { TenantView } from '../types.ts'
+import type { TenantView, Server } from '../types.ts'
 import { fieldsSuite } from '../policy/fields.suite.ts'
 import { tenantPod, tenantView } from '../fixture.ts'
 import { labels } from '../identity.ts'
 import { allows, type Connection, type ModelCluster, type ModelPod, type Outside } from './network-policy-fixture.ts'
-import type { Server } from '../host/control-plane-services.ts'
-import {
-  NETWORK_POLICY_FIELDS,
-  networkPolicies,
-  WALL_POLICIES,
-  wallPolicy,
-  type Peer,
-  type PolicySpec,
-} from './network-policy.ts'
+import { NETWORK_POLICY_FIELDS, networkPolicies, WALL_POLICIES, wallPolicy } from './network-policy.ts'
 import { pods } from './pod/pod.ts'
+import type { Peer, PolicySpec } from '../policy/network-isolation.ts'
 
 fieldsSuite({
   fields: NETWORK_POLICY_FIELDS,

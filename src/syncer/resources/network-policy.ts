@@ -21,19 +21,22 @@ import type {
   NetworkPolicyPort,
   NetworkPolicySpec,
 } from '../../machinery/types/kinds.ts'
-import type { Descriptor, TenantView, Translation } from '../types.ts'
-import type { DeepReadonly } from '../translate/deep-readonly.ts'
+import type { Descriptor, TenantView, Translation, Server } from '../types.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
 import type { Fields } from '../policy/fields.ts'
 import { DOMAIN, labels } from '../identity.ts'
 import { hostSelector, type LabelSelector } from '../translate/metadata.ts'
 import { covers, type Block } from '../policy/ip-blocks.ts'
-import { egressOpenings, ingressOpenings, narrowed, POLICED, type Opening } from '../policy/network-isolation.ts'
-import type { Server } from '../host/control-plane-services.ts'
-
-export type Peer = DeepReadonly<NetworkPolicyPeer>
-export type Port = DeepReadonly<NetworkPolicyPort>
-export type PolicySpec = DeepReadonly<Partial<NetworkPolicySpec>>
+import {
+  egressOpenings,
+  ingressOpenings,
+  narrowed,
+  POLICED,
+  type Opening,
+  type Peer,
+  type Port,
+  type PolicySpec,
+} from '../policy/network-isolation.ts'
 
 export const NETWORK_POLICY_FIELDS: Fields = {
   NetworkPolicySpec: { carried: 'podSelector ingress egress policyTypes' },

@@ -12,8 +12,8 @@ import type {
   ResourceResourceClaim as ResourceClaim,
 } from '../../machinery/types/kinds.ts'
 import type { Descriptor, TenantView, Translation } from '../types.ts'
-import { notOffered } from '../from-host/classes.ts'
 import { refusedIn, type Fields } from '../policy/fields.ts'
+import { notOffered } from './classes.ts'
 
 const REQUEST = 'selectors allocationMode count tolerations capacity derivedAttributes'
 

@@ -2,8 +2,8 @@
 import type { Client, Informer, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { CLASS_KINDS, classResource, type ClassKind } from '../from-host/classes.ts'
-import type { Descriptor } from '../types.ts'
+import { CLASS_KINDS, classResource } from '../from-host/classes.ts'
+import type { Descriptor, ClassKind } from '../types.ts'
 import { choosesNamespaces } from '../resources/network-policy.ts'
 import {
   descriptors,

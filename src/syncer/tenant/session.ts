@@ -4,8 +4,8 @@ import { isTerminal } from '../../controllers/pods.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { Bundles } from '../resources/projected/bundle-watch.ts'
-import type { Tenant } from '../types.ts'
-import { CLASS_KINDS, isView, type ClassKind } from '../from-host/classes.ts'
+import type { Tenant, ClassKind } from '../types.ts'
+import { CLASS_KINDS } from '../from-host/classes.ts'
 import { LED_KINDS, type SyncedKind } from '../resources/registry.ts'
 import { isShown } from '../identity.ts'
 import { WALL_POLICIES } from '../resources/network-policy.ts'
@@ -28,6 +28,7 @@ import { parseTrustKey, trustKey, trustUses, type TrustUse } from '../resources/
 import { OutdatedPods } from '../resources/pod/outdated.ts'
 import { isOnlyBound, specChanged } from './changes.ts'
 import { CLASSED, NOWHERE, View, type HostSide } from './view.ts'
+import { isView } from '../resources/classes.ts'
 
 /** The work that a session can queue. */
 export interface SessionEvents {

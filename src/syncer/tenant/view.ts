@@ -6,32 +6,38 @@ import { resources } from '../../client/resources.ts'
 import type { Node } from '../../controllers/objects.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { labelSelectorOf, matchesLabels, type LabelSelectorObject } from '../../machinery/selector/labels.ts'
-import type { Made, Tenant, TenantView } from '../types.ts'
-import { COPIED_KEYS_ANNOTATION, SOURCE } from '../from-host/generated-secrets.ts'
+import type {
+  Made,
+  Tenant,
+  TenantView,
+  ClassKind,
+  Own,
+  Target,
+  Server,
+  LabelledNodes,
+  Priority,
+  Runtime,
+  LinkedService,
+  TenantStorage,
+} from '../types.ts'
 import { Caches } from './caches.ts'
-import { classAnnotations, isView, type ClassKind } from '../from-host/classes.ts'
+import { classAnnotations } from '../from-host/classes.ts'
 import { kindsOf, REFERRED, type Kinds, type SyncedKind } from '../resources/registry.ts'
-import { annotations } from '../identity.ts'
+import { annotations, COPIED_KEYS_ANNOTATION, SOURCE } from '../identity.ts'
 import { isGranted } from '../resources/gateway/grants.ts'
-import type { Own, Target } from '../resources/gateway/shape.ts'
 import { isInForce } from '../resources/disruption-budget.ts'
 import { isWallPolicy, wallPolicy } from '../resources/network-policy.ts'
 import { wasOnHost } from '../resources/pod/binding.ts'
-import type { Priority } from '../resources/pod/priority.ts'
-import type { Runtime } from '../resources/pod/runtime.ts'
-import type { LinkedService } from '../resources/pod/variables.ts'
-import { isBlanket, type Toleration } from '../resources/pod/tolerations.ts'
-import type { HostAddresses } from '../host/addresses.ts'
-import type { Server } from '../host/control-plane-services.ts'
-import type { LabelledNodes } from '../from-host/nodes/choice.ts'
+import { isBlanket } from '../resources/pod/tolerations.ts'
 import { Pairs } from '../host/pairs.ts'
 import { TenantNodes } from '../from-host/nodes/tenant-nodes.ts'
 import type { HostRules } from '../policy/host-rules.ts'
-import type { TenantStorage } from '../resources/storage/host-storage.ts'
 import { tokenKey, type TokenUse } from '../resources/projected/token-use.ts'
 import { Usage } from './reference-counter.ts'
-import { defaultWalls, rulesWithin, type Walls } from '../policy/isolation.ts'
+import { defaultWalls, rulesWithin, type Walls, type Toleration } from '../policy/isolation.ts'
 import { Window } from '../throttle/pending-pods.ts'
+import { isView } from '../resources/classes.ts'
+import type { HostAddresses } from '../policy/network-isolation.ts'
 
 /** The host lookups that a session needs. */
 export interface HostSide {

@@ -13,7 +13,7 @@
  * conflict. Events show the tenant's names.
  */
 import { hash as digest } from 'node:crypto'
-import type { StringMap } from '../../machinery/object.ts'
+import type { Placement } from '../types.ts'
 
 export interface PlacementSpec {
   /** `namespaces`: one host namespace per tenant namespace. `single`: everything in the VirtualCluster's namespace. */
@@ -23,32 +23,6 @@ export interface PlacementSpec {
   /** The namespace and name of the VirtualCluster. */
   readonly namespace: string
   readonly name: string
-}
-
-export interface Placement {
-  readonly mode: 'namespaces' | 'single'
-  /** The host namespace for objects of this tenant namespace. */
-  namespace(tenantNamespace: string): string
-  /**
-   * Returns the readable host name of a namespaced object: at most 63 characters in `single`, and a DNS-1123 label if
-   * `name` is one. A foreign object may have this name, so it is never used for an object that a pod refers to. A
-   * cluster-scoped object gets a sealed name.
-   */
-  name(tenantNamespace: string, name: string): string
-  /**
-   * Returns a host name with a hash suffix that only the syncer generates.
-   *
-   * @param max the maximum length; 253 by default
-   */
-  sealed(tenantNamespace: string, name: string, max?: number): string
-  /** Returns the host name of an object that a host controller generates and that the tenant sees as `name`. */
-  made(tenantNamespace: string, name: string): string
-  /** Returns the tenant's name for a sealed or generated host name, if that name belongs to this namespace. */
-  unsealed(tenantNamespace: string, hostName: string): string | undefined
-  /** The ServiceAccount of the tenant's pods in each host namespace. It has no permissions and adds nothing to pods. */
-  readonly account: string
-  /** Labels that the mode adds to namespaced host objects. */
-  labels(tenantNamespace: string): StringMap
 }
 
 /** Names of objects that the host creates itself. A tenant's object with such a name is renamed. */

@@ -5,18 +5,12 @@
 import type { Node } from '../../../controllers/objects.ts'
 import { matchesTerm } from '../../../controllers/scheduler/node-affinity.ts'
 import type { NodeSelectorRequirement, NodeSelectorTerm, PodSpec } from '../../../machinery/types/generated/kinds.ts'
+import type { LabelledNodes } from '../../types.ts'
 
 const HOSTNAME = 'kubernetes.io/hostname'
 /** Not a valid node name, so it matches no node. */
 const NONE = 'NONE'
 const POSITIVE = new Set(['In', 'Exists', 'Gt', 'Lt'])
-
-export interface LabelledNodes {
-  /** Keys of the labels that the tenant added to nodes. */
-  readonly keys: ReadonlySet<string>
-  /** The host's nodes, with the tenant's labels merged in. */
-  nodes(): readonly Node[]
-}
 
 /**
  * Rewrites the node selector and node affinity of a host pod's spec in place.

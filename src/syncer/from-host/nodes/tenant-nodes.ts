@@ -7,9 +7,9 @@ import { workloads } from '../../../controllers/resources.ts'
 import { tolerates } from '../../../controllers/scheduler/node-affinity.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import type { LabelledNodes } from './choice.ts'
 import { declaredOn } from './resources.ts'
 import { ownLabels, ownTaints } from './mirrored-node.ts'
+import type { LabelledNodes } from '../../types.ts'
 
 const CLOSING = 'closing'
 const NONE: ReadonlySet<string> = new Set()

@@ -2,9 +2,9 @@
  * Evaluates and syncs ReferenceGrants. In placement `single` the host needs none, because it has only one namespace.
  */
 import type { KubeObject } from '../../../machinery/object.ts'
-import type { Descriptor, Translation } from '../../types.ts'
+import type { Descriptor, Translation, Own, Target } from '../../types.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
-import { GROUP, serviceName, type Own, type Target } from './shape.ts'
+import { GROUP, serviceName } from './shape.ts'
 
 interface Grant {
   readonly from: readonly { readonly group: string; readonly kind: string; readonly namespace: string }[]

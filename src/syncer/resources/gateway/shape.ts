@@ -6,17 +6,9 @@
  * The tenant's own Gateways and ReferenceGrants decide whether a listener accepts a route and whether a cross-namespace
  * reference is allowed. The host cannot decide this, because all of a tenant's namespaces may share one host namespace.
  */
-import type { TenantView } from '../../types.ts'
+import type { TenantView, Own, Target } from '../../types.ts'
 
 export const GROUP = 'gateway.networking.k8s.io'
-
-/** The source of a cross-namespace reference. */
-export interface Own {
-  /** @default the Gateway API group */
-  readonly group?: string
-  readonly kind: string
-  readonly namespace: string
-}
 
 /** The state of one translation of a spec. */
 export class Walk {
@@ -96,14 +88,6 @@ export const data: Part = (value, path, walk) => {
   if (group !== '' || (kind !== 'Secret' && kind !== 'ConfigMap'))
     return refused(`refers to a ${kind}: only a Secret or ConfigMap is supported`)(value, path, walk)
   return { group, kind, ...place(walk, path, { kind, name, namespace: namespace ?? walk.own.namespace }) }
-}
-
-export interface Target {
-  /** @default '' */
-  readonly group?: string
-  readonly kind: string
-  readonly namespace: string
-  readonly name: string
 }
 
 /** Returns the host name of a target. A forbidden or missing target gets a name that no foreign object has. */

@@ -1,7 +1,7 @@
 /** Translates a pod's ResourceClaim references and their status. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
-import type { Placement } from '../../translate/placement.ts'
+import type { Placement } from '../../types.ts'
 
 interface Claimed {
   readonly name: string

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../../machinery/object.ts'
-import type { Runtime } from './runtime.ts'
 import type { Walls } from '../../policy/isolation.ts'
 import { GATE_CONTAINER, holdBack, servicesLabel } from './node-agent.ts'
+import type { Runtime } from '../../types.ts'
 
 const led: Walls = { podSecurity: 'baseline', services: 'node', gate: 'tenantry:1' }
 const unled: Walls = { podSecurity: 'baseline' }

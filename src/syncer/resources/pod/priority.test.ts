@@ -3,7 +3,8 @@ import { test } from 'node:test'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { tenantPod, tenantView } from '../../fixture.ts'
 import { pods } from './pod.ts'
-import { hostPriority, type Priority } from './priority.ts'
+import { hostPriority } from './priority.ts'
+import type { Priority } from '../../types.ts'
 
 const calm = (name: string, value: number): Priority => ({ name, value, preempts: false })
 const offered = [

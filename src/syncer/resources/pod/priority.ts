@@ -5,14 +5,7 @@
  * tenants.
  */
 import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
-
-/** A host priority class that the host administrator allows. */
-export interface Priority {
-  readonly name: string
-  readonly value: number
-  /** Whether its pods preempt pods of lower priority. */
-  readonly preempts: boolean
-}
+import type { Priority } from '../../types.ts'
 
 type PriorityFields = {
   readonly [Field in 'priority' | 'priorityClassName' | 'preemptionPolicy']?: PodSpec[Field] | undefined

@@ -1,13 +1,7 @@
 /** Maps a pod's `runtimeClassName` to one of the host's runtime classes. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
-import type { TenantView } from '../../types.ts'
-
-/** A host runtime class that the host administrator allows. */
-export interface Runtime {
-  readonly name: string
-  readonly handler: string
-}
+import type { TenantView, Runtime } from '../../types.ts'
 
 type Seen = Pick<TenantView, 'runtimes' | 'class'>
 

@@ -1,13 +1,6 @@
 /** Translates tolerations. A tenant cannot tolerate the taints that the host administrator reserves. */
 import { matches } from '../../policy/host-rules.ts'
-
-export interface Toleration {
-  readonly key?: string
-  readonly operator?: string
-  readonly value?: string
-  readonly effect?: string
-  readonly tolerationSeconds?: number
-}
+import type { Toleration } from '../../policy/isolation.ts'
 
 /** Taints that Kubernetes adds from node conditions. A wildcard toleration covers them even while no node has them. */
 const LIFECYCLE = [

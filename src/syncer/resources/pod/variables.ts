@@ -1,16 +1,10 @@
 /** Sets the environment variables that a kubelet injects: the addresses of the API server and of Services. */
-import type { PodSpec, ServicePort, ServiceSpec } from '../../../machinery/types/generated/kinds.ts'
-import type { TenantView } from '../../types.ts'
+import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
+import type { TenantView, LinkedService } from '../../types.ts'
 
 interface Variable {
   readonly name: string
   readonly value: string
-}
-
-/** A Service for which the host's kubelet would inject no variables, or wrong ones. */
-export interface LinkedService {
-  readonly name: string
-  readonly spec: Omit<ServiceSpec, 'ports'> & { readonly ports?: readonly Omit<ServicePort, 'targetPort'>[] }
 }
 
 /** Maximum characters of Service variables per container. More would make the pod too large for the host. */

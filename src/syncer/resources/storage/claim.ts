@@ -16,13 +16,13 @@ import type {
 } from '../../../machinery/types/kinds.ts'
 import type { Descriptor, TenantView, Translation, Upward } from '../../types.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
-import { notOffered } from '../../from-host/classes.ts'
 import { refusedIn, type Fields } from '../../policy/fields.ts'
 import { tenantText } from '../event.ts'
 import { hostSource, sourceRefusal } from './data-source.ts'
 import { isBinding, matchRetained } from './matching.ts'
 import { ownVolumeOf } from './own-volumes.ts'
 import { differs, volumeView } from './mirrored-volume.ts'
+import { notOffered } from '../classes.ts'
 
 const NAMES = 'would refer to a volume on the host'
 

@@ -6,11 +6,10 @@
  */
 import type { Informer } from '../../../client/contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import type { Tenant } from '../../types.ts'
+import type { Tenant, StorageKind, TenantStorage } from '../../types.ts'
 import { annotations, DOMAIN, identityOf } from '../../identity.ts'
 
 export const STORAGE_KINDS = ['PersistentVolumeClaim', 'VolumeSnapshot'] as const
-export type StorageKind = (typeof STORAGE_KINDS)[number]
 
 export const isStorageKind = (kind: string): kind is StorageKind =>
   kind === 'PersistentVolumeClaim' || kind === 'VolumeSnapshot'
@@ -42,20 +41,6 @@ export const createRetainedAnnotations = (volumeName: string, hostName: string):
   [VOLUME_ANNOTATION]: volumeName,
   [HOST_NAME_ANNOTATION]: hostName,
 })
-
-/** The lookups of one tenant. */
-export interface TenantStorage {
-  /**
-   * The host name by which a pod, claim or snapshot refers to a claim or snapshot. Returns undefined while the usual name
-   * belongs to other data and the object has no host object of its own.
-   *
-   * @param uid of the tenant's object, if the object exists
-   */
-  resolveName(kind: StorageKind, namespace: string, name: string, uid: string | undefined): string | undefined
-  /** The host objects of a volume or content. There are two while a volume moves between namespaces. */
-  listByVolume(kind: StorageKind, volumeName: string): readonly KubeObject[]
-  listRetained(kind: StorageKind): readonly KubeObject[]
-}
 
 export class HostStorage {
   readonly #informers: Readonly<Record<StorageKind, Informer>>

@@ -2,11 +2,11 @@
 import { findVolume, mismatch } from '../../../controllers/volumes/matching.ts'
 import type { Claim, Volume } from '../../../controllers/volumes/objects.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import type { TenantView } from '../../types.ts'
+import type { TenantView, StorageKind } from '../../types.ts'
 import { identityOf } from '../../identity.ts'
-import { isView } from '../../from-host/classes.ts'
-import { getVolumeName, isRetained, type StorageKind } from './host-storage.ts'
+import { getVolumeName, isRetained } from './host-storage.ts'
 import { ownerOf } from './mirrored-volume.ts'
+import { isView } from '../classes.ts'
 
 export interface Binding {
   /** The mirrored volume or content whose host object stores the data. */

@@ -6,9 +6,9 @@ import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { parseQuantity } from '../../../machinery/quantity.ts'
 import { annotations } from '../../identity.ts'
-import { isView } from '../../from-host/classes.ts'
 import { getVolumeName } from './host-storage.ts'
 import { SNAPSHOTS } from './snapshot-api.ts'
+import { isView } from '../classes.ts'
 
 /** The placeholder for a provisioner whose name is not a valid CSI driver name. */
 const DRIVER = 'host.tenantry.dev'

@@ -6,8 +6,8 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { TenantView } from '../../types.ts'
 import { POD_FIELDS } from '../pod/fields.ts'
-import { isView } from '../../from-host/classes.ts'
 import { resolveContent } from './matching.ts'
+import { isView } from '../classes.ts'
 
 type Operator = Pick<TenantView, 'rules' | 'walls'>
 

@@ -1,7 +1,6 @@
 /** Resolves references to claims and snapshots. Their usual host name may belong to retained data (host-storage.ts). */
 import type { KubeObject } from '../../../machinery/object.ts'
-import type { TenantView } from '../../types.ts'
-import type { StorageKind } from './host-storage.ts'
+import type { TenantView, StorageKind } from '../../types.ts'
 
 /** Returns the host name of a claim or snapshot, or undefined if a reference has to wait for it. */
 export function resolveHostName(

@@ -17,19 +17,14 @@ import type { Namespaces } from '../../host/namespaces.ts'
 import { annotations, identityOf, marks } from '../../identity.ts'
 import type { Queues } from '../../engine/queues.ts'
 import { BlockedError, delayed, REPLACING, type Blocker } from '../../engine/pending/blocker.ts'
-import { isView } from '../../from-host/classes.ts'
 import type { Session } from '../../tenant/session.ts'
-import {
-  createRetainedAnnotations,
-  getVolumeName,
-  isRetained,
-  STORAGE_KINDS,
-  type StorageKind,
-} from './host-storage.ts'
+import { createRetainedAnnotations, getVolumeName, isRetained, STORAGE_KINDS } from './host-storage.ts'
 import { isBinding, isReservedFor, matchRetained, type Binding } from './matching.ts'
 import { moveVolume } from './move.ts'
 import { ownerOf } from './mirrored-volume.ts'
 import { deleteVolume, getVolumeResource, recordBinding, setPhase } from './volumes.ts'
+import { isView } from '../classes.ts'
+import type { StorageKind } from '../../types.ts'
 
 export interface RetentionOptions {
   readonly host: Host

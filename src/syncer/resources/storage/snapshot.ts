@@ -7,13 +7,13 @@
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Descriptor, TenantView, Translation, Upward } from '../../types.ts'
-import { notOffered } from '../../from-host/classes.ts'
 import { getVolumeName } from './host-storage.ts'
 import { isBinding, matchRetained } from './matching.ts'
 import { resolveHostName } from './references.ts'
 import { volumeSnapshots } from './snapshot-api.ts'
 import { contentView, differs } from './mirrored-volume.ts'
 import { tenantText } from '../event.ts'
+import { notOffered } from '../classes.ts'
 
 interface Spec {
   readonly source: { readonly persistentVolumeClaimName?: string; readonly volumeSnapshotContentName?: string }

@@ -4,9 +4,9 @@ import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { Session } from '../../tenant/session.ts'
-import type { StorageKind } from './host-storage.ts'
 import { volumeSnapshotContents } from './snapshot-api.ts'
 import { ownerOf } from './mirrored-volume.ts'
+import type { StorageKind } from '../../types.ts'
 
 export const getVolumeResource = (kind: StorageKind): Resource =>
   kind === 'VolumeSnapshot' ? volumeSnapshotContents : resources.persistentvolumes
