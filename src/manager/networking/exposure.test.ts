@@ -46,7 +46,7 @@ suite('expose', () => {
       endpoint: 'https://198.51.100.7:443',
       names: ['198.51.100.7'],
       reason: 'Reachable',
-      message: 'reached at https://198.51.100.7:443',
+      message: 'the API server is exposed at https://198.51.100.7:443',
     })
 
     assert.equal(await ask('lb'), undefined)
