@@ -194,10 +194,10 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
           outcome.map((result) => (result.status === 'fulfilled' ? result.value[0]!.revision : String(result.reason))),
           [
             2,
-            `RevisionMismatch: key ${key}: expected revision 0, found 2`,
+            `RevisionMismatchError: key ${key}: expected revision 0, found 2`,
             3,
             4,
-            `RevisionMismatch: key ${key}: expected revision 3, found 0`,
+            `RevisionMismatchError: key ${key}: expected revision 3, found 0`,
             5,
           ],
         )
