@@ -48,6 +48,28 @@ suite('PodDepartures', () => {
     assert.equal(findCondition(await waitForFailure('deleted'), 'DisruptionTarget'), undefined)
   })
 
+  test('keeps a pod whose unscheduled host pod is deleted', async () => {
+    const { host, tenant, hostAt } = chain
+    const { metadata } = await tenant.client.create(
+      resources.pods,
+      podOf('waiting', { nodeSelector: { pool: 'none' } }),
+      at,
+    )
+    const { name, uid } = (await chain.twin(resources.pods, 'waiting')).metadata
+    const patchHostPod = (body: object, subresource = {}) =>
+      host.client.patch(resources.pods, name!, { type: 'merge', body }, { ...hostAt, ...subresource })
+    await patchHostPod({ metadata: held })
+    await host.client.delete(resources.pods, name!, hostAt)
+    await patchHostPod({ status: { message: 'terminating' } }, { subresource: 'status' })
+    await chain.pod('waiting', 'has seen the deletion', (pod) => pod['status'].message === 'terminating')
+    await patchHostPod({ metadata: { finalizers: null } })
+    await eventually(
+      'a new host pod exists',
+      async () => (await chain.twin(resources.pods, 'waiting')).metadata.uid !== uid,
+    )
+    assert.equal((await tenant.client.get(resources.pods, 'waiting', at)).metadata.uid, metadata.uid)
+  })
+
   test('fails a deleted pod that never reached the host', async () => {
     await chain.tenant.client.create(resources.pods, podOf('unplaced', { schedulerName: 'absent' }, held), at)
     await chain.tenant.client.delete(resources.pods, 'unplaced', at)

@@ -34,7 +34,11 @@ export function createToTenantHooks(
       return undefined
     },
 
-    onHostDeleting: (session, pod, hostPod) => departures.evict(session, pod, hostPod),
+    // An unscheduled host pod has not run and is created again. The syncer itself replaces such pods, and kube-apiserver sets
+    // a deletionTimestamp first even when it deletes a pod at once.
+    async onHostDeleting(session, pod, hostPod) {
+      if (hostPod['spec'].nodeName !== undefined) await departures.evict(session, pod, hostPod)
+    },
 
     async bind(session, pod, hostPod, nodeName) {
       const node = session.nodes.get(nodeName)
