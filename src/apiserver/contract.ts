@@ -1,9 +1,8 @@
 /**
- * The API of one cluster below HTTP: verbs on resources, as an identity.
+ * The API of one cluster below HTTP: verbs on resources, performed as a user.
  *
- * Floors inside apiserver/: transport (sockets, TLS, ALPN) → http (negotiation, bodies,
- * streams) → authn → fair share → [this contract: authz → admission → registry] → store.
- * The in-process client calls this contract directly.
+ * Layers inside apiserver/: transport (sockets, TLS, ALPN) → http (negotiation, bodies, streams) → authn → fair share →
+ * [this contract: authz → admission → registry] → store. The in-process client calls this contract directly.
  */
 import { decodeStored } from './decode.ts'
 import type { Emptied } from '../machinery/codec/normalize.ts'
@@ -14,7 +13,7 @@ import type { ResourceInfo, SubresourceInfo } from '../machinery/types/table.ts'
 import type { Entry } from '../store/contract.ts'
 import { keepDecoded } from '../store/decoded.ts'
 
-/** Who asks. `extra` as in authentication.k8s.io. */
+/** The authenticated caller. `extra` is as in authentication.k8s.io. */
 export interface UserInfo {
   readonly name: string
   readonly uid?: string
@@ -33,7 +32,9 @@ export interface Attributes {
   readonly subresource?: string
   readonly namespace?: string
   readonly name?: string
-  /** Of lists, watches and deletions of collections, as sent: some authorizers allow only a part. */
+  /**
+   * The field selector of a list, watch or deletecollection, as sent. Some authorizers allow only a subset of objects.
+   */
   readonly fieldSelector?: string
   /** For non-resource requests. */
   readonly path?: string
@@ -54,29 +55,29 @@ export interface Authorizer {
   ): { resourceRules: object[]; nonResourceRules: object[]; incomplete: boolean }
 }
 
-/** Takes notes for the audit log about one request. */
+/** Collects audit information about one request. */
 export interface AuditSink {
   /** Adds an annotation to the request's audit event. The first value of a key stays. */
   annotate(key: string, value: string): void
-  /** The same for what is noted only where bodies of requests are. `value` is asked only then. */
+  /** Like `annotate`, but only at audit levels that log request bodies. `value` is called only then. */
   annotateBody(key: string, value: () => string): void
-  /** Tells what was sent, as it was understood: decoded and defaulted. */
+  /** Records the request object, decoded and defaulted. */
   requestObject(object: object): void
 }
 
-/** What a request holds of its process while it runs: see fairshare. */
+/** A running request's share of the process: see fairshare. */
 export interface Seat {
   /**
-   * Runs something that waits for others (a webhook, a token's issuer) without the seat, so that the waiting costs
-   * nobody's share; the seat is taken again, in the tenant's turn, before the result is given.
+   * Releases the seat while `work` waits for an external service (a webhook, a token issuer), so that waiting uses no
+   * tenant's share. The seat is reacquired through the tenant's queue before the result is returned.
    */
   without<T>(work: () => Promise<T>): Promise<T>
   /**
-   * Asks between two pieces of long work whether others come first. Undefined: go on at once, in the same turn. A piece
-   * should take a tenth of a millisecond or so.
+   * Call between two steps of long work. Returns a promise if other tenants must run first, or undefined to continue in
+   * the same tick. A step should take about 0.1 ms.
    */
   turn(): Promise<void> | undefined
-  /** Runs something on the process's helper threads, of which there are few: tenants take turns. */
+  /** Runs `work` on the process's few helper threads, which are scheduled fairly among tenants. */
   pack<T>(work: () => Promise<T>): Promise<T>
 }
 
@@ -84,34 +85,34 @@ export interface Seat {
 export interface Call {
   readonly user: UserInfo
   readonly signal?: AbortSignal
-  /** Texts for Warning headers, in order, without repeats. */
+  /** Messages for Warning headers, in order and without duplicates. */
   readonly warnings?: string[]
   /** From the User-Agent or the query. */
   readonly fieldManager?: string
   readonly dryRun?: boolean
   /** What to do with unknown and duplicate fields that the decoder found. @default 'Warn' */
   readonly fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
-  /** The options as the client gave them (`fieldManager`, `fieldValidation`), for those who are told of the call. */
+  /** The options as the client sent them (`fieldManager`, `fieldValidation`), for webhooks and policies. */
   readonly options?: Readonly<Record<string, string>>
-  /** When nobody waits for the answer any more: milliseconds of `performance.now`. @default never */
+  /** When the request times out, in milliseconds of `performance.now`. @default never */
   readonly deadline?: number
-  /** Authorization has been asked already: for requests whose body is read behind it. */
+  /** Whether the request is already authorized. Set for requests whose body is read after authorization. */
   readonly authorized?: boolean
-  /** Absent where no audit policy asks for the request. */
+  /** Absent if no audit policy matches the request. */
   readonly audit?: AuditSink
   /** Absent for calls from within the process. */
   readonly seat?: Seat
-  /** Told how many milliseconds the request waited for others outside. */
+  /** Accumulates the milliseconds that the request waited for external services. */
   readonly latency?: { elsewhere: number }
-  /** The body, or what a webhook made of it, is so large that the verb gives way to others between its steps. @default false */
+  /** Whether the body, or a webhook's result, is so large that the verb yields between its steps. @default false */
   large?: boolean
-  /** The object has so many members that what looks at each is done on a helper thread. @default false */
+  /** Whether the object has so many members that per-member work runs on the worker thread. @default false */
   readonly many?: boolean
   /** Lists and maps that were empty in the object of a create or update, and are null in what was decoded. */
   readonly emptied?: readonly Emptied[]
 }
 
-/** A patch that could not be read. Whoever patches what is not there hears of that, not of this. */
+/** A patch that could not be decoded. The error is deferred, because NotFound takes precedence for a missing object. */
 export class Unreadable {
   readonly why: StatusError
 
@@ -120,7 +121,7 @@ export class Unreadable {
   }
 }
 
-/** What a call is about. `subresource` '' or absent: the object itself. */
+/** The target of a call. An empty or absent `subresource` means the object itself. */
 export interface Target {
   readonly resource: ServedResource
   readonly namespace: string
@@ -128,62 +129,62 @@ export interface Target {
   readonly subresource?: string
 }
 
-/**
- * A resource that this cluster serves: a built-in of the type table, or a custom resource.
- * `codec` knows how stored bytes become an answer in this version.
- */
+/** A resource that this cluster serves: a built-in one from the type table, or a custom resource. */
 export interface ServedResource {
   readonly info: ResourceInfo
-  /** `<group or core>/<resource>/`: where its objects live in the range. Versions of a group share it. */
+  /** `<group or core>/<resource>/`: the key prefix of its objects in the keyspace. All versions of a group share it. */
   readonly prefix: string
-  /** Custom resources only: the compiled schema and friends of this version. */
+  /** For custom resources only: the compiled schema and the settings of this version. */
   readonly custom?: CustomResource
   readonly subresources: ReadonlyMap<string, SubresourceInfo>
 }
 
-/** Converts objects of one custom resource between its versions, by asking somebody. */
+/** Converts objects of one custom resource between its versions by calling a webhook. */
 export interface Conversion {
-  /** The objects in another version, in the same order; none of them is in that version. @throws StatusError 500 */
+  /**
+   * Returns the objects in `apiVersion`, in the same order. No input is in that version already.
+   * @throws StatusError 500
+   */
   convert(objects: readonly ConversionInput[], apiVersion: string): Promise<readonly KubeObject[]>
 }
 
 export interface ConversionInput {
-  /** Its JSON. */
+  /** The object's JSON. */
   readonly bytes: Buffer
-  /** Shared. */
+  /** Shared: do not mutate. */
   readonly object: KubeObject
 }
 
-/** How a custom resource is checked. */
+/** Options for validating a custom resource. */
 export interface Validating {
-  /** Before an update: what was wrong then and has not changed is let through. */
+  /** The object before an update. Errors in unchanged fields are ratcheted (ignored). */
   readonly old?: KubeObject | undefined
   /** Only the status may have changed. */
   readonly part?: 'status' | undefined
-  /** What is wrong with its metadata, which others check: some of it keeps rules from being evaluated. */
+  /** Metadata errors that the caller found. Some of them prevent CEL rules from being evaluated. */
   readonly metadata: readonly FieldError[]
-  /** Hears of what is let through. */
+  /** Called for each ratcheted error. */
   readonly ratcheted?: ((error: FieldError) => void) | undefined
   readonly seat?: Pick<Seat, 'turn'> | undefined
 }
 
-/** What a custom resource version adds; made by apiserver/crd. */
+/** The behaviour of one custom resource version. Built by apiserver/crd. */
 export interface CustomResource {
   readonly storageVersion: string
   readonly served: readonly string[]
-  /** All versions of the definition by name, also those that are not served. */
+  /** All versions of the CRD by name, including those that are not served. */
   readonly family: ReadonlyMap<string, CustomResource>
   /** Absent: versions differ in nothing but their apiVersion. */
   readonly conversion?: Conversion
   /** Whether two versions have the same schema text. */
   sameSchema(other: CustomResource): boolean
-  /** Whether what was stored at a revision in this version may differ from what its schema makes of it now. */
+  /** Whether an object stored in this version at `revision` may change under the current schema. */
   mayDiffer(revision: number): boolean
-  /** Prunes and defaults in place, and says what is wrong. */
+  /** Removes unknown fields in place. */
   prune(object: KubeObject): void
-  /** @param keepNulls whether a null stays where the schema has neither one nor a default: validation finds it */
+  /** @param keepNulls keeps a null in a field that is not nullable and has no default, so that validation reports it */
   defaults(object: KubeObject, keepNulls?: boolean): void
-  /** Everything wrong beside the metadata. A promise when rules take so long that others must have their turn. */
+  /** Returns all errors outside metadata. Returns a promise when the rules take so long that it must yield. */
   validate(object: KubeObject, options: Validating): FieldError[] | Promise<FieldError[]>
   /** Unknown field paths, for fieldValidation. */
   unknownFields(object: KubeObject): string[]
@@ -198,16 +199,16 @@ export interface CustomResource {
     jsonPath: string
   }[]
   readonly selectableFields: readonly string[]
-  /** Differs when the definition says something else, other than that it is being deleted. Watches end with it. */
+  /** Changes whenever the CRD changes, other than by being marked for deletion. A change ends the watches. */
   readonly edition: string
-  /** Differs when what is published of the version differs. */
+  /** Changes whenever the published description of the version changes. */
   readonly fingerprint: string
   /** OpenAPI v3 schema of the version as the CRD has it. */
   readonly schema?: object
   readonly deprecationWarning?: string
 }
 
-/** An object that a verb answers: stored bytes and, lazily, their object. */
+/** An object that a verb returns: the stored bytes and, lazily, the decoded object. */
 export interface Stored {
   readonly entry: Entry
   readonly object: KubeObject
@@ -255,16 +256,16 @@ export interface Written extends Stored {
 
 /** The verbs. All throw StatusError. */
 export interface Api {
-  /** What is served now: changes with CRDs. */
+  /** The resources that are currently served. Changes with CRDs. */
   readonly catalog: Catalog
   readonly authorizer: Authorizer
-  /** @param at a resource version that the answer must not be older than; the answer is always the newest state */
+  /** @param at the minimum resource version; the result is always the latest state */
   get(call: Call, target: Target, at?: string): Promise<Stored>
   list(call: Call, target: Target, query: ListCall): Promise<Listed>
   /**
-   * Calls `listener` with each event until the returned function is called; `onEnd` is called once if the server
-   * ends the watch (CRD removed, cluster stopped, an object that cannot be shown: `error` then). The caller owns
-   * time-outs and slow consumers.
+   * Calls `listener` with each event until the returned function is called; `onEnd` is called once if the server ends
+   * the watch (CRD removed, cluster stopped, an object that cannot be converted, in which case `error` is set). The
+   * caller owns time-outs and slow consumers.
    */
   watch(
     call: Call,
@@ -273,7 +274,10 @@ export interface Api {
     listener: (event: ApiWatchEvent) => void,
     onEnd: (error?: StatusError) => void,
   ): () => void
-  /** `object` is decoded, not yet defaulted, and becomes the verb's property. Reviews, bindings, evictions, tokens go here too. */
+  /**
+   * `object` is decoded but not defaulted, and the verb takes ownership of it. Also handles reviews, bindings,
+   * evictions and token requests.
+   */
   create(
     call: Call,
     target: Target,
@@ -281,13 +285,13 @@ export interface Api {
   ): Promise<Written | { readonly object: KubeObject; readonly created: boolean; readonly entry?: undefined }>
   update(call: Call, target: Target, object: KubeObject): Promise<Written>
   patch(call: Call, target: Target, type: PatchType, body: unknown, force?: boolean): Promise<Written>
-  /** The object when it still exists (finalizers, grace), else what a success Status needs. */
+  /** Returns the object if it still exists (finalizers, grace period), otherwise the details for a success Status. */
   delete(
     call: Call,
     target: Target,
     options: DeleteOptions,
   ): Promise<{ readonly pending?: Stored; readonly deleted?: { name: string; uid: string; last?: Stored } }>
-  /** Asks whether a connection (exec, attach, port-forward, proxy) may be made. `options`: PodExecOptions and the like. */
+  /** Runs admission for a connection (exec, attach, port-forward, proxy). `options` is a PodExecOptions or similar. */
   admitConnection(call: Call, target: Target, options: KubeObject): Promise<void>
   deleteCollection(call: Call, target: Target, options: DeleteOptions, query: ListCall): Promise<readonly Entry[]>
 }
@@ -302,7 +306,7 @@ export interface Catalog {
   readonly generation: number
 }
 
-/** Decoded form of an entry, kept on it for a while. Shared: do not mutate. */
+/** Returns the decoded object of an entry, and caches it on the entry for a while. Shared: do not mutate. */
 export function objectOf(entry: Entry): KubeObject {
   if (entry.object === undefined) {
     entry.object = decodeStored(entry.bytes)

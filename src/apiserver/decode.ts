@@ -1,6 +1,6 @@
 /**
- * From the bytes of a stored object to the object. Managed fields are more than half of most objects, have keys that no other
- * object has, and matter to those who write: they are decoded when somebody reads them.
+ * Decodes a stored object. `managedFields` is decoded lazily, because it is more than half of most objects, has keys
+ * that no other object shares, and is needed only by writers.
  */
 import { parseJson } from '../machinery/codec/json.ts'
 import type { KubeObject } from '../machinery/object.ts'

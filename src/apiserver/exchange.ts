@@ -1,6 +1,6 @@
 /**
- * One HTTP request with its answer, the same over HTTP/1.1 and HTTP/2: the seam between
- * transport and the layers above. No Node request goes past it.
+ * One HTTP request and its response, independent of the HTTP version. This is the boundary between the transport and
+ * the layers above, which never see a Node request object.
  */
 import type { Duplex, Readable } from 'node:stream'
 

@@ -1,6 +1,7 @@
 /**
- * Virtual clusters that have nodes of their own, too. A pod stays at home, on these, by its node selector: nobody can take that away
- * from it, so that it is never carried to the host. So does what names such a node.
+ * Virtual clusters with mixed nodes: their own nodes as well as the host's. A pod selects the tenant's own nodes with
+ * its node selector, which cannot be removed later, so such a pod is never synced to the host. The same holds for a pod
+ * that names such a node.
  */
 import type { KubeObject } from '../machinery/object.ts'
 import { SHOWN } from './allowance/contract.ts'

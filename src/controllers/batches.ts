@@ -1,4 +1,4 @@
-/** Doing many like things at once without storming a server that refuses them. */
+/** Runs many similar operations concurrently without flooding a server that rejects them. */
 
 export interface BatchResult {
   readonly done: number

@@ -1,54 +1,55 @@
 /**
- * The control loops of an embedded cluster: contract.
+ * The contract of controllers.
  *
- * A controller is level-triggered: `start` subscribes to informers and enqueues keys;
- * `reconcile` reads the state at work time and moves the world one step. One engine
- * (engine.ts) runs the controllers of all clusters of a process with one fair queue,
- * one flow for each cluster; a cluster in which nothing happens costs neither timer nor work.
+ * A controller is level-triggered: `start` subscribes to informers and enqueues keys, and `reconcile` reads the current
+ * state and takes one step toward the desired state. One engine (engine.ts) runs the controllers of all clusters of a
+ * process on one fair queue, with one flow per cluster. An idle cluster costs no timer and no work.
  */
 import type { Client } from '../client/contract.ts'
 
-/** What the outside gives a controller. Clock, randomness and log are parameters. */
+/** The dependencies of a controller. The clock, randomness and log are injected. */
 export interface ControllerContext {
   readonly client: Client
   /** Enqueue a key of this controller, now or after `delay` milliseconds. */
   enqueue(key: string, delay?: number): void
   /** Milliseconds since the epoch. */
   now(): number
-  /** Milliseconds since some moment, for durations. */
+  /** Milliseconds of a monotonic clock, for durations. */
   steady(): number
   /** A number in [0, 1). */
   random(): number
   readonly log: Log
-  /** Ends when the cluster is stopped. */
+  /** Aborted when the cluster stops. */
   readonly signal: AbortSignal
 }
 
 export interface Controller {
   /** Lower-case, as metrics and logs show it: `replicaset`. */
   readonly name: string
-  /** Subscribes and enqueues. Called once; what it subscribes to ends with the client. */
+  /** Subscribes to informers and enqueues keys. Called once; the subscriptions end when the client closes. */
   start(): void
-  /** Works on one key. A rejected promise means: again, after a back-off. */
+  /** Reconciles one key. If the promise rejects, the key is retried with backoff. */
   reconcile(key: string): Promise<void>
 }
 
-/** Makes a controller for one cluster. */
+/** Creates a controller for one cluster. */
 export interface ControllerFactory {
   (context: ControllerContext): Controller
-  /** Whether pods that run nowhere yet need it: where there is much to look at first, others begin later. @default false */
+  /**
+   * Whether pending pods depend on this controller. In a large cluster, other controllers start later. @default false
+   */
   readonly urgent?: boolean
 }
 
-/** A controller that has nothing to do before something of its kinds is written. */
+/** A controller that is started lazily, when an object of one of its kinds is written. */
 export interface Sleeper<Facts> {
-  /** Undefined: a cluster with these facts has none. */
+  /** Returns undefined if a cluster with these settings does not run the controller. */
   of(facts: Facts): ControllerFactory | undefined
   /** Prefixes of keys, such as `core/pods/`. Absent: all kinds. */
   readonly kinds?: ReadonlySet<string>
-  /** Only objects with one of these in their JSON count. */
+  /** Only objects whose JSON contains one of these strings start the controller. */
   readonly words?: readonly string[]
-  /** Whether it makes again what is missing: then it looks at each start. @default false */
+  /** Whether the controller recreates missing objects, and must therefore run at every start. @default false */
   readonly restores?: boolean
 }
 

@@ -1,6 +1,6 @@
 /**
- * What a controller has written and its informer has not shown yet. As long as something is awaited, the controller
- * does not act on counts taken from the cache, so that a slow cache leads to no duplicates.
+ * Expectations: writes of a controller that its informer has not observed yet. While any is pending, the controller
+ * does not act on counts from the cache, so that a stale cache causes no duplicates.
  */
 
 /** What a lost event may cost, in milliseconds: after this, nothing is awaited any more. */

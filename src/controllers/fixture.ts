@@ -1,4 +1,4 @@
-/** What the whole-loop tests share: a real API over a store in memory, with controllers in this process. */
+/** Test fixture for controllers: a real API over an in-memory store, with the controllers in this process. */
 import { createDiscovery } from '../apiserver/discovery/discovery.ts'
 import { bootstrapEntries } from '../apiserver/bootstrap/entries.ts'
 import { startCustomResources } from '../apiserver/crd/manager.ts'

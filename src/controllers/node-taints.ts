@@ -1,4 +1,7 @@
-/** Taints that follow from a node's conditions and from its cordon: what is not fit for pods keeps them away. */
+/**
+ * Taints nodes according to their conditions and `spec.unschedulable`, which keeps pods off unhealthy or cordoned
+ * nodes.
+ */
 import { isView } from '../apiserver/home.ts'
 import { resources } from '../client/resources.ts'
 import type { Controller, ControllerContext } from './contract.ts'

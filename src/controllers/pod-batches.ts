@@ -1,4 +1,4 @@
-/** Makes the pods that an object wants, and deletes those that it does not. */
+/** Creates and deletes the pods of a workload in batches. */
 import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'

@@ -1,4 +1,7 @@
-/** Pod garbage collection: finished pods beyond a threshold, pods of nodes that are gone, pods that nobody will end. */
+/**
+ * Pod garbage collection: finished pods above a threshold, pods of deleted nodes, and terminating pods that no kubelet
+ * will finish.
+ */
 import { ifThere } from '../client/errors.ts'
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'

@@ -1,4 +1,4 @@
-/** What controllers ask of pods. */
+/** Pod indexes and predicates for controllers. */
 import type { Informer } from '../client/contract.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { findCondition } from './conditions.ts'

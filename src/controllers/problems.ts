@@ -1,4 +1,4 @@
-/** What controllers make of a write that failed. */
+/** Helpers with which controllers interpret a failed write. */
 import { StatusError } from '../machinery/status.ts'
 
 export function messageOf(error: unknown): string {

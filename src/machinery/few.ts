@@ -1,6 +1,6 @@
 /**
- * Sets that have no member or one nearly always, such as listeners of a kind in a cluster at rest. They cost nothing then:
- * a `Set` is 200 bytes, and a process has a thousand times hundreds of them.
+ * Sets that almost always have zero members or one, such as the listeners of a kind in an idle cluster. Those cases
+ * allocate nothing: a `Set` takes 200 bytes, and a process has hundreds of these for each of a thousand clusters.
  */
 
 /** Members are functions or objects, never sets. */

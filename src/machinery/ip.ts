@@ -1,4 +1,4 @@
-/** IP addresses and prefixes as the API checks them (`util/validation/ip.go`), with its texts. */
+/** Validation of IP addresses and prefixes as in `util/validation/ip.go`, with its messages. */
 
 /** 4 or 16 bytes. `mapped`: written as an IPv4-mapped IPv6 address. `sloppy`: octets had leading zeros. */
 export interface Address {

@@ -1,9 +1,9 @@
 /**
- * Rules for names, with the error texts of `k8s.io/apimachinery/pkg/util/validation` and
- * `pkg/api/validate/content`: clients show and match them.
+ * Rules for names, with the error messages of `k8s.io/apimachinery/pkg/util/validation` and `pkg/api/validate/content`:
+ * clients show and match them.
  *
- * Every check answers the list of what is wrong; an empty list means fine. Lengths are bytes of UTF-8, as upstream
- * counts them. All expressions are linear in their input.
+ * Every check returns a list of errors, which is empty for a valid name. Lengths are bytes of UTF-8, as upstream counts
+ * them. All expressions are linear in their input.
  */
 
 const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?'

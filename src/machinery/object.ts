@@ -1,8 +1,8 @@
 /**
  * Kubernetes objects as plain JSON.
  *
- * Invariant: an object that has been handed to a store, a cache or a watcher is
- * never mutated. Whoever wants to change one copies the path it changes.
+ * Invariant: an object that has been handed to a store, a cache or a watcher is never mutated. To change one, copy the
+ * objects along the changed path.
  */
 
 /** Labels and annotations: `__proto__` is an ordinary key, so read with `Object.hasOwn` or `get` helpers. */

@@ -1,9 +1,8 @@
 /**
- * The URL of one of the program's own files. Sources lie in folders, the published program is a few large files in
- * `dist`: a path relative to the asking file means another one there.
- *
- * @param from the asking file's `import.meta.url`
- * @param name path below `src` or `dist`, without its ending: `cli/main`
+ * Returns the URL of one of the program's own files. The sources are in nested folders and the published program is a
+ * few bundles in `dist`, so a relative path would differ between the two.
+ * @param from the caller's `import.meta.url`
+ * @param name the path under `src` or `dist`, without extension, such as `cli/main`
  */
 export function ownFile(from: string, name: string): URL {
   const folder = Math.max(from.lastIndexOf('/src/') + 5, from.lastIndexOf('/dist/') + 6)

@@ -1,6 +1,6 @@
 /**
- * What it takes to compile a pattern of RE2, before it is done: a compilation cannot be interrupted, and one of 100,000
- * characters that tenants choose takes seconds.
+ * Estimates the cost of compiling an RE2 pattern. Compilation cannot be interrupted, and a tenant's pattern of 100,000
+ * characters can take seconds.
  */
 
 /** Heavier patterns are not compiled: a step of the event loop is bounded. */

@@ -1,4 +1,4 @@
-/** What a pod asks for and may use as a whole: its containers added up, init containers by their maximum. */
+/** The total requests and limits of a pod: the sum of its containers, with init containers counted by their maximum. */
 import type { KubeObject } from './object.ts'
 import type { Quantity } from './quantity.ts'
 import { addQuantities, compareQuantities, parseQuantity } from './quantity.ts'

@@ -1,4 +1,4 @@
-/** Texts as Go prints them in messages that clients show and match. */
+/** Quotes strings as Go does, for messages that clients display and match. */
 
 const PLAIN = /^[\x20\x21\x23-\x5b\x5d-\x7e]*$/
 const PRINTABLE = /[\p{L}\p{M}\p{N}\p{P}\p{S}]/u

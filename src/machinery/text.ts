@@ -1,6 +1,6 @@
 /**
- * The JSON text of a value that two steps of one write need. Only the last one is kept: nothing is held for longer than
- * until the next. Those of shared values are kept as long as these are.
+ * Caches the JSON of a value that two steps of one write need. Only the latest entry is kept, until the next replaces
+ * it. The JSON of a shared value is kept as long as the value lives.
  */
 let value: object | undefined
 let text = ''

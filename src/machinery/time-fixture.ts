@@ -1,4 +1,4 @@
-/** For tests of how long something takes. */
+/** Helpers for tests that measure time. */
 
 /** A fixed piece of work, and the milliseconds that it takes where times are told as they are. */
 const WORK = JSON.stringify(

@@ -1,4 +1,4 @@
-/** Lets so many work at once; the others wait in line. */
+/** A counting semaphore: limits how many tasks run at once and queues the rest. */
 export class Turns {
   #free: number
   readonly #waiting: (() => void)[] = []

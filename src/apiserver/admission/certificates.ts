@@ -1,7 +1,7 @@
 /**
- * Certificates: approving or signing a request, or attesting a bundle of authorities, needs the verb `approve`, `sign`
- * or `attest` on the signer; nobody asks for a certificate of system:masters; and who asks is recorded by the server,
- * not by the asker.
+ * Admission plug-ins for certificates. Approving or signing a request, or attesting a trust bundle, requires the verb
+ * `approve`, `sign` or `attest` on the signer. Client certificates for system:masters are rejected. The server, not the
+ * client, records the requester.
  */
 import { forbidden } from '../../machinery/field.ts'
 import { readRequest } from '../../machinery/pki/request.ts'

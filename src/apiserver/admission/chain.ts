@@ -1,4 +1,4 @@
-/** The chain: plug-ins in a fixed order, all mutations before all validations. */
+/** The admission chain: runs plug-ins in a fixed order, all mutations before all validations. */
 import type { ResourceInfo } from '../../machinery/types/table.ts'
 import type { Pass } from '../metrics/admission.ts'
 import { ClusterMetrics } from '../metrics/cluster.ts'

@@ -1,9 +1,8 @@
 /**
- * Admission: what looks at a write between its authorization and its registry, in two passes.
+ * Admission: the mutating and validating passes between authorization and the registry.
  *
- * Quota is charged with the write: a plug-in's `reserve` runs in the turn of the write itself and its writes go into
- * the same transaction, so that quotas are exact under any number of writers. The controller only finds what is given
- * back.
+ * Quota is charged with the write. A plug-in's `reserve` runs in the same tick as the write, and its side writes join
+ * the same transaction, so quotas are exact under any concurrency. The quota controller only has to release usage.
  */
 import type { Authorizer, Call, Catalog, DeleteOptions, ServedResource } from '../contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -16,31 +15,34 @@ export type Operation = 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT'
 /** One write, as plug-ins see it. Objects are in the resource's storage version, defaulted. */
 export interface AdmissionRequest {
   readonly operation: Operation
-  /** Of an UPDATE: how it was asked for. @default 'update' */
+  /** The verb of an UPDATE. @default 'update' */
   readonly verb?: 'update' | 'patch'
   readonly resource: ServedResource
-  /** The resource in the version of the request's URL: what rules of policies and webhooks are asked about first. */
+  /** The resource in the version of the request URL, against which policy and webhook rules are matched first. */
   readonly requested: ServedResource
   /** '' for the object itself. */
   readonly subresource: string
   readonly namespace: string
-  /** '' for a create whose name is still to be generated, and for the objects of a collection that is deleted. */
+  /** '' for a create whose name is not generated yet, and for the objects of a deletecollection. */
   readonly name: string
-  /** Private to the request: the mutating pass changes it in place. For DELETE: what is stored, not to be changed. For CONNECT: the options. */
+  /**
+   * Private to the request: the mutating pass changes it in place. For DELETE it is the stored object and must not be
+   * changed. For CONNECT it is the options object.
+   */
   readonly object: KubeObject
-  /** What is stored, for UPDATE and DELETE. Shared. */
+  /** The stored object, for UPDATE and DELETE. Shared: do not mutate. */
   readonly old: KubeObject | undefined
   readonly call: Call
-  /** Of a DELETE. */
+  /** The options of a DELETE. */
   readonly options?: DeleteOptions
   readonly state: ClusterState
-  /** Made by the first plug-in of the mutating pass that asks somebody outside. */
+  /** Created by the first mutating plug-in that invokes a webhook or policy. */
   reinvocation?: Reinvocation
 }
 
-/** What plug-ins may know of the cluster. Always the newest state, also where its commit is under way: no cache lags. */
+/** The cluster state that plug-ins can read. It is always current and includes writes whose commit is in flight. */
 export interface ClusterState {
-  /** Whether anything of a group is stored: a cheap way to know that there is nothing to look for. */
+  /** Whether any object of the group is stored. A cheap check that lets a plug-in skip its lookups. */
   any(group: string): boolean
   find(group: string, resource: string, namespace: string, name: string): KubeObject | undefined
   /** Committed objects of a namespace, or all for ''. */
@@ -50,38 +52,44 @@ export interface ClusterState {
   /** A number in [0, 1). */
   random(): number
   readonly metrics: Pick<ClusterMetrics, 'admission'>
-  /** The present time as metadata has it. */
+  /** The current time in the format of metadata timestamps. */
   now(): string
 }
 
-/** Another object that is written together with the request's, or not at all. */
+/** Another object that is written atomically with the request's object. */
 export interface SideWrite {
   readonly group: string
   readonly resource: string
-  /** The new state, made from the one that its resourceVersion names. Private but for parts of that state. */
+  /**
+   * The new state, derived from the state that its resourceVersion names. Private, except for parts shared with that
+   * state.
+   */
   readonly object: KubeObject
 }
 
-/** A plug-in. It throws StatusError to refuse. */
+/** An admission plug-in. It rejects a request by throwing StatusError. */
 export interface AdmissionPlugin {
-  /** Upstream's name of it. */
+  /** The plug-in's name in kube-apiserver. */
   readonly name: string
-  /** Asked once per resource, operation and subresource. */
+  /** Called once per resource, operation and subresource. */
   handles(operation: Operation, resource: ResourceInfo, subresource: string): boolean
   mutate?(request: AdmissionRequest): void | Promise<void>
   validate?(request: AdmissionRequest): void | Promise<void>
   /**
-   * After all validations, in the turn of the write itself: what is read here is what the write meets. Also asked in
-   * dry runs, whose side writes are dropped.
+   * Runs after all validations, in the same tick as the write, so the state that it reads is the state that the write
+   * sees. It also runs for dry runs, whose side writes are dropped.
    */
   reserve?(request: AdmissionRequest): readonly SideWrite[]
 }
 
 export interface AdmissionChain {
-  /** All mutating plug-ins in order, a second time if one of them asks for it. Answers a promise only when a plug-in needs one. */
+  /**
+   * Runs all mutating plug-ins in order, and again if one requests reinvocation. Returns a promise only when a plug-in
+   * does.
+   */
   mutate(request: AdmissionRequest): void | Promise<void>
-  /** All validating plug-ins in order. */
+  /** Runs all validating plug-ins in order. */
   validate(request: AdmissionRequest): void | Promise<void>
-  /** What plug-ins write together with the object. To be called right before the write. */
+  /** Returns the side writes of all plug-ins. Call it immediately before the write. */
   reserve(request: AdmissionRequest): readonly SideWrite[]
 }

@@ -1,6 +1,6 @@
 /**
- * Access to devices that others use, for administrators: only in namespaces with a label that says so. Upstream asks
- * for it where claims are validated; here that sees no other objects.
+ * Allows admin access to devices only in namespaces that carry the admin-access label. Upstream checks this during
+ * claim validation; here it is a plug-in, because validation cannot read other objects.
  */
 import { forbidden } from '../../machinery/field.ts'
 import type { KubeObject } from '../../machinery/object.ts'

@@ -1,8 +1,8 @@
 /**
- * Who may write the status of a ResourceClaim: its allocation and users whoever may `update` or `patch`
- * `resourceclaims/binding`; what a driver says of its devices whoever may write for that driver, at every node
- * (`arbitrary-node:update`) or at the own one (`associated-node:update` on `resourceclaims/driver`). Upstream asks for it
- * where claims are validated (DRAResourceClaimGranularStatusAuthorization); here that knows no authorizer.
+ * Authorizes writes to the status of a ResourceClaim. Changing the allocation or the reservations requires `update` or
+ * `patch` on `resourceclaims/binding`. Changing a driver's device status requires `arbitrary-node:update` (any node) or
+ * `associated-node:update` (the caller's node) on `resourceclaims/driver`. Upstream checks this during claim validation
+ * (DRAResourceClaimGranularStatusAuthorization); here it is a plug-in, because validation has no authorizer.
  */
 import type { FieldError } from '../../machinery/field.ts'
 import { forbidden } from '../../machinery/field.ts'

@@ -1,4 +1,7 @@
-/** NamespaceLifecycle: nothing is made in a namespace that is missing or ending; three namespaces stay. */
+/**
+ * NamespaceLifecycle: rejects creates in a missing or terminating namespace, and protects three system namespaces from
+ * deletion.
+ */
 import { errors } from '../../machinery/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
 import { refusal } from './refusal.ts'

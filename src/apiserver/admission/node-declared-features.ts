@@ -1,4 +1,4 @@
-/** NodeDeclaredFeatureValidator: a pod on a node is changed only in ways that the node says it can follow. */
+/** NodeDeclaredFeatureValidator: rejects pod updates that need a feature that the pod's node has not declared. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { compareQuantities, parseQuantity } from '../../machinery/quantity.ts'
 import { equalJson } from '../../machinery/equality.ts'

@@ -1,4 +1,6 @@
-/** Marks nodes that join a virtual cluster whose other pods are the host's: only who means them gets there. */
+/**
+ * Labels and taints nodes that join a virtual cluster with mixed nodes, so that only pods that select them run there.
+ */
 import { SYNCER_USER } from '../authn/engine.ts'
 import { NODES, OWN } from '../home.ts'
 import type { AdmissionPlugin } from './contract.ts'

@@ -1,4 +1,7 @@
-/** What those who run a cluster for somebody else do not let its pods be. Their word comes before the cluster's own policies. */
+/**
+ * Enforces the host administrator's pod restrictions in a virtual cluster. They take precedence over the cluster's own
+ * policies.
+ */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Allowance } from '../allowance/contract.ts'
 import { warn } from '../registry/core.ts'

@@ -1,4 +1,6 @@
-/** PodResizeValidator: a pod on a node is not resized beyond what the node has, and only where nodes can do it. */
+/**
+ * PodResizeValidator: rejects a resize that exceeds the node's allocatable resources or that the node does not support.
+ */
 import type { KubeObject } from '../../machinery/object.ts'
 import { podRequests, quantities } from '../../machinery/pod-resources.ts'
 import { compareQuantities, quantityMilli, quantityOf, quantityValue } from '../../machinery/quantity.ts'

@@ -1,6 +1,7 @@
 /**
- * PodSecurity: the Pod Security Standards that a namespace's labels ask for. Pods that violate the enforced one are
- * refused; workloads and pods get warnings, and a namespace with a new enforced level hears of its pods.
+ * PodSecurity: applies the Pod Security Standards that a namespace's labels specify. Pods that violate the enforced
+ * level are rejected, and workloads and pods get warnings. Changing the enforced level warns about the namespace's
+ * existing pods.
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'

@@ -1,4 +1,4 @@
-/** PodTopologyLabels: a pod that is put on a node takes its zone and region along as labels. */
+/** PodTopologyLabels: copies the node's zone and region labels to a pod when it is bound. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { AdmissionPlugin } from './contract.ts'
 

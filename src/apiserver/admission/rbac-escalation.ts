@@ -1,4 +1,6 @@
-/** Nobody grants what they do not have: writes of RBAC objects go through the escalation check. */
+/**
+ * Runs the privilege escalation check on writes of RBAC objects: a user cannot grant permissions that they do not hold.
+ */
 import type { RuleSource } from '../authz/rbac.ts'
 import { checkEscalation } from '../authz/escalation.ts'
 import { drive } from '../registry/steps.ts'

@@ -1,4 +1,4 @@
-/** How a plug-in refuses: 403 about the object of the request. */
+/** Builds the 403 error with which an admission plug-in rejects a request. */
 import type { StatusCause, StatusError } from '../../machinery/status.ts'
 import { errors } from '../../machinery/status.ts'
 import type { AdmissionRequest } from './contract.ts'

@@ -1,7 +1,6 @@
 /**
- * The second run of the mutating pass. Policies and webhooks change objects in ways that built-in plug-ins and each
- * other have not seen yet: when one of them has, the pass is run once more, and they say for themselves who of them
- * wants to be asked again.
+ * Reinvocation of the mutating pass. When a policy or webhook changes the object, the pass runs once more so that the
+ * built-in plug-ins see the change. Each policy and webhook opts in through its `reinvocationPolicy`.
  */
 export class Reinvocation {
   /** Somebody from outside has changed the object in the first run. */

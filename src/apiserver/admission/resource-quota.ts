@@ -1,6 +1,6 @@
 /**
- * ResourceQuota: a write that uses more of what a namespace's quotas limit is charged to them, in the same transaction,
- * so that no number of writers together gets beyond a limit.
+ * ResourceQuota: charges a write to the namespace's quotas in the same transaction, so that concurrent writers cannot
+ * exceed a limit.
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import { isShown } from '../allowance/contract.ts'

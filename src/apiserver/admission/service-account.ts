@@ -1,6 +1,6 @@
 /**
- * ServiceAccount: every pod runs as a service account that exists, with its pull secrets and, unless somebody said
- * no, the volume with its token, the cluster's CA and the namespace.
+ * ServiceAccount: requires a pod's service account to exist and adds its image pull secrets. Unless automounting is
+ * disabled, it also mounts the volume with the token, the cluster CA and the namespace.
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import { generateName } from '../../machinery/names.ts'

@@ -1,6 +1,6 @@
 /**
- * StorageObjectInUseProtection: claims, volumes and classes of volume attributes in use are not removed. Its partners are
- * the controllers that take the finalizers off again; without them the plug-in must stay out of the chain.
+ * StorageObjectInUseProtection: adds finalizers that protect claims, volumes and VolumeAttributesClasses in use. The
+ * protection controllers remove the finalizers, so this plug-in must not be enabled without them.
  */
 import type { AdmissionPlugin } from './contract.ts'
 

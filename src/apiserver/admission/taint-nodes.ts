@@ -1,4 +1,4 @@
-/** TaintNodesByCondition: no pod is placed on a new node before it has said that it is ready. */
+/** TaintNodesByCondition: taints a new node as not ready, so that no pod is scheduled there before it reports Ready. */
 import { SYNCER_USER } from '../authn/engine.ts'
 import type { AdmissionPlugin } from './contract.ts'
 

@@ -1,4 +1,4 @@
-/** Times what is done again and again: all that waits, and of the rest what is asked to be. */
+/** Times repeated admission steps: every asynchronous step, and the sampled synchronous ones. */
 import type { Distribution } from '../metrics/family.ts'
 
 export class Timer {

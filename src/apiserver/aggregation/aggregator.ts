@@ -1,9 +1,9 @@
 /**
- * Aggregation of one cluster: group versions that other servers serve, behind Services, as part of its API.
+ * The aggregation layer of one cluster: serves group versions of extension API servers as part of the cluster's API.
  *
- * A cluster without remote APIServices pays for a subscription and a look at an empty map. With them, availability is
- * looked at on changes of APIServices, Services and EndpointSlices, and every half a minute; discovery and OpenAPI of
- * the remote servers every minute.
+ * A cluster without remote APIServices pays for one subscription and a lookup in an empty map. Otherwise availability
+ * is checked every 30 seconds and when APIServices, Services or EndpointSlices change. Remote discovery and OpenAPI are
+ * refreshed every minute.
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'

@@ -1,4 +1,4 @@
-/** APIService objects: what they say, and the ones that a server registers for what it serves itself. */
+/** Reads APIService objects, and builds those that the server registers for its own group versions. */
 import { localCondition } from '../../machinery/kinds/index.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 

@@ -1,4 +1,4 @@
-/** Whether a remote APIService can be asked: its Service, endpoints, and an answer of its server. */
+/** Checks the availability of a remote APIService: its Service, its endpoints and a response from its server. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Range } from '../../store/contract.ts'
 import { objectOf } from '../contract.ts'

@@ -1,4 +1,4 @@
-/** A server's version 2 document as one of version 3, kept as text in portions: others have their turn between them. */
+/** Converts a server's OpenAPI v2 document to v3, serialized in chunks so that other requests can run in between. */
 import { createHash } from 'node:crypto'
 import { encodeV3, headV3, membersV3, type Section } from '../../machinery/openapi/index.ts'
 import type { Steps } from '../../machinery/schema/index.ts'

@@ -1,4 +1,4 @@
-/** Discovery of a cluster with remote group versions: its own documents with theirs in their places. */
+/** Merges the discovery documents of remote group versions into the cluster's own. */
 import { compareVersions } from '../../machinery/schema/versions.ts'
 import type { Catalog } from '../contract.ts'
 import { inForm } from '../discovery/discovery.ts'

@@ -1,4 +1,4 @@
-/** Requests that another server answers: passed on with the identity of who asks, bodies streamed in both directions. */
+/** Proxies a request to an extension API server with the caller's identity. Bodies are streamed in both directions. */
 import type { OutgoingHttpHeaders } from 'node:http'
 import type { UserInfo } from '../contract.ts'
 import type { Exchange } from '../exchange.ts'

@@ -1,4 +1,4 @@
-/** What the servers behind remote APIServices say that they serve. */
+/** Fetches and caches the discovery documents of extension API servers. */
 import type { RemoteService } from './apiservice.ts'
 import { serviceKey } from './apiservice.ts'
 import type { Backends } from './backend.ts'

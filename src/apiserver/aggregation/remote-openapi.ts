@@ -1,6 +1,6 @@
 /**
- * The OpenAPI documents of the servers behind remote APIServices, kept by their ETags. For a server that has version 2
- * alone its document becomes one of version 3, which all of its group versions share, as upstream.
+ * Caches the OpenAPI documents of extension API servers by ETag. As upstream, the document of a server that has only v2
+ * is converted to v3 and shared by all of its group versions.
  */
 import { createHash } from 'node:crypto'
 import { urlOf } from '../openapi/documents.ts'

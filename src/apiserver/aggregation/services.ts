@@ -1,6 +1,6 @@
 /**
- * The APIServices of one cluster: which group versions other servers serve, and that those of custom resources are
- * registered. It follows the range; a cluster without remote services owns no timer and keeps no object.
+ * Tracks the remote APIServices of one cluster and registers the APIServices of custom resources. It watches the
+ * keyspace; a cluster without remote services owns no timer and retains no object.
  */
 import { localCondition } from '../../machinery/kinds/index.ts'
 import type { KubeObject } from '../../machinery/object.ts'

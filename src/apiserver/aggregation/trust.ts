@@ -1,6 +1,6 @@
 /**
- * The ConfigMap by which aggregated servers learn whom this server trusts: the authority of clients, and that of the
- * front proxies whose headers say who asks. It is put right again when somebody changes it.
+ * Maintains the ConfigMap `extension-apiserver-authentication`, from which extension API servers read the client CA and
+ * the front-proxy CA. Changes to the ConfigMap are reverted.
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'

@@ -1,17 +1,17 @@
 /**
- * What the operator of a cluster lets all its namespaces have together.
+ * The cluster-wide quota: limits that the host administrator sets for all namespaces of a cluster together.
  *
- * Nothing is stored for it: committed objects are counted as their events come, writes under way are looked up in the
- * range in the turn of each write, so that no number of writers gets beyond. Who says that a pod has ended gets its
- * room back, cannot take the word back, and loses the pod on the host. The ResourceQuota that users see is a view.
+ * Usage is not stored. Committed objects are counted from their events, and in-flight writes are read from the keyspace
+ * in the same tick as each write, so concurrent writers cannot exceed a limit. Marking a pod as terminated releases its
+ * quota, cannot be undone, and removes the pod from the host. The ResourceQuota that users see is informational.
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Limit } from '../admission/limit-ranger.ts'
 
-/** The name of the quota over all namespaces, in refusals and where it is shown. */
+/** The name of the cluster-wide quota, in errors and as a ResourceQuota. */
 export const QUOTA = 'tenantry'
 
-/** Annotation of a ResourceQuota that shows what is decided elsewhere. */
+/** Marks an object that mirrors state from the host. */
 export const SHOWN = 'tenantry.dev/view'
 
 export const isShown = ({ metadata }: KubeObject): boolean => metadata.annotations?.[SHOWN] === 'host'
@@ -19,17 +19,17 @@ export const isShown = ({ metadata }: KubeObject): boolean => metadata.annotatio
 /** Amounts by resource name. */
 export type Amounts = Readonly<Record<string, string>>
 
-/** Plain data. */
+/** The limits of one cluster. Plain data. */
 export interface Allowance {
-  /** As `spec.hard` of a ResourceQuota, of one sum over all namespaces. @default no limit */
+  /** Like `spec.hard` of a ResourceQuota, applied to the sum over all namespaces. @default no limit */
   readonly quota?: Amounts
   /** As `spec.limits` of a LimitRange, in every namespace. @default none */
   readonly limits?: readonly Limit[]
-  /** The runtime class of pods that name none. */
+  /** The runtime class of pods that do not specify one. */
   readonly runtimeClass?: string
   /**
-   * What a pod takes beside its containers, by runtime class. With a class that the cluster has itself it counts as with the
-   * dearest of them: which one it gets is not for that class to say.
+   * Pod overhead by runtime class. A pod with a class that the tenant defined is charged the largest overhead, because
+   * that class does not determine which runtime the pod gets.
    */
   readonly overheads?: Readonly<Record<string, Amounts>>
 }

@@ -1,4 +1,4 @@
-/** Holds a cluster to its allowance, whatever its own quotas say. */
+/** Enforces the cluster-wide quota, independently of the cluster's own ResourceQuotas. */
 import { evaluatorFor } from '../../machinery/quota/usage.ts'
 import type { AdmissionPlugin, AdmissionRequest, SideWrite } from '../admission/contract.ts'
 import { refusal } from '../admission/refusal.ts'

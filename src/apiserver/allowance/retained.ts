@@ -1,6 +1,7 @@
 /**
- * Charges retained volumes and snapshot contents to the quota of a virtual cluster, as the claims and snapshots that the host
- * keeps for them. The usage is computed from the newest state at each write, so deleting a claim never frees its room in between.
+ * Charges retained volumes and snapshot contents to the quota of a virtual cluster, as the claims and snapshots that
+ * the host keeps for them. The usage is computed from the newest state at each write, so deleting a claim never frees
+ * its quota in between.
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Quantities } from '../../machinery/pod-resources.ts'

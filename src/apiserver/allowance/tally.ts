@@ -1,4 +1,4 @@
-/** What all objects of one resource use of what is limited. */
+/** Sums the quota usage of all objects of one resource. */
 import { quantityOf, addQuantities, subtractQuantities, type Quantity } from '../../machinery/quantity.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Quantities } from '../../machinery/pod-resources.ts'

@@ -1,6 +1,6 @@
 /**
- * The ResourceQuota by which a cluster's users see its allowance and what is used of it. It decides nothing, and is put
- * right when somebody changes it. It is written past admission: no webhook has a say in it.
+ * Maintains the ResourceQuota that shows the cluster-wide quota and its usage to tenants. The object is informational,
+ * and changes to it are reverted. Its writes bypass admission, so no webhook can affect it.
  */
 import type { Clock } from '../../client/clock.ts'
 import { equalJson } from '../../machinery/equality.ts'

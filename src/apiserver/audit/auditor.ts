@@ -1,8 +1,8 @@
 /**
- * The audit of one cluster: a policy and where its events go. Clusters without a policy have none.
+ * Audit logging of one cluster: a policy and an output. A cluster without a policy has no auditor.
  *
- * A policy's rule is looked up once the asking user is known; without a policy nothing is made. Lines go to a bounded
- * buffer that is written in the background; what does not fit is dropped and counted. The log of a virtual cluster is
+ * The policy rule is looked up once the caller is authenticated. Lines go to a bounded buffer that is written in the
+ * background; lines that do not fit are dropped and counted. The log of a virtual cluster is
  * `audit/<namespace>.<name>.log` in the manager's data directory.
  */
 import type { Attributes } from '../contract.ts'

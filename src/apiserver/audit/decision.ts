@@ -1,4 +1,4 @@
-/** What the audit log says of an authorization. */
+/** Records an authorization decision in the audit event. */
 import type { AuditSink, Decision } from '../contract.ts'
 
 /** The annotations that upstream's authorization filter leaves. Checks after the first leave none. */

@@ -1,9 +1,8 @@
 /**
- * A clock with the fractions of its milliseconds, so that what happens in one of them has an order. Where the clock goes it
- * goes, too: machines sleep, and clocks are set.
- *
- * @param now whole milliseconds since the epoch
- * @param steady milliseconds with fractions since some moment
+ * Returns a clock with sub-millisecond resolution, so that events within one millisecond are ordered. It follows jumps
+ * of the wall clock, such as after a suspend or a clock adjustment.
+ * @param now returns whole milliseconds since the epoch
+ * @param steady returns fractional milliseconds of a monotonic clock
  */
 export function fineClock(now: () => number, steady: () => number = () => performance.now()): () => number {
   let origin = Number.NaN

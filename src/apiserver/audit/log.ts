@@ -1,6 +1,7 @@
 /**
- * The log back end: JSON lines in a file that is turned over by size, or into a stream. Lines wait in memory, bounded,
- * and are written in the background; when a disk cannot keep up, lines are dropped and counted, and nobody waits.
+ * The audit log backend: writes JSON lines to a stream or to a file that is rotated by size. Lines are buffered up to a
+ * limit and written in the background. When the disk cannot keep up, lines are dropped and counted; requests never
+ * block.
  */
 import { mkdir, open, readdir, rename, rm, stat, type FileHandle } from 'node:fs/promises'
 import { basename, dirname, extname, join } from 'node:path'

@@ -1,4 +1,4 @@
-/** What the audit log says of one request, gathered while it is answered: audit.k8s.io/v1 Event. */
+/** Builds the audit.k8s.io/v1 Event of one request while the request is served. */
 import type { Status } from '../../machinery/status.ts'
 import type { Attributes, AuditSink, UserInfo } from '../contract.ts'
 import type { AuditConfig, Level, Stage } from './policy.ts'

@@ -1,13 +1,14 @@
 /**
- * Who asks: whom a front proxy names, then client certificate, then bearer token (a header, or a WebSocket's
- * subprotocol), then nobody in particular. What is shown and wrong is refused (401), never taken for anonymous.
+ * Authenticates a request by front-proxy headers, then client certificate, then bearer token (from a header or a
+ * WebSocket subprotocol), and otherwise as anonymous. Invalid credentials are rejected with 401, never treated as
+ * anonymous.
  *
- * Tokens are fixed ones, those in Secrets, bound, bootstrap and identity tokens, in upstream's order. All but the last
- * are looked up in the range in the same turn. An issuer is called when its first token comes, through the cluster's
- * dialler with its limits, and for an unknown key at most every ten seconds; groups that stand with another server
- * (distributed claims) are asked of it in the same way. Issuers of a tenant come from `spec.authentication`, or a
- * ConfigMap or Secret that `spec.authenticationFrom` names and the manager follows; their expressions are compiled when
- * it is checked.
+ * Tokens are tried in upstream's order: static, Secret-based, bound, bootstrap and OIDC. All but OIDC tokens are
+ * checked synchronously against the keyspace. An issuer is contacted through the cluster's dialer, with its limits,
+ * when its first token arrives, and for an unknown key at most every ten seconds. Distributed claims are fetched the
+ * same way. A tenant's issuers come from `spec.authentication`, or from the ConfigMap or Secret that
+ * `spec.authenticationFrom` names and the manager watches. Their expressions are compiled when the configuration is
+ * validated.
  */
 import type { Clock } from '../../client/clock.ts'
 import { createHash } from 'node:crypto'

@@ -1,4 +1,4 @@
-/** Bearer tokens of every kind: whoever knows a token says whose it is. */
+/** The union of bearer token authenticators: the source that recognizes a token determines the user. */
 import type { UserInfo } from '../contract.ts'
 import { AUTHENTICATED } from './username.ts'
 

@@ -1,4 +1,4 @@
-/** Bootstrap tokens: Secrets of kube-system by which nodes join (`system:bootstrap:<id>`). Looked up when one is shown. */
+/** Bootstrap tokens: Secrets in kube-system with which nodes join (`system:bootstrap:<id>`). Looked up on each use. */
 import { timingSafeEqual } from 'node:crypto'
 import { objectOf } from '../contract.ts'
 import type { Range } from '../../store/contract.ts'

@@ -1,4 +1,4 @@
-/** The claims of service account tokens: made for a request, checked at every use. */
+/** Claims of service account tokens: built for a TokenRequest and validated on every use. */
 import type { ObjectMeta } from '../../machinery/object.ts'
 import type { UserInfo } from '../contract.ts'
 import type { BoundObjects } from './bound.ts'

@@ -1,8 +1,9 @@
 /**
- * The parts of a cluster's own engine. Their word counts where nobody else's does: they bring the host's addresses.
+ * Identities of a cluster's own engine. They have privileges that no other user has, such as setting host addresses.
  *
- * Everybody who may impersonate, or sign certificates, can have a name like theirs. So none is known by its name: it is one
- * of these objects, which calls within the process carry, or who shows the key that the engine made for this one process.
+ * Any user who can impersonate or sign certificates can obtain the same user name, so names are never trusted. An
+ * engine identity is either one of these objects, passed by in-process calls, or a caller that presents the key that
+ * the engine generated for this process.
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { UserInfo } from '../contract.ts'

@@ -1,4 +1,4 @@
-/** Requests through a proxy that has found out who asks: upstream's request-header authentication. */
+/** Upstream's request-header authentication, for requests that an authenticating front proxy forwards. */
 import { subjectOf } from '../../machinery/pki/certificate.ts'
 import type { UserInfo } from '../contract.ts'
 import { AUTHENTICATED } from './username.ts'

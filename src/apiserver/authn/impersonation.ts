@@ -1,7 +1,7 @@
 /**
- * Acting as somebody else through `Impersonate-*` headers. The constrained modes of Kubernetes 1.36 come first
- * (`impersonate:<mode>` for the identity and `impersonate-on:<mode>:<verb>` for what is done with it), then the plain
- * `impersonate` verb. The answer to a refusal is that of the first mode that applies, as upstream gives it.
+ * Impersonation through `Impersonate-*` headers. The constrained modes of Kubernetes 1.36 are tried first
+ * (`impersonate:<mode>` for the identity and `impersonate-on:<mode>:<verb>` for the action), then the plain
+ * `impersonate` verb. As upstream, a denial returns the error of the first applicable mode.
  */
 import { StatusError, errors } from '../../machinery/status.ts'
 import type { Attributes, Authorizer, UserInfo } from '../contract.ts'

@@ -1,6 +1,6 @@
 /**
- * Service account tokens that stand in Secrets and never end. The tokens controller makes them for Secrets of type
- * kubernetes.io/service-account-token; they count as long as the Secret holds them.
+ * Legacy service account tokens, which are stored in Secrets and never expire. The token controller generates them for
+ * Secrets of type kubernetes.io/service-account-token. A token is valid while its Secret contains it.
  */
 import { objectOf, type UserInfo } from '../contract.ts'
 import type { Range } from '../../store/contract.ts'

@@ -1,4 +1,4 @@
-/** Service account tokens of one cluster: issuing, and telling whom one stands for. */
+/** Issues and authenticates the service account tokens of one cluster. */
 import { createHash } from 'node:crypto'
 import type { TokenNotes, TokenResult, TokenSource } from './bearer.ts'
 import type { BoundObjects } from './bound.ts'

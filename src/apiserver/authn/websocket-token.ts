@@ -1,4 +1,6 @@
-/** Tokens of browsers, which can give a WebSocket no header but its subprotocols. Upstream: `request/websocket`. */
+/**
+ * Reads a bearer token from WebSocket subprotocols, because browsers cannot set headers. Upstream: `request/websocket`.
+ */
 import { isUtf8 } from 'node:buffer'
 
 const PREFIX = 'base64url.bearer.authorization.k8s.io.'

@@ -1,6 +1,6 @@
 /**
- * What RBAC knows of one cluster: rules by role, bindings by subject. The bootstrap part is compiled once per process
- * and shared (BaseBook); a cluster holds only what it wrote itself.
+ * The RBAC index of one cluster: rules by role and bindings by subject. The bootstrap part is compiled once per process
+ * and shared (BootstrapRoleIndex); a cluster holds only its own changes.
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Decision, UserInfo } from '../contract.ts'

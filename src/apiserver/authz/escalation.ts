@@ -1,6 +1,6 @@
 /**
- * Nobody may grant what they do not have: the check on writes of roles and bindings. A writer passes who is in
- * system:masters, holds every permission granted, or has the verb `escalate` on the role or `bind` on its reference.
+ * Privilege escalation check on writes of roles and bindings. The write is allowed if the user is in system:masters,
+ * holds every permission being granted, or has the verb `escalate` on the role or `bind` on the referenced role.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { errors } from '../../machinery/status.ts'

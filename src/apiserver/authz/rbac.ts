@@ -1,4 +1,6 @@
-/** The RBAC authorizer of one cluster. It follows the range: a role or binding counts from its commit on. */
+/**
+ * The RBAC authorizer of one cluster. It watches the keyspace, so a role or binding takes effect when it is committed.
+ */
 import { objectOf, type Attributes, type Authorizer, type Decision, type UserInfo } from '../contract.ts'
 import type { Range, StoreEvent } from '../../store/contract.ts'
 import { RoleBook, baseBook, prefixes, subjectIndex, type Binding, type KeyedObject, type RoleRef } from './book.ts'

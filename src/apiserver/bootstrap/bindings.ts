@@ -1,4 +1,4 @@
-/** Bindings and namespaced roles that Kubernetes 1.37 makes at its start, as facts. */
+/** The default bindings and namespaced roles of Kubernetes 1.37. */
 import type { RoleFacts } from './notation.ts'
 
 export interface BindingFacts {

@@ -1,7 +1,6 @@
 /**
- * The cluster roles that Kubernetes 1.37 makes at its start, as facts in the notation of notation.ts.
- * All carry the bootstrapping label and the autoupdate annotation besides. `scripts/check-bootstrap.ts`
- * compares them with a real kube-apiserver.
+ * The default ClusterRoles of Kubernetes 1.37, in the notation of notation.ts. All of them also get the bootstrapping
+ * label and the autoupdate annotation. `scripts/check-bootstrap.ts` compares them with a real kube-apiserver.
  */
 import type { RoleFacts } from './notation.ts'
 

@@ -1,6 +1,6 @@
 /**
- * Everything a cluster has before anybody writes: namespaces, roles and bindings, priority classes, flow control, API
- * services, the service CIDR. One array serves all clusters; an object becomes bytes when somebody reads it.
+ * The objects that every new cluster has: namespaces, roles and bindings, priority classes, flow control, APIServices
+ * and the ServiceCIDR. All clusters share one array, and an object is serialized when it is first read.
  */
 import { createHash } from 'node:crypto'
 import type { KubeObject } from '../../machinery/object.ts'

@@ -1,4 +1,4 @@
-/** FlowSchemas and PriorityLevelConfigurations that Kubernetes 1.37 makes at its start, as facts. */
+/** The default FlowSchemas and PriorityLevelConfigurations of Kubernetes 1.37. */
 import type { KubeObject } from '../../machinery/object.ts'
 
 const apiVersion = 'flowcontrol.apiserver.k8s.io/v1'

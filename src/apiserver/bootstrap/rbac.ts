@@ -1,4 +1,4 @@
-/** The bootstrap roles and bindings as objects, made once per process. */
+/** The bootstrap roles and bindings as API objects, built once per process. */
 import { aggregatedRules } from '../authz/aggregation.ts'
 import { RBAC_GROUP, prefixes, type KeyedObject } from '../authz/book.ts'
 import type { KubeObject } from '../../machinery/object.ts'

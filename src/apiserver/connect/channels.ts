@@ -1,4 +1,4 @@
-/** The protocol of commands over WebSocket (`v5.channel.k8s.io`): each message begins with the number of its channel. */
+/** The WebSocket protocol of exec and attach (`v5.channel.k8s.io`): each message starts with its channel number. */
 import type { Duplex } from 'node:stream'
 import { BINARY, closeFrame, frameHead, Frames } from '../../client/streams/websocket-frames.ts'
 

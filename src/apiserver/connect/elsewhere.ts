@@ -1,4 +1,4 @@
-/** Connections of a cluster whose pods run in another one: nothing that its users write names an address. */
+/** Connections to pods that run on the host cluster. No address is ever taken from data that a tenant writes. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors, StatusError } from '../../machinery/status.ts'
 import type { ServiceResolver } from '../dial/contract.ts'

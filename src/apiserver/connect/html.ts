@@ -1,4 +1,4 @@
-/** References in HTML that came through a proxy. Tags that hold none are passed on byte by byte. */
+/** Rewrites URLs in proxied HTML. Tags without URLs are passed through unchanged. */
 import { pipeline, type Readable } from 'node:stream'
 import { createDeflateRaw, createGunzip, createGzip, createInflateRaw } from 'node:zlib'
 

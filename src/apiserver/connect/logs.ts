@@ -1,4 +1,4 @@
-/** `pods/log`: from whoever simulates the pod's node, else from the node's kubelet. */
+/** `pods/log`: served by the node simulator if the pod's node is simulated, otherwise by the kubelet. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { textUpTo } from '../../client/streams/streams.ts'
 import { forbidden, invalid, type FieldError } from '../../machinery/field.ts'

@@ -1,7 +1,8 @@
 /**
- * Tunnels that nodes hold to this API server, because it reaches no port of theirs: see `client/node-tunnel`. A tunnel is
- * offered by whoever may get its path, which RBAC says; a service account offers that of the node which its pod runs on.
- * What goes through one is the node's kubelet and its pods, found by look-up. There is no timer: sockets notice by themselves who is gone.
+ * Reverse tunnels from nodes whose ports the API server cannot reach: see `client/node-tunnel`. RBAC permission to get
+ * the tunnel's path is required to open one, and a service account can open only the tunnel of the node that its pod
+ * runs on. A tunnel reaches the node's kubelet and its pods, whose addresses are looked up in the store. There is no
+ * timer: the sockets detect a dead peer.
  */
 import type { ClientHttp2Session } from 'node:http2'
 import type { Duplex } from 'node:stream'

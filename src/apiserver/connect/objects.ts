@@ -1,4 +1,4 @@
-/** The objects that connections are looked up by, in a range. */
+/** Looks up the targets of connections in a keyspace. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Range } from '../../store/contract.ts'
 import { objectOf } from '../contract.ts'

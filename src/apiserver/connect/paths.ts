@@ -1,4 +1,4 @@
-/** Paths and URLs as Go's `net/url` and `path` have them, for what is passed on. Pure. */
+/** Path and URL handling for proxied requests, compatible with Go's `net/url` and `path`. Pure. */
 import { posix } from 'node:path'
 
 /** Go's `path.Clean` of a joined path; '' stays ''. A slash at the end of the last part stays. */

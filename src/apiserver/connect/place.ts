@@ -1,9 +1,9 @@
 /**
- * Where a connection to a pod, a Service or a node goes: found by look-up, never put together from what a client wrote.
+ * Resolves the address of a pod, Service or node from stored objects, never from the client's request.
  *
- * Loopback and link-local addresses are refused to proxies as upstream does; the dialler's rules and bounds hold for
- * all. SPDY is spliced; commands over WebSocket become SPDY streams (`translate.ts`), for kubelets that do not say that
- * they speak WebSocket. Of simulated nodes it is said that nothing runs there.
+ * As upstream, proxies reject loopback and link-local addresses. The dialer's rules and limits apply to all
+ * connections. SPDY is spliced. For kubelets that do not declare WebSocket support, exec and attach over WebSocket are
+ * translated to SPDY (`translate.ts`). For simulated nodes, the error explains that no container runs there.
  */
 import type { KubeObject, ObjectMeta } from '../../machinery/object.ts'
 import { isGlobalUnicast } from '../../machinery/ip.ts'

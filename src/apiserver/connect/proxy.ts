@@ -1,4 +1,4 @@
-/** Requests passed on to pods, Services and kubelets, with what upstream's proxy does to them on both ways. */
+/** Proxies requests to pods, Services and kubelets, with upstream's rewriting of requests and responses. */
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { isGlobalUnicast } from '../../machinery/ip.ts'

@@ -1,6 +1,6 @@
 /**
- * Commands over WebSocket for kubelets that speak SPDY alone: channels become streams, and the command's end becomes a
- * status on the error channel.
+ * Translates exec and attach from WebSocket to SPDY for kubelets that support only SPDY. Channels become streams, and
+ * the command's exit becomes a Status on the error channel.
  */
 import type { Duplex } from 'node:stream'
 import { SpdyClient } from '../../client/streams/spdy.ts'

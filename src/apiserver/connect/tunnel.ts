@@ -1,4 +1,4 @@
-/** Port-forwarding over WebSocket for kubelets that speak SPDY alone: SPDY as it is, in binary messages. */
+/** Port-forwarding over WebSocket for kubelets that support only SPDY: tunnels SPDY frames in binary messages. */
 import type { Duplex } from 'node:stream'
 import { BINARY, closeFrame, frameHead, Frames } from '../../client/streams/websocket-frames.ts'
 import { errors } from '../../machinery/status.ts'

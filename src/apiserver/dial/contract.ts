@@ -1,16 +1,16 @@
 /**
- * How the API server calls somebody outside: admission and conversion webhooks, aggregated API servers. Where a Service
- * is reached is pluggable, because in a virtual cluster its pods run on the host.
+ * Outbound calls of the API server: admission and conversion webhooks, and extension API servers. Service resolution is
+ * pluggable, because the pods of a virtual cluster run on the host.
  *
- * Who waits for an answer holds nobody's seat: the request lends it (`Seat.without`) and takes it again in its tenant's
- * turn. Calls of all clusters of a process share out lanes (`lanes.ts`) and memory (`meter.ts`), of which each cluster
- * has some that nobody else can take; beyond a queue the next call is refused at once. Names are looked up without the
- * thread pool that the database needs. So a tenant whose webhooks hang, or answer without an end, fails alone.
+ * A request releases its seat while it waits for a response (`Seat.without`) and reacquires it through its tenant's
+ * queue. All clusters of a process share call slots (`lanes.ts`) and memory (`meter.ts`), and each cluster has a
+ * reserved part. When a cluster's queue is full, further calls fail immediately. Names are resolved without the thread
+ * pool that the database needs. A tenant whose webhooks hang or respond endlessly therefore affects no other tenant.
  * Redirects are not followed.
  */
 import type { Duplex } from 'node:stream'
 
-/** Who is called: a URL (`https:` only), or a port of a Service. */
+/** The target of a call: a URL (`https:` only), or a port of a Service. */
 export type Destination =
   | { readonly url: string }
   | {
@@ -23,27 +23,27 @@ export type Destination =
       }
     }
 
-/** Gives a connection to a place that is not dialled from here. @throws Error that says why there is none */
+/** Opens a connection to a target that is not dialed directly. @throws Error with the reason for the failure */
 export type Through = (signal: AbortSignal) => Promise<Duplex>
 
-/** Where a Service answers. `serverName` (for TLS) stays `<name>.<namespace>.svc`, whatever the address is. */
+/** The address of a Service. The TLS `serverName` is always `<name>.<namespace>.svc`, whatever the address. */
 export interface Address {
   readonly host: string
   readonly port: number
-  /** @default it is dialled */
+  /** @default the address is dialed directly */
   readonly through?: Through
 }
 
-/** Finds an address for a Service by look-up of what is stored. @throws Error with upstream's text when it has none */
+/** Resolves a Service to an address from stored objects. @throws Error with upstream's message if it has none */
 export interface ServiceResolver {
   resolve(namespace: string, name: string, port: number): Address | Promise<Address>
 }
 
 export interface CallOptions {
   readonly destination: Destination
-  /** PEM bundle; nobody else is trusted then. @default the authorities of the system and of Node */
+  /** PEM bundle of the only CAs to trust. @default the CAs of the system and of Node */
   readonly caBundle?: string
-  /** For aggregated servers that are called without check of their certificate. @default false */
+  /** Skips certificate verification, for extension API servers that are configured so. @default false */
   readonly insecure?: boolean
   /** PEM of a client certificate (front proxy). @default none */
   readonly client?: { readonly certificate: string; readonly key: string }
@@ -52,14 +52,14 @@ export interface CallOptions {
   readonly query?: string
   readonly headers: Readonly<Record<string, string>>
   readonly body?: Buffer | string
-  /** Milliseconds for all of it: waiting for a turn, name, connection, answer. */
+  /** Timeout in milliseconds for the whole call: queueing, name resolution, connection and response. */
   readonly timeout: number
   readonly signal?: AbortSignal
-  /** Bytes of an answer that are taken. @default 8 MiB */
+  /** Maximum response size in bytes. @default 8 MiB */
   readonly maxAnswer?: number
 }
 
-/** Somebody who was found by look-up: a kubelet, a pod. */
+/** An endpoint that was resolved from stored objects: a kubelet or a pod. */
 export interface EndpointOptions {
   /** An address, or a name that is looked up. */
   readonly host: string
@@ -70,11 +70,11 @@ export interface EndpointOptions {
   readonly insecure?: boolean
   /** PEM of a client certificate. @default none */
   readonly client?: { readonly certificate: string; readonly key: string }
-  /** Gives the connection; the host is not looked up then, nor is anybody dialled from here. @default none */
+  /** Provides the connection. If set, the host is neither resolved nor dialed. @default none */
   readonly through?: Through
-  /** Called with the addresses of the host before any is dialled; what it throws is the result. @default none */
+  /** Called with the host's addresses before dialing. If it throws, the dial fails with that error. @default none */
   readonly vet?: (addresses: readonly string[]) => void
-  /** Milliseconds for the connecting. */
+  /** Connection timeout in milliseconds. */
   readonly timeout: number
   readonly signal?: AbortSignal
 }
@@ -86,25 +86,23 @@ export interface Answer {
 }
 
 /**
- * The calls of one cluster. Guarantees: connections are pooled by destination and trust, bounded in number and age; one
- * destination that hangs blocks nobody else; redirects are not followed; proxies of the environment are not used;
- * addresses that the cluster may not reach are refused after names are resolved, whoever named them.
+ * The outbound calls of one cluster. Guarantees: connections are pooled by destination and TLS settings, and bounded in
+ * number and age; a hanging destination blocks no other; redirects are not followed; proxy environment variables are
+ * ignored; the egress policy is applied after name resolution, wherever the address came from.
  *
- * Spoken is HTTP/1.1, as upstream does with webhooks; servers that also speak HTTP/2 are asked for 1.1 by ALPN.
+ * Calls use HTTP/1.1, as upstream does for webhooks. ALPN selects it on servers that also support HTTP/2.
  */
 export interface Dialler {
   /**
-   * An answer of any status code. Bodies come as they are: no encoding is asked for.
-   *
-   * @throws Error whose message is what upstream's client says after the address: `context deadline exceeded`,
-   *   `tls: failed to verify certificate: x509: …`, `dial tcp 10.0.0.1:443: connect: connection refused`,
-   *   `service "x" not found`; or the signal's reason
+   * Returns the response, whatever its status code. No content encoding is requested.
+   * @throws Error with the message that upstream's client prints after the address (`context deadline exceeded`, `tls:
+   * failed to verify certificate: x509: …`, `dial tcp 10.0.0.1:443: connect: connection refused`, `service "x" not
+   * found`), or the signal's reason
    */
   call(options: CallOptions): Promise<Answer>
   /**
-   * A TLS connection (ALPN `http/1.1`) for what is spliced or streamed: aggregated watches, upgrades. The caller owns
-   * and ends it; `timeout` is for the connecting alone, `signal` too.
-   *
+   * Opens a TLS connection (ALPN `http/1.1`) for spliced or streamed traffic: aggregated watches and upgrades. The
+   * caller owns and closes it. `timeout` and `signal` apply only to connecting.
    * @throws Error as {@link call}
    */
   connect(

@@ -1,4 +1,4 @@
-/** The dialler: HTTPS over pools that all clusters of a process share out. */
+/** The dialer: outbound HTTPS over connection pools that all clusters of a process share. */
 import type { Duplex } from 'node:stream'
 import { isIP } from 'node:net'
 import { systemClock, type Clock } from '../../client/clock.ts'

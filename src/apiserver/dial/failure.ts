@@ -1,4 +1,4 @@
-/** What goes wrong on the way to a server, in the words of Go's client: users and tests match them. */
+/** Connection errors with the messages of Go's HTTP client, which users and tests match on. */
 import { isIP } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { timestamp } from '../../machinery/codec/times.ts'

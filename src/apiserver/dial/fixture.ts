@@ -1,4 +1,4 @@
-/** HTTPS servers with certificates of their own, for tests of what calls out. */
+/** HTTPS servers with their own certificates, for tests of outbound calls. */
 import { createServer } from 'node:https'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { TestContext } from 'node:test'

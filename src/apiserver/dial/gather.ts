@@ -1,4 +1,4 @@
-/** One request with its whole answer, of bounded size: a handler of undici's dispatch. */
+/** Sends one request and buffers the response up to a size limit. Implemented as an undici dispatch handler. */
 import type { Dispatcher } from 'undici'
 import type { Answer } from './contract.ts'
 

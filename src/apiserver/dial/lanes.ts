@@ -1,6 +1,6 @@
 /**
- * How many calls are under way, pure. Every cluster has a few lanes of its own, which nobody else can take; more come
- * from what all share, up to a bound for each. So one cluster whose calls all hang uses up its own share alone.
+ * Limits concurrent outbound calls. Pure. Each cluster has a few reserved slots, and can take more from a shared pool
+ * up to a per-cluster limit. A cluster whose calls all hang therefore exhausts only its own share.
  */
 
 export interface LaneOptions {

@@ -1,6 +1,6 @@
 /**
- * Names to addresses without the thread pool, which files and databases of the process need: a name server that does
- * not answer must keep nobody else waiting. Knows the hosts file; no search domains, so names must be whole.
+ * Resolves host names without the libuv thread pool, which file and database I/O need: an unresponsive name server must
+ * not block other tenants. Reads the hosts file. Search domains are not supported, so names must be fully qualified.
  */
 import { Resolver } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'

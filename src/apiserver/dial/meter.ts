@@ -1,4 +1,4 @@
-/** How much of what is sent and of answers is held in memory, pure: as {@link Lanes} for calls, so for bytes. */
+/** Limits the memory that outbound requests and their responses hold, as {@link CallLimiter} limits calls. Pure. */
 
 export interface MeterOptions {
   /** Bytes that every cluster may always hold. @default 8 MiB */

@@ -1,6 +1,6 @@
 /**
- * A JSON document posted to a webhook, and the JSON that it answers: what admission and conversion have in common.
- * Failures have the words of client-go's REST client.
+ * Posts JSON to an admission or conversion webhook and returns the JSON response. Errors have the messages of
+ * client-go's REST client.
  */
 import { posix } from 'node:path'
 import { decodeJsonBytes, jsonTypeOf } from '../../machinery/codec/json.ts'

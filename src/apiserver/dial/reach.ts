@@ -1,12 +1,12 @@
 /**
- * Which addresses a cluster may call. Pure.
+ * The egress policy: which addresses a cluster's API server may connect to. Pure.
  *
- * An address is looked at after names and Services are resolved. On an embedded host calls do not leave the machine: a
- * connection comes from the very address that it goes to, which the kernel gives for this machine's own alone, and
- * names are those of the hosts file. What the operator allows is called elsewhere, and issuers of identity tokens,
- * which the operator names. At addresses of simulated nodes and pods nobody is: the dialler refuses them itself. A
- * Service of a tenant is reached as the host's Service that the syncer made of it (`manager/pod-proxy/service-resolver.ts`): of what a
- * tenant writes about endpoints this process dials nothing but what the host has taken.
+ * Addresses are checked after names and Services are resolved. On an embedded host, calls do not leave the machine: a
+ * connection binds to its own destination address, which the kernel permits only for local addresses, and names are
+ * resolved from the hosts file. The exceptions are the ranges that the administrator allows and the OIDC issuers that
+ * the administrator configures. The dialer itself refuses connections to simulated nodes and pods, where nothing
+ * listens. A tenant's Service is reached through the host Service that the syncer created for it
+ * (`manager/pod-proxy/service-resolver.ts`), so this process dials only tenant endpoints that the host has accepted.
  */
 import { isInRange, maskAddress, parseAddress, parsePrefix } from '../../machinery/ip.ts'
 

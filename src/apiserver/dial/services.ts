@@ -1,4 +1,4 @@
-/** Where a cluster's own Services answer, from what its range holds. */
+/** Resolves a cluster's Services to endpoints from its keyspace. */
 import { isIP } from 'node:net'
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'

@@ -1,4 +1,4 @@
-/** One request over a connection of a dialler, whose bodies stream in both directions, or which becomes another protocol. */
+/** Sends one request over a dialer connection, with streamed bodies in both directions or a protocol upgrade. */
 import type { AgentOptions, IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
 

@@ -1,4 +1,4 @@
-/** Whom a connection trusts and as whom it appears: TLS contexts, made once for each text. */
+/** Caches TLS contexts by CA bundle and client certificate. */
 import { createSecureContext, getCACertificates } from 'node:tls'
 import type { SecureContext } from 'node:tls'
 import { KEY_GROUPS } from '../../machinery/pki/groups.ts'

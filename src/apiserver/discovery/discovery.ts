@@ -1,6 +1,6 @@
 /**
- * Discovery of one cluster, aggregated and legacy. Documents belong to a state of the catalog: all
- * clusters without custom resources share one set, and a change of the catalog makes a new one.
+ * Aggregated and legacy discovery of one cluster. Documents are cached per catalog state: all clusters without custom
+ * resources share one set, and a catalog change creates a new one.
  */
 import type { Catalog, ServedResource } from '../contract.ts'
 import type { Document, Documents } from '../http/contract.ts'

@@ -1,14 +1,15 @@
 /**
- * Fair sharing of one process between its packed clusters. It stands in front of everything that a tenant can load:
- * a request runs when it has its seats, waits in its tenant's queue else, and is told to come back later when too many
- * wait already; while it runs it shares the event loop ({@link Turns}). Watches are counted apart, since they hold memory
- * and not the processor, and ask for turns only.
+ * Fair sharing of one process among its packed clusters. Every request that a tenant can send passes through it. A
+ * request runs when it has its seats, otherwise waits in its tenant's queue, and gets 429 when that queue is full.
+ * While it runs, it shares the event loop ({@link TimeSlicer}). Watches are counted separately, because they hold
+ * memory rather than CPU, and are subject only to time slicing.
  *
- * Work asks for a turn at its start and between its pieces: requests, items of lists, selectors, flushes of watches,
- * bodies that are passed on, compression (one helper thread a processor less one). A piece that could not be cut is
- * paid for by waiting longer, but for 20 ms each second: garbage is collected while anybody runs. An answer has one chunk of
- * 64 KiB on its way to TLS, whose memory goes round (`http/chunks.ts`); what many connections have at the same time goes in
- * turns (`transport/pace.ts`). Nobody holds a seat while its client is slow. `bench/neighbours.ts` measures it.
+ * Work requests a time slice when it starts and between its steps: requests, list items, selectors, watch flushes,
+ * proxied bodies and compression (on one thread per CPU, minus one). A step that overruns its slice makes the tenant
+ * wait longer, except for 20 ms per second, because garbage collection can hit any tenant. A response has one 64 KiB
+ * chunk in flight to TLS, and chunks are reused (`http/chunks.ts`). Large bodies on many connections are interleaved
+ * (`transport/pace.ts`). A request does not hold a seat while it waits for a slow client. `bench/neighbours.ts`
+ * measures the result.
  */
 import { availableParallelism } from 'node:os'
 import { errors, type StatusError } from '../../machinery/status.ts'

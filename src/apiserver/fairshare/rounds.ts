@@ -1,8 +1,8 @@
 /**
- * Deficit round robin over tenants, pure: who may run now, who waits, who is refused. Seats are the unit of load;
- * a request takes `cost` of them while it runs. A tenant alone may use all seats; where several wait, each round gives
- * each the same number of seats, whatever its requests cost and however many it has. A few seats are each tenant's own:
- * nobody waits for them because others hold theirs for long.
+ * Deficit round robin over tenants: decides which requests run, wait or are rejected. Pure. Seats are the unit of load,
+ * and a running request holds `cost` of them. A single tenant may use all seats. When several tenants wait, each round
+ * gives each the same number of seats, regardless of the cost and number of its requests. A few seats are reserved for
+ * each tenant, so that long requests of other tenants cannot starve it.
  */
 
 export interface RoundsOptions {

@@ -1,13 +1,12 @@
 /**
- * Fair sharing of the event loop. Between two looks at its sockets a tenant may use it for a slice of time; whoever
- * wants more waits for the next round, in which tenants take turns. So what one tenant does can make others wait for a
- * slice and for the longest piece of work that cannot be cut, and no longer.
+ * Fair sharing of the event loop. Between two I/O polls, a tenant may run for one time slice; further work waits for
+ * the next round-robin round. One tenant can therefore delay others by at most one slice plus its longest indivisible
+ * step.
  *
- * Work asks at its start and between its pieces ({@link Turns.enter}). What it uses until the next one asks, or until it
- * has done what it can without the loop, is measured and counted as its tenant's. What nobody asked for (sockets,
- * collections of garbage) is the consequence of what was: it counts as that of the tenant that used most, up to as much again. While several
- * tenants are active, slices are short: the loop comes to its sockets the sooner.
- * Nothing is kept for tenants that do nothing, and no timer runs.
+ * Work calls {@link TimeSlicer.enter} when it starts and between its steps. The time until the next call, or until the
+ * work needs the event loop again, is charged to its tenant. Unattributed time (sockets, garbage collection) results
+ * from attributed work, so it is charged to the tenant that used the most, up to the same amount again. While several
+ * tenants are active, slices are shorter, so that I/O is polled sooner. An idle tenant has no state and no timer.
  */
 
 export interface TurnsOptions {

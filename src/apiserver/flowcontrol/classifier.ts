@@ -1,8 +1,8 @@
 /**
- * Which FlowSchema and priority level a request belongs to. Who is served first inside a tenant goes by it; between
- * tenants the fair share decides, whatever a tenant writes into its schemas.
+ * Classifies a request by FlowSchema and priority level. The result orders requests within a tenant only; between
+ * tenants, the fair share decides regardless of a tenant's FlowSchemas.
  *
- * Requests of the levels exempt, system, node-high and leader-election, but for lists, have a line of their own.
+ * Requests of the levels exempt, system, node-high and leader-election, except lists, have a separate queue.
  */
 import { flowSchemas } from '../bootstrap/flowcontrol.ts'
 import { metaOf, objectOf, type Attributes } from '../contract.ts'

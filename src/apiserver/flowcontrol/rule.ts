@@ -1,4 +1,4 @@
-/** Whether a FlowSchema is about a request: upstream's matching. */
+/** Matches a FlowSchema against a request, as upstream does. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { accountUsername } from '../authn/username.ts'
 import type { Attributes, UserInfo } from '../contract.ts'

@@ -1,6 +1,6 @@
 /**
- * The client contract without HTTP and without JSON: the same verbs as over the wire, as one identity. Objects that
- * come out are the stored ones.
+ * An implementation of the client contract without HTTP or JSON, acting as one user. It returns the stored objects
+ * themselves.
  */
 import type { Call, Target, UserInfo } from '../contract.ts'
 import { objectOf } from '../contract.ts'

@@ -1,4 +1,4 @@
-/** An object on its way in: a copy that the verb may keep, in the form that the wire's decoder would give it. */
+/** Copies an incoming object so that the verb can own it, normalized as the HTTP decoder would normalize it. */
 import type { Target } from '../contract.ts'
 import { DecodeError } from '../../machinery/codec/error.ts'
 import { normalize } from '../../machinery/codec/normalize.ts'

@@ -1,16 +1,16 @@
 /**
- * What the helper thread for objects of many members does. Objects go back and forth as JSON texts, which cost next to
- * nothing to hand over; where bytes are meant, they become the thread's own.
+ * The jobs of the worker thread for objects with very many members. Objects cross the thread boundary as JSON strings,
+ * which are cheap to pass; byte arrays are transferred to the thread.
  *
- * From 4,000 members on, what looks at each member (decoding, normalising, pruning, patches, apply, managed fields,
- * validation, YAML and protobuf answers) runs there, by the same functions; the loop makes objects of texts and texts
- * of objects in steps (`codec/json-steps.ts`), in its tenant's turns. Handing an object over would cost the loop as
- * much as making it. One thread for the process, made when it is first needed; tenants take turns at it. Conversion
- * webhooks and admission policies see such an object on the loop.
+ * From 4,000 members on, all per-member work (decoding, normalization, pruning, patches, apply, managed fields,
+ * validation, YAML and protobuf responses) runs on the thread, with the same functions. The event loop parses and
+ * serializes the JSON in steps (`codec/json-steps.ts`), within the tenant's time slices. Cloning an object to the
+ * thread would cost the event loop as much as building it. The process has one thread, started on demand and shared
+ * fairly among tenants. Conversion webhooks and admission policies process such objects on the event loop.
  *
- * JavaScript tells all keys of an object at once, so those of very wide ones are remembered where they are read
- * (`codec/wide.ts`), and such an object takes no new ones; what the registry itself writes into (the whole, its
- * metadata, labels and the like) stays open. Refusals that show megabytes are written in steps, too.
+ * JavaScript enumerates all keys of an object at once, so the keys of very wide objects are cached while parsing
+ * (`codec/wide.ts`), and such an object cannot gain keys. The objects that the registry modifies (the root, metadata,
+ * labels and similar) stay extensible. Errors that quote megabytes are also serialized in steps.
  */
 import type { Emptied } from '../../machinery/codec/normalize.ts'
 import type { FieldError } from '../../machinery/field.ts'
@@ -19,7 +19,7 @@ import type { Call, PatchType } from '../contract.ts'
 
 export type Form = 'json' | 'yaml' | 'protobuf' | 'pretty'
 
-/** A target, for a thread that knows no cluster. */
+/** A {@link Target} in a form that the thread, which has no cluster state, can resolve. */
 export interface Place {
   readonly group: string
   readonly version: string
@@ -27,11 +27,11 @@ export interface Place {
   readonly subresource?: string
   readonly namespace: string
   readonly name: string
-  /** Of a custom resource: its definition (CustomResource.edition). */
+  /** For a custom resource: the edition of its CRD (CustomResource.edition). */
   readonly edition?: string
 }
 
-/** What a write is recorded by. */
+/** The field manager and time under which a write is recorded. */
 export interface Recorded {
   readonly manager: string
   /** Milliseconds since the epoch. */
@@ -40,9 +40,9 @@ export interface Recorded {
 
 export type Validation = Call['fieldValidation']
 
-/** Each job: what it is given, and what it answers. A StatusError comes back as one. */
+/** The input and output of each job. A StatusError is rethrown as a StatusError on the main thread. */
 export interface Jobs {
-  /** An object that was sent, pruned and defaulted. */
+  /** Decodes, prunes and defaults a request object. */
   decode: {
     input: {
       readonly place: Place
@@ -50,7 +50,7 @@ export interface Jobs {
       readonly mediaType: string
       /** Milliseconds since the epoch. */
       readonly now: number
-      /** Whether fields that the kind does not have are looked for. */
+      /** Whether to report unknown fields. */
       readonly unknown: boolean
     }
     output: {
@@ -59,12 +59,12 @@ export interface Jobs {
       readonly emptied: readonly Emptied[] | undefined
     }
   }
-  /** A patch as it was sent. @throws StatusError 400 */
+  /** Decodes a patch body. @throws StatusError 400 */
   decodePatch: {
     input: { readonly bytes: Uint8Array; readonly type: PatchType }
     output: { readonly text: string; readonly problems: readonly string[] }
   }
-  /** The object that a patch makes, pruned and defaulted. */
+  /** Applies a patch, then prunes and defaults the result. */
   patch: {
     input: {
       /** Milliseconds since the epoch. */
@@ -81,11 +81,11 @@ export interface Jobs {
       readonly warnings: readonly string[]
     }
   }
-  /** The object that an apply makes, pruned and defaulted, and its managers. */
+  /** Runs server-side apply. Returns the pruned and defaulted object and its managed fields. */
   apply: {
     input: Recorded & {
       readonly place: Place
-      /** Absent: it is made. */
+      /** Undefined if the apply creates the object. */
       readonly before: string | undefined
       readonly config: string
       readonly force: boolean
@@ -93,7 +93,7 @@ export interface Jobs {
     }
     output: { readonly text: string; readonly list: string | undefined; readonly warnings: readonly string[] }
   }
-  /** The managers after a write that is no apply: their list. */
+  /** Computes the managed fields after a write other than apply. */
   track: {
     input: Recorded & {
       readonly place: Place
@@ -105,28 +105,28 @@ export interface Jobs {
     }
     output: string | undefined
   }
-  /** What is wrong with an object. */
+  /** Validates an object. */
   check: {
     input: {
-      /** As what it was written. */
+      /** The resource through which the object was written. */
       readonly place: Place
       readonly text: string
       readonly old: string | undefined
-      /** Whether more than the metadata is looked at. */
+      /** Whether to validate more than the metadata. */
       readonly content: boolean
-      /** Whether an object with which nothing is wrong is warned of. */
+      /** Whether to compute warnings for a valid object. */
       readonly warns: boolean
-      /** Of custom resources: only the status may have changed. */
+      /** For custom resources: only the status may have changed. */
       readonly part?: 'status'
     }
     output: { readonly errors: FieldError[]; readonly warnings: readonly string[] }
   }
-  /** An object in another form. */
+  /** Renders an object in another format. */
   render: {
     input: {
       readonly text: string
       readonly form: Form
-      /** It is an item of a list, that says its kind or not. @default it stands alone */
+      /** Renders a list item, with (`typed`) or without (`bare`) its kind. @default a standalone object */
       readonly item?: 'typed' | 'bare'
     }
     output: Uint8Array

@@ -1,4 +1,4 @@
-/** The jobs of the helper thread: what the registry does, with texts instead of objects. */
+/** The jobs of the worker thread: registry operations on JSON strings instead of objects. */
 import { parseJson } from '../../machinery/codec/json.ts'
 import { writeYaml } from '../../machinery/codec/yaml/write.ts'
 import type { KubeObject } from '../../machinery/object.ts'

@@ -1,6 +1,6 @@
 /**
- * Objects of many members. Whatever looks at each member of such an object would keep the event loop for long, so it is
- * done on a helper thread; what is left to the loop, texts into objects and objects into texts, is done in steps.
+ * Handles objects with very many members. Work that visits every member would block the event loop, so it runs on a
+ * worker thread. The remaining work on the event loop, parsing and serializing JSON, runs in steps.
  */
 import { formatOf } from '../../machinery/codec/media.ts'
 import { parseInSteps, stringifyInSteps } from '../../machinery/codec/json-steps.ts'

@@ -1,4 +1,4 @@
-/** The helper thread for objects of many members, seen from the event loop. One for the process, made by its first job. */
+/** The main thread's handle on the worker thread for large objects. The process has one, started by the first job. */
 import { Worker } from 'node:worker_threads'
 import { ownFile } from '../../machinery/own-file.ts'
 import { StatusError } from '../../machinery/status.ts'

@@ -1,4 +1,4 @@
-/** The helper thread for objects of many members: one job after the other. */
+/** Entry point of the worker thread for large objects. Runs jobs in sequence. */
 import { parentPort } from 'node:worker_threads'
 import { StatusError } from '../../machinery/status.ts'
 import type { JobName, Jobs, Reply, Request } from './contract.ts'

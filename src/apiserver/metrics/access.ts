@@ -1,4 +1,4 @@
-/** Who asked and what they may: authentication, authorization, impersonation. */
+/** Metrics of authentication, authorization and impersonation. */
 import type { Cell, Counter, Distribution, Histogram } from './family.ts'
 import type { Registry } from './registry.ts'
 import { Sampler } from './sampler.ts'

@@ -1,4 +1,4 @@
-/** Tokens of service accounts that were used, by what they are. */
+/** Metrics of service account token use, by token type. */
 import type { Counter } from './family.ts'
 import type { Registry } from './registry.ts'
 

@@ -1,4 +1,4 @@
-/** What admission measures, under upstream's names: its passes, plug-ins, webhooks and policies. */
+/** Metrics of admission passes, plug-ins, webhooks and policies, under upstream's names. */
 import type { Counter, Distribution, Histogram } from './family.ts'
 import type { Registry } from './registry.ts'
 

@@ -1,4 +1,4 @@
-/** What the server is: its version and its features. */
+/** Metrics that report the server's version and feature gates. */
 import type { VersionInfo } from '../http/contract.ts'
 import { FEATURES } from './features.ts'
 import { goFloat, head, labelText } from './text.ts'

@@ -1,10 +1,10 @@
 /**
- * The metrics of one cluster. Nothing is kept of what was not yet counted.
+ * The metrics of one cluster. A series uses no memory until it is first recorded.
  *
- * Names, labels and buckets are upstream's: `test/server/metrics/` has what a kube-apiserver shows and counts of known
- * requests, `scripts/metrics-oracle.ts` asks it again. Who counts often keeps its cells; a look at the clock is dearer
- * than a plug-in, so that one pass in sixteen is timed plug-in by plug-in. Names that tenants choose make a bounded
- * number of series; what comes beyond is `other`.
+ * Names, labels and buckets are upstream's: `test/server/metrics/` holds what a kube-apiserver exposes for known
+ * requests, and `scripts/metrics-oracle.ts` records it again. Hot paths cache their cells. Reading the clock costs more
+ * than running a plug-in, so only one pass in sixteen is timed per plug-in. Label values that tenants choose create a
+ * bounded number of series; the rest are counted as `other`.
  */
 import { AccessMetrics } from './access.ts'
 import { AccountMetrics } from './accounts.ts'

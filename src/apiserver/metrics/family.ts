@@ -1,4 +1,4 @@
-/** Metrics of one name. Labels are bounded: what comes beyond the bound is counted under `other`. */
+/** Metric families. The number of label sets is bounded; further ones are counted under `other`. */
 import { braced, goFloat, head, labelText } from './text.ts'
 
 export type Labels = readonly string[]

@@ -1,5 +1,5 @@
 /**
- * The features of the release whose API this is, with their defaults: clients find out by them what a server can do.
+ * The feature gates of the implemented Kubernetes release with their defaults, from which clients detect capabilities.
  * Taken from the metrics of a kube-apiserver of that release.
  */
 

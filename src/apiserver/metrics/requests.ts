@@ -1,4 +1,4 @@
-/** What an API server counts of its requests, under upstream's names. */
+/** Request metrics of an API server, under upstream's names. */
 import type { ResourceInfo } from '../../machinery/types/table.ts'
 import type { Cell, Counter, Distribution, Gauge, Histogram } from './family.ts'
 import type { Registry } from './registry.ts'

@@ -1,6 +1,6 @@
 /**
- * Chooses what is measured. Reading the clock is dearer than much of what is timed, so that of many alike one in sixteen
- * is; the others count as the last one that was ({@link Distribution.repeat}).
+ * Samples timings. Reading the clock costs more than many of the timed operations, so one in sixteen is measured and
+ * the others repeat the last measurement ({@link Distribution.repeat}).
  */
 export class Sampler {
   #count = 0

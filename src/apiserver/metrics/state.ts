@@ -1,4 +1,4 @@
-/** Metrics that are read off what is there when somebody asks: nothing is counted for them. */
+/** Metrics that are computed from the current state at scrape time. */
 import type { Auditor } from '../audit/auditor.ts'
 import { LEVELS } from '../audit/policy.ts'
 import { objectOf, type Catalog } from '../contract.ts'

@@ -1,8 +1,8 @@
 /**
- * What the process measures of its fair share between clusters, for its operator.
+ * Process-wide metrics of fair sharing between clusters, for the host administrator.
  *
- * A tenant's `/metrics` counts that tenant's requests alone; waits of all are on the host's, or on the port of
- * `tenantry manager --metrics-port`.
+ * A tenant's `/metrics` covers only that tenant's requests. These metrics are on the host's `/metrics`, or on the port
+ * of `tenantry manager --metrics-port`.
  */
 import type { Registry } from './registry.ts'
 

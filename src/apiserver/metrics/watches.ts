@@ -1,4 +1,4 @@
-/** What watches are sent. */
+/** Metrics of the events sent to watch clients. */
 import type { Cell, Counter, Distribution, Histogram } from './family.ts'
 import type { Registry } from './registry.ts'
 

@@ -1,6 +1,6 @@
 /**
  * OpenAPI documents with their hashes. Those of built-in group versions are rendered once for the whole process. What
- * custom resources publish is rendered piece by piece when it is asked for; its hash needs no text.
+ * custom resources publish is rendered incrementally on request, and its hash is computed without rendering.
  */
 import { createHash } from 'node:crypto'
 import {

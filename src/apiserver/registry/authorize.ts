@@ -1,4 +1,4 @@
-/** The question every verb asks first. */
+/** The authorization check that every verb runs first. */
 import type { Attributes, Authorizer, Call, ServedResource, Target } from '../contract.ts'
 import { noteDecision } from '../audit/decision.ts'
 import { forbidden } from '../authz/forbidden.ts'

@@ -1,4 +1,4 @@
-/** What a cluster serves: the built-in resources of the type table, and custom resources that come and go. */
+/** The catalog of a cluster's resources: the built-in ones from the type table, plus the current custom resources. */
 import type { Catalog, ServedResource } from '../contract.ts'
 import type { ResourceInfo } from '../../machinery/types/table.ts'
 import { prefixOf } from './key.ts'

@@ -1,4 +1,4 @@
-/** What admission plug-ins see of a cluster: straight from its range. */
+/** The cluster state for admission plug-ins, read directly from the keyspace. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { objectOf } from '../contract.ts'
 import type { ClusterState } from '../admission/contract.ts'

@@ -1,4 +1,4 @@
-/** Admission of what is posted and not stored: bindings, evictions, requests for tokens. */
+/** Admission of objects that are posted but not stored: bindings, evictions and token requests. */
 import type { Call, Target } from '../contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { AdmissionRequest } from '../admission/contract.ts'

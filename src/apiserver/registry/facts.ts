@@ -1,5 +1,5 @@
 /**
- * What upstream's strategies say of a whole kind, for kinds whose rules (machinery/kinds) do not say it themselves.
+ * Per-kind properties from upstream's registry strategies, for kinds whose rules (machinery/kinds) do not specify them.
  * Names are `<group>/<resource>`.
  */
 import type { ServedResource } from '../contract.ts'

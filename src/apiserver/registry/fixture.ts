@@ -1,4 +1,4 @@
-/** What the tests of this floor share: a cluster in memory with a clock that stands still. */
+/** Test fixture for the registry: an in-memory cluster with a frozen clock. */
 import type { ApiWatchEvent, Authorizer, Call, Target } from '../contract.ts'
 import { objectOf } from '../contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'

@@ -1,4 +1,4 @@
-/** Where objects live in a range: `<group or core>/<resource>/<namespace or empty>/<name>`. */
+/** Keys of objects in a keyspace: `<group or core>/<resource>/<namespace or empty>/<name>`. */
 import type { ServedResource, Target } from '../contract.ts'
 import { errors } from '../../machinery/status.ts'
 import { isPathSegmentName } from '../../machinery/names.ts'

@@ -1,14 +1,14 @@
 /**
- * Drives work in steps without keeping others waiting.
+ * Runs stepwise work without blocking other requests.
  *
- * From 64 KiB on, a write asks for its turn between its steps (`breathe` in `core.ts`), and a deletion of many takes
- * 256 KiB at a time. What a tenant may write long is worked on in steps, too: an expression of 100,000 characters, a
- * policy of thousands, the rules of a role, addresses of endpoints. Lexer, checker and cost estimate of CEL are
- * generators, as validations of such kinds are (`validateInSteps`). Patterns cannot be compiled in steps: those that
- * would take longer than some 25 ms are refused as too large (`machinery/pattern-weight.ts`).
+ * A write of 64 KiB or more yields between its steps (`yieldIfLarge` in `core.ts`), and deletecollection processes 256
+ * KiB at a time. Other long tenant input is also processed in steps: a 100,000-character expression, a policy with
+ * thousands of expressions, the rules of a role, the addresses of endpoints. The CEL lexer, checker and cost estimator
+ * are generators, as are the validations of such kinds (`validateInSteps`). Regular expressions cannot be compiled in
+ * steps, so those that would take more than about 25 ms are rejected as too large (`machinery/pattern-weight.ts`).
  *
- * `test/server/fuzz.test.ts` holds that no hostile request keeps the loop for 50 ms; `test/server/fuzz/costly.ts` has
- * what is let in and takes long.
+ * `test/server/fuzz.test.ts` checks that no hostile request blocks the event loop for 50 ms.
+ * `test/server/fuzz/costly.ts` lists requests that are accepted and slow.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Steps } from '../../machinery/schema/index.ts'

@@ -1,6 +1,6 @@
 /**
- * The form of stored bytes: canonical JSON that begins with `{"kind":K,"apiVersion":V,"metadata":{`, so that a list
- * can cut the type off without parsing, and whose metadata.resourceVersion is the revision that wrote it.
+ * The form of stored bytes: canonical JSON that starts with `{"kind":K,"apiVersion":V,"metadata":{`, so that a list can
+ * strip the type without parsing, and whose metadata.resourceVersion is the revision that wrote it.
  */
 import type { Seat, Stored } from '../contract.ts'
 import { ownBytes } from '../../store/bytes.ts'

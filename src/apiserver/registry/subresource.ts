@@ -1,4 +1,4 @@
-/** What a subresource is: a view of its object with verbs of its own. */
+/** The interface of a subresource: a view of its parent object with its own verbs. */
 import type { Api, Call, Stored, Target } from '../contract.ts'
 import type { FieldError } from '../../machinery/field.ts'
 import type { KubeObject } from '../../machinery/object.ts'

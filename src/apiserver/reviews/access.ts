@@ -1,4 +1,4 @@
-/** SubjectAccessReview, its local and self forms, and SelfSubjectRulesReview: questions to the authorizer. */
+/** SubjectAccessReview, its local and self forms, and SelfSubjectRulesReview: queries to the authorizer. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import type { Authorizer, UserInfo } from '../contract.ts'

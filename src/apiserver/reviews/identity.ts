@@ -1,4 +1,4 @@
-/** TokenReview and SelfSubjectReview: who is this. */
+/** TokenReview and SelfSubjectReview: report the identity of a token or of the caller. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import type { TokenResult, TokenSource } from '../authn/bearer.ts'

@@ -1,4 +1,4 @@
-/** The kinds that are asked by creating them, and never stored. */
+/** Review kinds: a create evaluates the object and returns the result without storing it. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { TokenSource } from '../authn/bearer.ts'
 import type { Authorizer, UserInfo } from '../contract.ts'

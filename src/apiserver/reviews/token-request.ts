@@ -1,4 +1,4 @@
-/** TokenRequest: a token for a service account, bound to an object if asked. */
+/** TokenRequest: issues a service account token, optionally bound to an object. */
 import * as field from '../../machinery/field.ts'
 import type { FieldError } from '../../machinery/field.ts'
 import { parseApiVersion, type KubeObject, type ObjectMeta } from '../../machinery/object.ts'

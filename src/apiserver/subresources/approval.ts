@@ -1,4 +1,4 @@
-/** certificatesigningrequests/approval: only conditions change, those of the verdict too. */
+/** certificatesigningrequests/approval: changes only conditions, including Approved and Denied. */
 import { validateApproval } from '../../machinery/kinds/index.ts'
 import type { Subresource } from '../registry/subresource.ts'
 import { stampConditions } from './conditions.ts'

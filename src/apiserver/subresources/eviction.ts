@@ -1,4 +1,4 @@
-/** eviction: deletes a pod if its disruption budget lets it go. */
+/** eviction: deletes a pod if its PodDisruptionBudget allows it. */
 import type { Call, DeleteOptions, Target } from '../contract.ts'
 import { objectOf } from '../contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'

@@ -1,4 +1,4 @@
-/** namespaces/finalize: changes spec.finalizers; the namespace is gone when nothing keeps it any more. */
+/** namespaces/finalize: changes spec.finalizers. A terminating namespace is removed when no finalizer is left. */
 import { validateNamespaceFinalize } from '../../machinery/kinds/index.ts'
 import type { Subresource } from '../registry/subresource.ts'
 

@@ -1,4 +1,4 @@
-/** Which subresource a target means. */
+/** Finds the subresource implementation for a target. */
 import type { Call, Target } from '../contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'

@@ -1,4 +1,4 @@
-/** ephemeralcontainers and resize: the two ways to change a pod that runs. */
+/** ephemeralcontainers and resize: the two subresources that change a running pod. */
 import {
   prepareEphemeralContainers,
   prepareResize,

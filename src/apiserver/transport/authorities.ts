@@ -1,4 +1,4 @@
-/** Which authority stands behind a client's certificate, where a listener trusts more than one. */
+/** Finds the CA that signed a client certificate, for listeners that trust more than one. */
 import { X509Certificate } from 'node:crypto'
 
 export interface Authorities {

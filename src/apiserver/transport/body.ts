@@ -1,4 +1,4 @@
-/** Reading a request's body: whole, bounded, in time. */
+/** Reads a whole request body within a size limit and a timeout. */
 import type { Readable } from 'node:stream'
 import { errors, type StatusError } from '../../machinery/status.ts'
 import { forget, isTooMuch, resumeLater } from './pace.ts'

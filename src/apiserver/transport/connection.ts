@@ -1,4 +1,4 @@
-/** One client connection, whatever it speaks. */
+/** One client connection, independent of the HTTP version. */
 import type { Authorities } from './authorities.ts'
 import type { Limits } from './limits.ts'
 import type { OpenExchange } from './request.ts'

@@ -1,4 +1,4 @@
-/** HTTP/1.1: for clients without ALPN, and the way to upgrades (SPDY, WebSocket). */
+/** HTTP/1.1: for clients without ALPN, and for protocol upgrades (SPDY, WebSocket). */
 import type { IncomingMessage, Server as HttpServer, ServerResponse } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
 import type { TLSSocket } from 'node:tls'

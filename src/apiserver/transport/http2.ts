@@ -1,7 +1,7 @@
 /**
- * HTTP/2 (RFC 9113): one connection with a stream for each exchange. Frames are read and written here and not by Node, whose
- * streams take more of the processor than most answers do: a request costs a third, and answers that are ready in the same
- * turn of the event loop go to TLS in one piece.
+ * HTTP/2 (RFC 9113): one connection with a stream per exchange. Frames are read and written here because Node's HTTP/2
+ * streams use more CPU than most responses do: a request costs about 40% as much. Responses that are ready in the same
+ * event-loop tick go to TLS in one write.
  */
 import type { TLSSocket } from 'node:tls'
 import type { Connection, Surroundings } from './connection.ts'

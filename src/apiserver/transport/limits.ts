@@ -1,4 +1,4 @@
-/** Bounds of the edge, against clients that are slow, greedy or hostile. */
+/** Transport limits that protect against slow, greedy or hostile clients. */
 export interface Limits {
   /** Bytes of all headers of a request. @default 65 536 */
   readonly headerBytes: number

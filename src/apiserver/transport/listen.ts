@@ -1,11 +1,11 @@
 /**
- * The door of one cluster: a TCP port of its own, TLS with the cluster's own certificate, HTTP/2 or HTTP/1.1 by ALPN.
+ * The listener of one cluster: its own TCP port, TLS with the cluster's certificate, and HTTP/2 or HTTP/1.1 by ALPN.
  *
- * At rest it is a listening socket and nothing else: no timer, and no TLS context until somebody connects. The few doors that were
- * closed last keep theirs, for programs that connect anew for each request. Sessions are never resumed, so that nothing of one
- * cluster's TLS state means anything to another.
+ * An idle listener is only a socket: it has no timer, and no TLS context until a client connects. The few listeners
+ * that became idle most recently keep their context, for clients that reconnect for each request. Sessions are never
+ * resumed, so that one cluster's TLS state is never valid for another.
  *
- * Names that clients send (SNI) are not looked at.
+ * SNI is ignored.
  */
 import { constants, randomBytes } from 'node:crypto'
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'

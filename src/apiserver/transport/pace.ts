@@ -1,6 +1,6 @@
 /**
- * Large bodies that come or go at the same time do so in turns. Else the loop encrypts, decrypts and copies megabytes of all
- * connections between two looks at its sockets, and whoever asks for something small meanwhile waits for it.
+ * Interleaves large bodies that are transferred at the same time. Otherwise the event loop would encrypt, decrypt and
+ * copy megabytes for all connections between two I/O polls, and small requests would wait for that.
  */
 
 /** What goes on with a body when it is its turn. */

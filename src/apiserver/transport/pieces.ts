@@ -1,4 +1,6 @@
-/** The answer stream over a Node stream: the same for both protocols, since both count bytes until the kernel has them. */
+/**
+ * A response stream over a Node stream. Both protocols use it, because both count bytes until the kernel accepts them.
+ */
 import type { Writable } from 'node:stream'
 import type { AnswerStream } from '../exchange.ts'
 

@@ -1,4 +1,4 @@
-/** What both protocols' exchanges share: who is at the other end, the signal, the body, time-outs. */
+/** The base of HTTP/1.1 and HTTP/2 exchanges: peer, abort signal, body and timeouts. */
 import type { Readable } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
 import type { AnswerStream, Exchange } from '../exchange.ts'

@@ -1,6 +1,6 @@
 /**
- * One coarse timer for all connections of the process. Time-outs of the edge are seconds to minutes; a timer for each
- * connection would cost more than they are worth. It runs only while there is a connection.
+ * One coarse timer for all connections of the process. Transport timeouts are seconds to minutes long and do not
+ * justify a timer per connection. The timer runs only while a connection exists.
  */
 
 /** Something with time-outs. `now` is monotonic, in milliseconds. */

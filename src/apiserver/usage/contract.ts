@@ -1,9 +1,9 @@
 /**
- * What pods and nodes use, of a cluster whose pods run in another one.
+ * Resource usage of pods and nodes for a cluster whose pods run on a host cluster.
  *
- * metrics.k8s.io of a virtual cluster has its own pods and nodes, with what the host's metrics API says of their twins
- * (`manager/pod-proxy/resource-metrics.ts`); an answer of the host is good for five seconds, whoever asks. A metrics server that a tenant
- * registers itself comes first.
+ * A virtual cluster's metrics.k8s.io lists its own pods and nodes, with the values that the host's metrics API reports
+ * for their host objects (`manager/pod-proxy/resource-metrics.ts`). A host response is cached for five seconds for all
+ * callers. A metrics server that the tenant registers takes precedence.
  */
 
 export interface Named {
@@ -14,7 +14,7 @@ export interface Named {
 
 type Amounts = Readonly<Record<string, string>>
 
-/** What metrics.k8s.io says of one pod or node beside its name. */
+/** The metrics.k8s.io fields of one pod or node, other than its name. */
 export interface Used {
   readonly timestamp: string
   /** As Go writes durations. */
@@ -24,9 +24,6 @@ export interface Used {
 }
 
 export interface UsageSource {
-  /**
-   * One entry for each name, null for what nothing is known of.
-   * `undefined`: the other cluster does not measure.
-   */
+  /** Returns one entry per name, null where there is no data. Returns undefined if the host has no metrics API. */
   used(kind: 'pods' | 'nodes', names: readonly Named[]): Promise<readonly (Used | null)[] | undefined>
 }

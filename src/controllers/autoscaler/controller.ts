@@ -1,9 +1,9 @@
 /**
- * The HorizontalPodAutoscaler controller: asks metrics every 15 seconds and scales what autoscalers name. One turn waits
- * for all autoscalers of a cluster; where there are none, nothing waits.
+ * The HorizontalPodAutoscaler controller: queries metrics every 15 seconds and scales the targets. All autoscalers of a
+ * cluster share one delayed queue entry; a cluster without autoscalers has none.
  *
- * What a metric asks for and how fast it is followed are pure functions; recent proposals are kept in memory, as
- * kube-controller-manager does.
+ * Replica calculation and stabilization are pure functions. Recent recommendations are kept in memory, as in
+ * kube-controller-manager.
  */
 import type { Client, Informer, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'

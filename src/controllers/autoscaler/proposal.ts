@@ -1,4 +1,4 @@
-/** What one metric of an autoscaler proposes, with the words that upstream has for it. */
+/** Computes the replica recommendation of one metric, with upstream's messages. */
 import { formatQuantity } from '../../machinery/quantity.ts'
 import type { LabelSelectorObject, Pod } from '../objects.ts'
 import type { MetricIdentifier, MetricSpec, MetricStatus, MetricTarget, ObjectRef } from './objects.ts'

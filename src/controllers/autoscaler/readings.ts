@@ -1,4 +1,4 @@
-/** Asks the metrics APIs of a cluster, as upstream's clients do. */
+/** Queries the metrics APIs of a cluster, as upstream's clients do. */
 import type { Client } from '../../client/contract.ts'
 import { queryString } from '../../client/path.ts'
 import { formatLabelSelector, labelSelectorOf } from '../../machinery/selector/labels.ts'

@@ -1,4 +1,4 @@
-/** How fast an autoscaler may follow what its metrics propose. Pure but for the history that it keeps. */
+/** Stabilization windows and scaling policies of an autoscaler. Pure except for the history that it updates. */
 import type { Autoscaler, ScalingRules } from './objects.ts'
 import { MOST_REPLICAS } from './usage.ts'
 

@@ -1,4 +1,4 @@
-/** How many replicas a metric asks for. Pure: numbers are thousandths, times milliseconds. */
+/** Calculates the replica count for a metric. Pure. Values are in milli-units and times in milliseconds. */
 import { podRequests } from '../../machinery/pod-resources.ts'
 import { parseQuantity, quantityMilli } from '../../machinery/quantity.ts'
 import { findCondition } from '../conditions.ts'

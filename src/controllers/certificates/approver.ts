@@ -1,4 +1,4 @@
-/** Approves that kubelets get certificates as clients, if who asks for one may have it: nodes join by themselves. */
+/** Auto-approves kubelet client certificate requests from authorized requesters, so that nodes can join unattended. */
 import { ifThere } from '../../client/errors.ts'
 import { readRequest } from '../../machinery/pki/request.ts'
 import type { KubeObject } from '../../machinery/object.ts'

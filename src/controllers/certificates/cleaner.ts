@@ -1,4 +1,4 @@
-/** Removes CertificateSigningRequests that nobody will come back for. */
+/** Deletes CertificateSigningRequests that are no longer needed. */
 import { X509Certificate } from 'node:crypto'
 import { ifThere } from '../../client/errors.ts'
 import type { Controller, ControllerContext } from '../contract.ts'

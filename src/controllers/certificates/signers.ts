@@ -1,4 +1,4 @@
-/** Which certificates Kubernetes' own signers give, by the rules of each. Pure. */
+/** The issuing rules of Kubernetes' built-in signers. Pure. */
 import type { CertificateRequest } from '../../machinery/pki/request.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Condition } from '../objects.ts'

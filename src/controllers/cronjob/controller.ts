@@ -1,4 +1,4 @@
-/** The CronJob controller: makes Jobs when they are due, and removes old ones. */
+/** The CronJob controller: creates Jobs when they are due, and deletes old ones. */
 import type { Informer } from '../../client/contract.ts'
 import { ifThere } from '../../client/errors.ts'
 import { isReason } from '../../machinery/status.ts'

@@ -1,4 +1,4 @@
-/** The pods of a DaemonSet: which nodes should have one, and what they are made of. Pure. */
+/** Decides which nodes should run a DaemonSet pod, and builds the pod. Pure. */
 import { NODES, OWN } from '../../apiserver/home.ts'
 import { REVISION_HASH } from '../history.ts'
 import { annotation, controllerReference, label, parseTime } from '../meta.ts'

@@ -1,6 +1,6 @@
 /**
- * Makes the device claims of pods that name a template for them. They go with their pods, and as soon as these have ended: what
- * was claimed is free then.
+ * Creates ResourceClaims for pods that reference a claim template. A claim is deleted with its pod, or as soon as the
+ * pod has terminated, which frees the devices.
  */
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, ObjectMeta } from '../../machinery/object.ts'

@@ -1,4 +1,4 @@
-/** How many pods the controllers of some pods want. */
+/** Finds the expected scale of the controllers that own a set of pods. */
 import type { Client, Resource } from '../../client/contract.ts'
 import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'

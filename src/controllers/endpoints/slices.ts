@@ -1,4 +1,4 @@
-/** Which EndpointSlices a service should have, and the fewest writes that lead there. Pure. */
+/** Computes the EndpointSlices of a Service and the fewest writes that produce them. Pure. */
 import { NODES } from '../../apiserver/home.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { controllerReference, sameValue } from '../meta.ts'

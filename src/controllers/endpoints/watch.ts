@@ -1,4 +1,4 @@
-/** Which services a change of a pod concerns. */
+/** Finds the Services that a pod change affects. */
 import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { labelSelectorFromMap, matchesLabels } from '../../machinery/selector/labels.ts'

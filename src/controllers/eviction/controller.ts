@@ -1,4 +1,7 @@
-/** The taint eviction controller: pods go from nodes with `NoExecute` taints, at once or when their toleration ends. */
+/**
+ * The taint eviction controller: evicts pods from nodes with `NoExecute` taints, immediately or when their toleration
+ * expires.
+ */
 import { resources } from '../../client/resources.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { keyOf, sameValue, splitKey } from '../meta.ts'

@@ -1,4 +1,4 @@
-/** Pods that are made to go for the cluster's sake, and are told why. */
+/** Evicts a pod and records the reason in its DisruptionTarget condition. */
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'

@@ -1,4 +1,4 @@
-/** Taints of a Node upon which somebody else acts: a view of another cluster's node has those of that cluster. */
+/** Taints that a mirrored Node inherits from the host node. The host cluster acts on them, not this cluster. */
 import type { Node, Taint } from '../objects.ts'
 
 /** `key:effect`, with commas between them. */

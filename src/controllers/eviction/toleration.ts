@@ -1,4 +1,4 @@
-/** How long pods bear the `NoExecute` taints of their nodes. Pure. */
+/** How long pods tolerate the `NoExecute` taints of their nodes. Pure. */
 import type { Node, Taint, Toleration } from '../objects.ts'
 import { isGiven } from './given.ts'
 import { tolerates } from '../scheduler/node-affinity.ts'

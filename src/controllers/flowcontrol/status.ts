@@ -1,4 +1,4 @@
-/** Tells in the status of FlowSchemas whether their priority level is there. */
+/** Reports in the status of a FlowSchema whether its priority level exists. */
 import type { Resource } from '../../client/contract.ts'
 import { ifThere } from '../../client/errors.ts'
 import type { KubeObject } from '../../machinery/object.ts'

@@ -1,4 +1,4 @@
-/** The garbage collector: objects go with their owners, in background, in foreground, or not at all. */
+/** The garbage collector: background, foreground and orphan deletion of dependents. */
 import type { Resource } from '../../client/contract.ts'
 import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'

@@ -1,4 +1,4 @@
-/** What to do with an object whose owners have been looked at. Pure. */
+/** Decides what to do with an object, given the state of its owners. Pure. */
 import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
 import { FOREGROUND, ORPHAN } from './graph.ts'
 

@@ -1,4 +1,4 @@
-/** Where the garbage collector learns of objects: one shared informer per resource. */
+/** The garbage collector's source of objects: one shared informer per resource. */
 import type { Client, Informer, Resource } from '../../client/contract.ts'
 import { resources as known } from '../../client/resources.ts'
 import { apiVersionOf, type KubeObject, parseApiVersion } from '../../machinery/object.ts'

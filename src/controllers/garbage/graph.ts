@@ -1,4 +1,4 @@
-/** Who owns whom, by uid. Pure. Only objects that have owners, or whose deletion concerns others, are in it. */
+/** The owner graph, by uid. Pure. It holds only objects that have owners or whose deletion affects other objects. */
 import type { Resource } from '../../client/contract.ts'
 import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
 

@@ -1,4 +1,4 @@
-/** How long after failures the next pod is made. Pure. */
+/** The backoff before a failed pod is replaced. Pure. */
 import type { Pod } from '../objects.ts'
 import { absoluteFailureCount, finishedAt } from './pods.ts'
 

@@ -1,4 +1,6 @@
-/** The Job controller: makes pods until enough have succeeded or too many have failed, and counts each exactly once. */
+/**
+ * The Job controller: creates pods until enough have succeeded or too many have failed, and counts each exactly once.
+ */
 import type { Informer } from '../../client/contract.ts'
 import { ifThere } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'

@@ -1,4 +1,4 @@
-/** Which pods a running Job makes or removes next. Pure. */
+/** Plans which pods a running Job creates or deletes next. Pure. */
 import type { Pod } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
 import { podsToDelete } from '../replicaset/ranking.ts'

@@ -1,4 +1,4 @@
-/** What the Job controller asks of pods. */
+/** Pod accessors for the Job controller. */
 import { findCondition } from '../conditions.ts'
 import { annotation, parseTime } from '../meta.ts'
 import type { ContainerStatus, Pod } from '../objects.ts'

@@ -1,6 +1,6 @@
 /**
- * Counting pods exactly once. A finished pod's uid is noted in the status, then its finalizer comes off, then it
- * moves from the notes into the count: whatever step fails, the next turn goes on from there. Pure.
+ * Counts finished pods exactly once. A pod's uid is added to `status.uncountedTerminatedPods`, then its finalizer is
+ * removed, then the uid moves into the counter. If a step fails, the next reconcile resumes there. Pure.
  */
 import type { Condition, Pod } from '../objects.ts'
 import { verdictOn } from './failure-policy.ts'

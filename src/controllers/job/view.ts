@@ -1,4 +1,4 @@
-/** What a Job and its pods amount to: counts, indexes, and whether the job is to end. Pure. */
+/** Summarizes a Job and its pods: counts, indexes, and whether the Job should finish. Pure. */
 import { findCondition } from '../conditions.ts'
 import { parseTime } from '../meta.ts'
 import type { Condition, Pod } from '../objects.ts'

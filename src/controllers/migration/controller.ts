@@ -1,6 +1,6 @@
 /**
- * Storage version migration: writes every object of a resource anew, so that it is stored in the version of today. One
- * migration of a resource runs at a time; with a successful one the CustomResourceDefinition forgets its old versions.
+ * Storage version migration: rewrites every object of a resource in the current storage version. One migration runs per
+ * resource at a time. A successful migration removes the old versions from the CRD's `status.storedVersions`.
  */
 import type { Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'

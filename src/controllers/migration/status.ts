@@ -1,4 +1,4 @@
-/** What a StorageVersionMigration says of itself, in upstream's words. Pure. */
+/** The status of a StorageVersionMigration, with upstream's messages. Pure. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { findCondition, withCondition } from '../conditions.ts'
 import type { Condition } from '../objects.ts'

@@ -1,4 +1,4 @@
-/** EndpointSlices that say what an Endpoints object says that somebody wrote by hand. Pure. */
+/** Computes the EndpointSlices that mirror a manually managed Endpoints object. Pure. */
 import { isIP } from 'node:net'
 import type { KubeObject } from '../../machinery/object.ts'
 import { MANAGED_BY, SERVICE_NAME } from '../endpoints/slices.ts'

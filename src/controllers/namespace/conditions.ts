@@ -1,4 +1,4 @@
-/** The five conditions that tell how far the deletion of a namespace is. Pure. */
+/** The five conditions that report the progress of a namespace deletion. Pure. */
 import type { Condition } from '../objects.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 

@@ -1,7 +1,7 @@
 /**
- * When the contents of a deleted namespace go. Whoever deletes a manifest that begins with its namespace deletes what is in
- * it next, and must still find it. Upstream waits five seconds; here it is over once nothing in the cluster has changed for
- * one.
+ * Delays deleting the contents of a deleted namespace. A client that deletes a manifest starting with its namespace
+ * deletes the contents next, and must still find them. Upstream waits five seconds; here the delay also ends once
+ * nothing in the cluster has changed for one second.
  */
 
 /** Milliseconds without a change. */

@@ -1,6 +1,6 @@
 /**
- * Ranges of pod addresses for nodes, in `spec.podCIDRs`, where network plug-ins look for them. They come from the range that
- * kubeadm is told; without one, nodes get none.
+ * Allocates `spec.podCIDRs` to nodes, for network plug-ins. The CIDRs come from the pod subnet in kubeadm's
+ * configuration; without that subnet, nodes get none.
  */
 import { isView } from '../../apiserver/home.ts'
 import { resources } from '../../client/resources.ts'

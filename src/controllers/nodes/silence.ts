@@ -1,6 +1,7 @@
 /**
- * Nodes whose kubelet is silent: their conditions become Unknown, their pods are not ready, and a taint drives these away in
- * their time. A node without a lease is no kubelet's, and stays as it is.
+ * The node lifecycle controller. When a kubelet stops reporting, the node's conditions become Unknown, its pods become
+ * not ready, and a taint evicts them after their toleration. A node without a Lease has no kubelet and is left
+ * unchanged.
  */
 import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'

@@ -1,4 +1,4 @@
-/** Types of the kinds that policies name: built-in ones from the type table, custom ones from their definitions. */
+/** CEL types of the kinds that policies match: built-in kinds from the type table, custom kinds from their CRDs. */
 import type { Client, Resource } from '../../client/contract.ts'
 import type { CelType } from '../../machinery/cel/contract.ts'
 import { typeOfBuiltin } from '../../machinery/cel/builtin-type.ts'

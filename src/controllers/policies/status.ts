@@ -1,4 +1,4 @@
-/** Tells in the status of validating admission policies what type checking makes of their expressions. */
+/** Reports type-checking results in the status of ValidatingAdmissionPolicies. */
 import { drive } from '../../apiserver/registry/steps.ts'
 import type { Resource } from '../../client/contract.ts'
 import { ifThere } from '../../client/errors.ts'

@@ -1,6 +1,6 @@
 /**
- * Type checking of validating admission policies: their expressions against the types of the kinds that they are about.
- * What it finds are warnings for people; nothing depends on them.
+ * Type-checks the expressions of a ValidatingAdmissionPolicy against the kinds that it matches. The results are only
+ * warnings; nothing depends on them.
  */
 import { compileInSteps } from '../../machinery/cel/compile.ts'
 import type { CelType } from '../../machinery/cel/contract.ts'

@@ -1,6 +1,6 @@
 /**
- * The ResourceQuota controller: works out what is used, from all objects. Admission charges every write as it
- * happens; what objects give back when they end, and what a new quota finds, is found here.
+ * The ResourceQuota controller: recomputes usage from all objects. Admission charges each write; this controller
+ * releases the usage of deleted and finished objects and computes the initial usage of a new quota.
  */
 import { isShown } from '../../apiserver/allowance/contract.ts'
 import type { Informer, Resource } from '../../client/contract.ts'

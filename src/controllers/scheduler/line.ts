@@ -1,4 +1,4 @@
-/** The line of pods that wait for a node: those whose turn comes, and those that fitted nowhere until something changes. */
+/** The scheduling queue: pods that are ready to be scheduled, and unschedulable pods that wait for a cluster change. */
 import { parseTime } from '../meta.ts'
 import type { Pod } from '../objects.ts'
 

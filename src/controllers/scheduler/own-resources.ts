@@ -1,6 +1,6 @@
 /**
- * Extended resources that a tenant has declared on its views of a host's nodes. The host's scheduler does not know them, so that pods
- * which ask for one are placed in the virtual cluster.
+ * Extended resources that a tenant has added to mirrored nodes. The host's scheduler does not know them, so pods that
+ * request one are scheduled in the virtual cluster.
  */
 import type { KubeObject } from '../../machinery/object.ts'
 

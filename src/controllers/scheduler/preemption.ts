@@ -1,10 +1,10 @@
 /**
- * Preemption: room for a pod that fits nowhere, made by pods of lower priority that go. Pure.
+ * Preemption: selects lower-priority pods to evict so that an unschedulable pod fits. Pure.
  *
  * Upstream's rules: https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/
  *
- * A decision over the same node states that filters use: at most 100 nodes are compared, and room that is being made is
- * kept for whom it is made.
+ * It uses the same node states as the filters and compares at most 100 nodes. Freed capacity is reserved for the
+ * nominated pod.
  */
 import { type LabelSelector, matchesLabels } from '../../machinery/selector/labels.ts'
 import { findCondition } from '../conditions.ts'

@@ -1,4 +1,4 @@
-/** How a pod says that it fits nowhere. Pure. */
+/** Builds the status of an unschedulable pod. Pure. */
 import { findCondition, withoutCondition } from '../conditions.ts'
 import type { Pod } from '../objects.ts'
 import { timestamp } from '../../machinery/codec/times.ts'

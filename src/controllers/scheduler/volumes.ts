@@ -1,4 +1,4 @@
-/** What a pod's claims say about where it can go, and what has to be done for them there. */
+/** Volume binding in the scheduler: which nodes a pod's claims allow, and what must be bound or provisioned there. */
 import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { annotation, controllerOf, keyOf } from '../meta.ts'

@@ -1,18 +1,18 @@
 /**
- * How a pod tells the simulation what it would do. All are annotations of the pod:
+ * Pod annotations that control the simulation:
  *
- *  - `simulated.tenantry.dev/start-delay-seconds`: from being bound to the start of the first container
- *  - `simulated.tenantry.dev/run-seconds`: how long each container runs before it exits
- *  - `simulated.tenantry.dev/exit-code`: with which code it exits then, or at once without `run-seconds`
- *  - `simulated.tenantry.dev/ready`: `false`: no container ever becomes ready
- *  - `simulated.tenantry.dev/ready-delay-seconds`: from a container's start until it is ready
- *  - `simulated.tenantry.dev/termination-seconds`: how long stopping takes, at most the grace period; without it about
- *    a second for pods with running containers
- *  - `simulated.tenantry.dev/image-pull-error`: `true`: no image of the pod can be pulled
+ * - `simulated.tenantry.dev/start-delay-seconds`: from being bound to the start of the first container
+ * - `simulated.tenantry.dev/run-seconds`: how long each container runs before it exits
+ * - `simulated.tenantry.dev/exit-code`: with which code it exits then, or at once without `run-seconds`
+ * - `simulated.tenantry.dev/ready`: `false`: no container ever becomes ready
+ * - `simulated.tenantry.dev/ready-delay-seconds`: from a container's start until it is ready
+ * - `simulated.tenantry.dev/termination-seconds`: how long stopping takes, at most the grace period; without it about a
+ *   second for pods with running containers
+ * - `simulated.tenantry.dev/image-pull-error`: `true`: no image of the pod can be pulled
  *
- * A number that cannot be read counts as not given. Simulated nodes carry `simulated.tenantry.dev/node: "true"`, and
- * `simulated.tenantry.dev/pod-range` where somebody else may fill in their `podCIDR`. `simulated.tenantry.dev/by` says who
- * simulates them: the cluster, or the one `tenantry nodes` that has joined it.
+ * An invalid number is ignored. Simulated nodes carry `simulated.tenantry.dev/node: "true"`, and
+ * `simulated.tenantry.dev/pod-range` where another controller may set their `podCIDR`. `simulated.tenantry.dev/by`
+ * names their simulator: the cluster, or the one `tenantry nodes` that has joined it.
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import { annotation } from '../meta.ts'

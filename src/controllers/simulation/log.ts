@@ -1,4 +1,4 @@
-/** The log of a simulated container: what the simulation did, and that nothing ran. Pure. */
+/** The log of a simulated container: the simulated events, and a note that no process ran. Pure. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import { parseTime } from '../meta.ts'

@@ -1,4 +1,7 @@
-/** Whose addresses are a simulation's: nobody is there, and real machines of the same addresses are not meant. Pure. */
+/**
+ * Recognizes simulated addresses. Nothing listens on them, and real machines with the same addresses must not be
+ * contacted. Pure.
+ */
 import { isInRange } from '../../machinery/ip.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Node } from '../objects.ts'

@@ -1,8 +1,8 @@
 /**
- * The runs of one container, from its start and its behaviour alone. Pure: the same question has the same answer.
+ * Computes the runs of one container from its start time and behaviour. Pure and deterministic.
  *
- * Pods with running containers take 0.3 to 1.3 seconds to stop, counted from the second in which they were asked to: an
- * entry in the controllers' one queue, not a timer each.
+ * Pods with running containers take 0.3 to 1.3 seconds to stop, counted from the second of the deletion request. The
+ * delay is an entry in the controllers' shared queue, not a timer per pod.
  */
 import type { Behaviour } from './behaviour.ts'
 

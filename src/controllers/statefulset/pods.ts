@@ -1,4 +1,4 @@
-/** The pods of a StatefulSet: their names, what they are made of, and which of them there should be. Pure. */
+/** Names, builds and enumerates the pods of a StatefulSet. Pure. */
 import { REVISION_HASH } from '../history.ts'
 import { controllerReference, label } from '../meta.ts'
 import type { Pod, PodSpec, PodTemplate } from '../objects.ts'

@@ -1,4 +1,4 @@
-/** Fills Secrets of type kubernetes.io/service-account-token, and takes them away with their account. */
+/** Populates Secrets of type kubernetes.io/service-account-token, and deletes them with their ServiceAccount. */
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'

@@ -1,4 +1,4 @@
-/** Removes bootstrap tokens (Secrets of kube-system) when their time is over. */
+/** Deletes expired bootstrap tokens (Secrets in kube-system). */
 import { isExpired } from '../../apiserver/authn/bootstrap-token.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'

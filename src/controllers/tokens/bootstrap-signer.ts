@@ -1,6 +1,6 @@
 /**
- * Signs the ConfigMap `cluster-info` of kube-public with the bootstrap tokens that are for it, so that who joins with one
- * can believe what it says of the cluster before it knows its authority.
+ * Signs the ConfigMap `cluster-info` in kube-public with the signing bootstrap tokens, so that a joining node can
+ * verify it before it knows the cluster CA.
  */
 import { createHmac } from 'node:crypto'
 import { isExpired } from '../../apiserver/authn/bootstrap-token.ts'

@@ -1,6 +1,6 @@
 /**
- * Takes tokens that were made for service accounts, and that nobody uses, out of use: first they are marked invalid, and
- * after as long a time again their Secrets go.
+ * Cleans up unused auto-generated legacy service account tokens. A token is first marked invalid, and its Secret is
+ * deleted after the same period again.
  */
 import { referencesOf } from '../../apiserver/authz/node/references.ts'
 import { dayOf, INVALID_SINCE, isOwnSecret, LAST_USED } from '../../apiserver/authn/legacy-token.ts'

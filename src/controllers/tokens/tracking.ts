@@ -1,4 +1,4 @@
-/** The ConfigMap that says since when uses of tokens in Secrets are noted: kube-apiserver's own work. */
+/** Maintains the ConfigMap that records since when the use of legacy tokens is tracked, as kube-apiserver does. */
 import { dayOf } from '../../apiserver/authn/legacy-token.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'

@@ -1,4 +1,4 @@
-/** Binds claims and volumes to each other, and has volumes made where none is fit: what upstream calls persistentvolume-binder. */
+/** Binds claims to volumes, and requests provisioning when no volume matches. Upstream: persistentvolume-binder. */
 import { newestDefault } from '../../apiserver/admission/defaults/class.ts'
 import { SHOWN } from '../../apiserver/allowance/contract.ts'
 import type { Informer } from '../../client/contract.ts'

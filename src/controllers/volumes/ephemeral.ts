@@ -1,4 +1,4 @@
-/** Makes the claims of pods' ephemeral volumes; they go with their pods. */
+/** Creates the claims of pods' ephemeral volumes. A claim is deleted with its pod. */
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'

@@ -1,4 +1,4 @@
-/** Volumes and pods by their claims: one way to look them up for who binds and for who places pods. */
+/** Indexes of volumes and pods by claim, shared by the volume binder and the scheduler. */
 import type { Informer } from '../../client/contract.ts'
 import { keyOf } from '../meta.ts'
 import { claimsOf, type Pod } from '../protection/uses.ts'

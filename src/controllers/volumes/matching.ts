@@ -1,4 +1,4 @@
-/** Which volume is fit for a claim. Pure. */
+/** Matches volumes to claims. Pure. */
 import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
 import type { Node } from '../objects.ts'
 import { amountOf } from '../scheduler/amounts.ts'

@@ -1,6 +1,6 @@
 /**
- * Volumes of simulated nodes: a provisioner as a cluster has one, whose volumes are objects only. Makes them for claims of
- * its classes, lets them grow, and takes them away. An embedded cluster always has the class `standard`.
+ * A simulated provisioner, whose volumes exist only as API objects. It provisions, expands and deletes volumes for
+ * claims of its classes. An embedded cluster always has the class `standard`.
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'

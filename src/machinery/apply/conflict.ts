@@ -1,4 +1,4 @@
-/** Conflicts: fields that an applier would change and somebody else manages. */
+/** Apply conflicts: fields that an applier would change and that another manager owns. */
 import { errors } from '../status.ts'
 import type { StatusCause, StatusError } from '../status.ts'
 import { pathText } from './element.ts'

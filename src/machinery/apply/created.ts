@@ -1,4 +1,4 @@
-/** The managers of a new object. Most new objects are like others before them, and so are their managers. */
+/** Computes the managed fields of a new object. Most new objects resemble earlier ones, so results are cached. */
 import type { KubeObject } from '../object.ts'
 import type { FieldSet } from './fieldset/fieldset.ts'
 import type { FieldFilter } from './filter.ts'

@@ -1,4 +1,4 @@
-/** How Go prints and orders what stands in paths and messages. */
+/** Go's formatting and ordering of the values in field paths and messages. */
 import { goQuote } from '../quote.ts'
 
 /** Bytewise order of the UTF-8 forms of two strings, as Go compares strings. */

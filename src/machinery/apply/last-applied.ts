@@ -1,4 +1,4 @@
-/** The way from client-side apply to server-side apply: what kubectl noted in its annotation counts as its own. */
+/** Upgrade from client-side to server-side apply: kubectl owns the fields in its last-applied annotation. */
 import type { KubeObject } from '../object.ts'
 import { checkTyped } from './check.ts'
 import { compare } from './compare.ts'

@@ -22,7 +22,7 @@ import {
   without,
 } from './index.ts'
 
-/** Cases answered by the published Go libraries: see tools/oracle-apply. */
+/** Compares results with those of the published Go libraries: see tools/oracle-apply. */
 
 interface Step {
   apply?: string

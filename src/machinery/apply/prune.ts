@@ -1,4 +1,4 @@
-/** After a merge: takes out what the applier has dropped from its configuration and nobody else manages. */
+/** After a merge, removes the fields that the applier dropped from its configuration and that no other manager owns. */
 import type { KubeObject } from '../object.ts'
 import { errors } from '../status.ts'
 import { checkTyped } from './check.ts'

@@ -1,12 +1,12 @@
 /**
- * Shapes: what a value has of parts, without the values that no owner asks about. Objects of one template have one
- * shape, and what a creation of one owns is what a creation of all owns; recognising a shape costs a walk and no memory.
+ * Shapes: the structure of a value without the leaf values, which do not affect ownership. Objects from one template
+ * have the same shape, so creating any of them owns the same fields. Recognizing a shape takes one walk and no
+ * allocation.
  *
- * What objects of one template have in common is found out once elsewhere, too: a pod's spec that was right once is
- * right again (`kinds/pod/accepted.ts`), an update that changes values which its writer manages already changes its
- * time and nothing else (`steady.ts`), and sets of fields are encoded once. A create would cost twice as much without
- * all that, a status patch half as much again. It is also why all pods of one account get the same name for their token
- * volume: their specs are one text.
+ * Other caches exploit templates too: a pod spec is validated once (`kinds/pod/accepted.ts`), an update of values that
+ * the writer already owns changes only the manager's timestamp (`steady.ts`), and field sets are encoded once. Without
+ * them, a create would cost twice as much and a status patch 1.5 times as much. For the same reason, all pods of a
+ * service account get the same token volume name: their specs then serialize identically.
  */
 import { equalJson } from '../equality.ts'
 import { isMap, isScalar } from './gotext.ts'

@@ -1,6 +1,6 @@
 /**
- * Updates that change values and nothing else: whoever writes manages all of it already, and nobody else does. Most
- * writes of controllers and kubelets are such, and a walk without sets finds it out.
+ * Fast path for updates that change only values of which the writer is already the sole owner. Most writes of
+ * controllers and kubelets qualify, and one walk detects them without building field sets.
  */
 import { equalJson } from '../equality.ts'
 import type { PathElement } from './element.ts'

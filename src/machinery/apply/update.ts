@@ -1,4 +1,4 @@
-/** Create, update and patch: whoever changes a field manages it from then on. */
+/** Managed fields for create, update and patch: the manager that changes a field becomes its owner. */
 import { fieldSetOf } from './fieldset/fieldset.ts'
 import type { FieldSet } from './fieldset/fieldset.ts'
 import type { Manager, ManagerName, Managers } from './managed.ts'

@@ -1,4 +1,4 @@
-/** The seam where objects change their API version: a set of fields can only be compared with an object of its version. */
+/** Version conversion for apply: a field set can be compared only with an object of the same API version. */
 import type { KubeObject } from '../object.ts'
 import type { Schema } from './schema.ts'
 

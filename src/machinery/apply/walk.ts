@@ -1,4 +1,4 @@
-/** What all walks over typed values share: which form a value has, and how items of a list are told apart. */
+/** Shared helpers for walking typed values: the form of a value, and the identity of list items. */
 import type { PathElement } from './element.ts'
 import { keyElement, valueElement } from './element.ts'
 import { isMap, isScalar } from './gotext.ts'

@@ -1,23 +1,23 @@
 /**
- * CEL as Kubernetes speaks it: expressions are parsed and type-checked once, then evaluated many times against JSON
- * under a cost budget. Pure: no clock, no I/O; what a program may ask of its surroundings (authorization) is a value.
+ * CEL as Kubernetes uses it: expressions are parsed and type-checked once, then evaluated many times against JSON under
+ * a cost budget. Pure: no clock and no I/O. The only external dependency, authorization, is passed as a value.
  *
  * Guarantees:
- * - An evaluation never throws and never runs longer than its budget allows: every step, comprehension and library call
- *   is charged before it is done. Regular expressions run in linear time.
- * - Compiled programs hold no state of an evaluation and may be shared by all clusters of a process.
- * - Values that go in are never changed; values that come out are JSON once passed through `toJson`.
+ * - An evaluation never throws and never exceeds its budget: every step, comprehension and library call is charged
+ *   before it runs. Regular expressions run in linear time.
+ * - Compiled programs hold no evaluation state and may be shared by all clusters of a process.
+ * - Input values are never changed. Output values are JSON once passed through `toJson`.
  *
- * It is our own because what API servers answer with is cel-go's wording and cost, and no library for Node has either.
- * An expression becomes closures shaped as cel-go's plan is, for costs follow the plan: a chain of selects is one
- * attribute, constants cost nothing. Errors are values, so that `&&`, `||` and the loops absorb them without
- * exceptions. Data is wrapped, never copied. Upstream's cost units are coarse (comparing two lists of texts costs a
- * tenth of their number), so that work is counted besides them, and the end of either ends the evaluation; regular
- * expressions are read by `re2js` and run on an automaton of our own that counts its steps.
+ * CEL is implemented here because API responses contain cel-go's messages and costs, and no Node library reproduces
+ * either. An expression compiles to closures with the shape of cel-go's plan, because costs follow the plan: a chain of
+ * selects is one attribute, and constants are free. Errors are values, so that `&&`, `||` and comprehensions absorb
+ * them without exceptions. Data is wrapped, never copied. Upstream's cost units are coarse (comparing two lists of
+ * strings costs a tenth of their length), so actual work is counted as well, and exhausting either limit ends the
+ * evaluation. `re2js` parses regular expressions, which run on a built-in automaton that counts its steps.
  *
- * `testdata/answers.jsonl` holds what Kubernetes' own CEL says to 1,600 expressions: value or error, type, problems,
- * runtime cost and estimated cost; `scripts/cel-oracle.ts` asks again. Not alike: only the first syntax problem is
- * told, and the order of maps is that of the data.
+ * `testdata/answers.jsonl` holds the results of Kubernetes' own CEL for 1,600 expressions: value or error, type,
+ * issues, runtime cost and estimated cost. `scripts/cel-oracle.ts` records them again. Known differences: only the
+ * first syntax error is reported, and maps iterate in the order of the data.
  */
 
 /** A declared type. `object` looks its fields up lazily, so that recursive and large types cost nothing. */
@@ -35,7 +35,10 @@ export type CelType =
         | 'timestamp'
         | 'duration'
         | 'type'
-      /** Of strings and bytes, in characters; of moments, durations and int-or-string, how long their texts may be. */
+      /**
+       * For strings and bytes, the maximum length in characters. For timestamps, durations and int-or-string, that of
+       * their string form.
+       */
       readonly maxLength?: number
     }
   | {
@@ -50,11 +53,11 @@ export type CelType =
       readonly key: CelType
       readonly value: CelType
       readonly maxItems?: number
-      /** Whether estimates of cost know the type of a value that is read as a field: `map.name`. @default false */
+      /** Whether cost estimation knows the type of a value that is read as a field: `map.name`. @default false */
       readonly members?: boolean
     }
   | { readonly kind: 'optional'; readonly value: CelType }
-  /** `name` as in messages; `field` answers undefined for a field that the type does not have (names are CEL-escaped). */
+  /** `name` is used in messages. `field` returns undefined for an unknown field (names are CEL-escaped). */
   | { readonly kind: 'object'; readonly name: string; field(name: string): CelType | undefined }
   /** A type of a library: `kubernetes.authorization.Authorizer`, `kubernetes.Quantity`, `net.IP` … */
   | { readonly kind: 'opaque'; readonly name: string }
@@ -68,16 +71,16 @@ export interface CompileOptions {
 }
 
 /**
- * `issues` is upstream's text of all problems: `ERROR: <input>:1:5: undeclared reference to 'x' …`. With
- * `stage: 'program'` it is what upstream tells after `program instantiation failed: ` (a constant that cannot be
- * converted, a pattern that is none).
+ * `issues` is upstream's message for all issues: `ERROR: <input>:1:5: undeclared reference to 'x' …`. With `stage:
+ * 'program'` it is the text that upstream prints after `program instantiation failed: ` (an inconvertible constant or
+ * an invalid pattern).
  */
 export type Compiled =
   | { readonly ok: true; readonly program: CelProgram }
   | { readonly ok: false; readonly issues: string; readonly stage?: 'program' }
 
 export interface CelProgram {
-  /** Of the result. */
+  /** The type of the result. */
   readonly type: CelType
   /** Variables that the expression mentions: `oldSelf`, `authorizer` … */
   readonly uses: ReadonlySet<string>
@@ -90,7 +93,7 @@ export interface CelProgram {
   evaluate(values: Readonly<Record<string, unknown>>, budget: CelBudget): CelResult
 }
 
-/** What evaluations may still cost. Shared by the evaluations of one object; they take from `left`. */
+/** The remaining cost budget. The evaluations of one object share it and subtract from `left`. */
 export interface CelBudget {
   /** Upstream's cost units. */
   left: number
@@ -103,7 +106,7 @@ export type CelResult =
   /** `budget`: the shared budget is used up. `cost`: this evaluation's own limit. `runtime`: the expression failed. */
   | { readonly ok: false; readonly error: string; readonly kind: 'budget' | 'cost' | 'runtime'; readonly cost: number }
 
-/** A value that is made when it is first read in an evaluation; its cost counts to that evaluation. */
+/** A value that is computed when an evaluation first reads it. Its cost is charged to that evaluation. */
 export class Lazy {
   readonly #make: (budget: CelBudget) => CelResult
   constructor(make: (budget: CelBudget) => CelResult) {
@@ -114,7 +117,7 @@ export class Lazy {
   }
 }
 
-/** What the `authorizer` variable asks. Answers with the decision and its reason. */
+/** The backend of the `authorizer` variable. Returns the decision and its reason. */
 export interface CelAuthorizer {
   authorize(asked: {
     readonly user?: { readonly namespace: string; readonly serviceAccount: string }

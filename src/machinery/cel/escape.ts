@@ -1,4 +1,4 @@
-/** Names of fields as CEL can say them: `__dot__`, `__dash__`, `__slash__`, `__underscores__`, `__namespace__`. */
+/** Escaping of field names for CEL: `__dot__`, `__dash__`, `__slash__`, `__underscores__`, `__namespace__`. */
 
 const KEYWORDS: ReadonlySet<string> = new Set(
   'true false null in as break const continue else for function if import let loop package namespace return var void while'.split(

@@ -1,4 +1,4 @@
-/** Problems of an expression, and how they are shown: the line with a mark under the place. */
+/** Compilation issues of an expression, formatted as the source line with a marker under the position. */
 
 export interface Issue {
   /** Code points from the start of the text; -1 for none. */

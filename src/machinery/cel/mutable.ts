@@ -1,4 +1,4 @@
-/** What a loop collects in: added to in place, so that a loop of n takes n steps. */
+/** Accumulators of comprehensions. They are mutated in place, so that n iterations take n steps. */
 import { ArrayList, ValueMap } from './values.ts'
 
 export class MutableList extends ArrayList {

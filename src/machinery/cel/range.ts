@@ -1,4 +1,4 @@
-/** Sizes and costs between a least and a most, saturating as Go's uint64 do: the largest means no bound. */
+/** Intervals of sizes and costs with saturating uint64 arithmetic, as in Go. The maximum value means unbounded. */
 
 export interface Range {
   readonly min: number

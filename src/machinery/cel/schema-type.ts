@@ -1,6 +1,6 @@
 /**
- * Types of custom resources: what rules see of a structural schema. Schemas without a type that CEL knows, and properties
- * whose names CEL cannot say, are not seen.
+ * CEL types of custom resources, derived from a structural schema. Schemas without a CEL type and properties whose
+ * names cannot be escaped are invisible to rules.
  */
 import { boundOf, type SchemaProps } from '../schema/props.ts'
 import type { CelType } from './contract.ts'

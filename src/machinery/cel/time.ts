@@ -1,4 +1,4 @@
-/** Durations and moments: Go's texts and arithmetic. */
+/** Durations and timestamps, with Go's formats and arithmetic. */
 import { Duration, Failure, Timestamp } from './values.ts'
 
 const MIN_SECONDS = -62135596800

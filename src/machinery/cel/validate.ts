@@ -1,4 +1,4 @@
-/** Checks of an expression whose types are right: literals that never work, and lists of many types. */
+/** Validations after type checking: invalid literals, and lists of mixed types. */
 import type { Steps } from '../schema/steps.ts'
 import type { Call, Expr } from './syntax/ast.ts'
 import { childrenOf } from './syntax/ast.ts'

@@ -1,6 +1,6 @@
 /**
- * Writes protobuf from the end to the start: a nested message is there when its length is written, so that nothing is
- * copied. What stands last is written first.
+ * Writes protobuf back to front. A nested message is complete before its length is written, so nothing is copied. The
+ * last field is written first.
  */
 import { WireType } from './wire.ts'
 

@@ -1,4 +1,4 @@
-/** A JSON parser for what JSON.parse cannot say: duplicate keys, exact integers, and errors in Go's words. */
+/** A JSON parser for what JSON.parse cannot report: duplicate keys, exact integers and Go's error messages. */
 import { goEscape } from '../quote.ts'
 import { DecodeError, childPath, duplicateField, unknownField } from './error.ts'
 

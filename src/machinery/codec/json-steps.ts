@@ -1,6 +1,7 @@
 /**
- * JSON in steps, for objects of so many members that `JSON.parse` and `JSON.stringify` would keep the event loop for
- * long. Both know nothing but the texts that `JSON.stringify` writes: no spaces, no key twice, nothing that is wrong.
+ * Incremental JSON parsing and serialization, for objects so large that `JSON.parse` and `JSON.stringify` would block
+ * the event loop. Only the output format of `JSON.stringify` is supported: valid JSON without whitespace or duplicate
+ * keys.
  */
 import type { Steps } from '../schema/steps.ts'
 import { setOwn } from './exact.ts'

@@ -1,6 +1,6 @@
 /**
- * Makes decoded JSON of a built-in kind what Go's decoding and encoding make of it: nulls and unknown fields go,
- * absent fields that Go always writes come, quantities and times are canonical, fields stand in the order of the Go
+ * Normalizes decoded JSON of a built-in kind as a round trip through Go would: nulls and unknown fields are dropped,
+ * absent fields that Go always writes are added, quantities and times are canonical, fields are in the order of the Go
  * struct and map keys are sorted. Lists and maps that are empty count as absent, as they do after upstream's storage
  * (protobuf cannot tell them apart).
  */

@@ -1,4 +1,4 @@
-/** What normalisation needs of a type, laid out for speed; made once per type. */
+/** Per-type plans for normalization, laid out for speed and built once per type. */
 import { typeTable } from '../types/index.ts'
 import type { FieldInfo, SpecialType, TypeInfo } from '../types/table.ts'
 

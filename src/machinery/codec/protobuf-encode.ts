@@ -1,6 +1,6 @@
 /**
  * Encoding to protobuf by the type table, byte for byte as upstream's generated code does: fields by number, map keys
- * sorted, every field that is no pointer written even when it is zero. What stands last is written first.
+ * sorted, every field that is not a pointer written even when it is zero. The last field is written first.
  */
 import { takeText } from '../text.ts'
 import type { TypeInfo } from '../types/table.ts'

@@ -1,7 +1,6 @@
 /**
- * Specs that came before. Objects of one template differ in their metadata: what decoding makes of their spec, and what
- * defaults add to it, is found out once. Bounded, and shared by all clusters of the process: it says nothing that depends
- * on a cluster.
+ * Cache of decoded and defaulted specs. Objects from one template differ only in metadata, so their spec is decoded and
+ * defaulted once. The cache is bounded. All clusters of the process share it, because no entry depends on a cluster.
  */
 import type { TypeInfo } from '../types/table.ts'
 import type { JsonObject } from './normalize.ts'

@@ -1,4 +1,4 @@
-/** Text as people and their programs save it. */
+/** Decodes text files in the encodings that editors and shells write. */
 import { DecodeError } from './error.ts'
 
 /**

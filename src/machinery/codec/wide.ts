@@ -1,6 +1,6 @@
 /**
- * Keys of objects of very many members. JavaScript tells them all at once, which takes a quarter of a microsecond each
- * and cannot be cut into steps; so who makes such an object in steps leaves its keys here.
+ * Caches the keys of objects with very many members. JavaScript enumerates all keys at once, at about 0.25 µs each, and
+ * cannot do so in steps. Code that builds such an object in steps therefore registers its keys here.
  */
 
 /** Members from which on an object is wide: its keys take a millisecond. */

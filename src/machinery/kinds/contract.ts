@@ -10,30 +10,30 @@ import type { KubeObject } from '../object.ts'
 import type { Steps } from '../schema/steps.ts'
 
 /**
- * How a name is checked. `path` is the RBAC rule: no `/`, `%`, `.` or `..` alone. `longname` is upstream's declarative
- * rule for subdomains: the name that was generated is checked alone.
+ * The validation rule for a name. `path` is the RBAC rule: no `/` or `%`, and not `.` or `..`. `longname` is upstream's
+ * declarative rule for subdomains, which checks only the generated name.
  */
 export type NameRule = 'dns1123subdomain' | 'longname' | 'dns1123label' | 'dns1035label' | 'path'
 
-/** A rule of its own: what is wrong with the name of an object, given the object as well. */
+/** A custom name rule: returns the errors in an object's name. */
 export type NameCheck = (name: string, object: KubeObject) => string[]
 
-/** What a kind says about itself beside the type table. Every field is optional: the table rules alone. */
+/** The rules of a kind in addition to the type table. Every field is optional; by default only the table applies. */
 export interface KindRules<T extends KubeObject = KubeObject> {
   /** @default 'dns1123subdomain' */
   readonly name?: NameRule | NameCheck
-  /** Whether a name that is made from `generateName` gets a suffix. @default true */
+  /** Whether a name generated from `generateName` gets a random suffix. @default true */
   readonly suffixedNames?: boolean
   /** Whether finalizers without a domain must be Kubernetes' own. @default true */
   readonly legacyFinalizers?: boolean
   /**
-   * Fills in what the API defaults, as upstream's defaulting functions do. Idempotent. `now` is the present time as
-   * metadata has it.
+   * Fills in what the API defaults, as upstream's defaulting functions do. Idempotent. `now` is the current time in the
+   * format of metadata timestamps.
    */
   defaults?(object: T, now: () => string): void
   /**
-   * The part of `defaults` that a status needs whose spec has its defaults. Who has it fills in the spec by the spec alone.
-   * @default all of it
+   * The part of `defaults` that a status needs when the spec is already defaulted. A kind that defines it must default
+   * its spec from the spec alone. @default all of `defaults`
    */
   defaultStatus?(object: T): void
   /**
@@ -46,33 +46,33 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   /** Restores what this write may not change (status on the main endpoint, …). */
   prepareUpdate?(object: T, old: T, now: () => string): void
   /**
-   * Restores what a write of the `status` subresource may not change. `now` is the present time as metadata has it.
-   * @default spec is the stored one
+   * Restores what a write of the `status` subresource may not change. `now` is the current timestamp.
+   * @default restores the stored spec
    */
   prepareStatus?(object: T, old: T, now: () => string): void
   /**
-   * Everything wrong with an object, in upstream's order. Metadata is checked by the caller. On updates `old` is the
-   * stored object: parts that did not change are let through, and what only a new object may not have is not asked.
+   * Returns all errors of an object, in upstream's order. The caller validates metadata. On updates, `old` is the
+   * stored object: unchanged parts are accepted, and create-only rules are skipped.
    */
   validate?(object: T, old?: T): FieldError[]
-  /** As `validate`, instead of it, where that may take long. */
+  /** Replaces `validate` for kinds whose validation can take long. */
   validateInSteps?(object: T, old?: T): Steps<FieldError[]>
-  /** Everything wrong with an update beyond `validate`: immutable fields and allowed transitions. */
+  /** Returns the errors of an update in addition to `validate`: immutable fields and invalid transitions. */
   validateUpdate?(object: T, old: T): FieldError[]
-  /** For the `status` subresource. `now` is the present time as metadata has it. @default nothing beyond the table */
+  /** For the `status` subresource. `now` is the current timestamp. @default nothing beyond the table */
   validateStatus?(object: T, old: T, now: () => string): FieldError[]
   /** `metadata.generation` grows when this differs. @default everything except metadata and status; false: the kind has no generation */
   generation?: false | ((object: T) => unknown)
-  /** Whether an update without resourceVersion is let through. @default true for built-in kinds */
+  /** Whether an update without resourceVersion is allowed. @default true for built-in kinds */
   readonly unconditionalUpdate?: boolean
   /** Whether PUT to a missing name creates it. @default false */
   readonly createOnUpdate?: boolean
   /** Selectable fields beyond metadata.name and metadata.namespace: `spec.nodeName` → its value as a string. */
   readonly fields?: Readonly<Record<string, (object: T) => string>>
-  /** By group: the rules instead of these for what is written through another API group of the kind. */
+  /** Rules by API group, which replace these for objects written through that group. */
   readonly through?: Readonly<Record<string, KindRules>>
-  /** Texts for Warning headers of what is made, before anything is checked; told also when it is refused. */
+  /** Warnings for a create, computed before validation. They are returned even if the create is rejected. */
   earlyWarnings?(object: T): string[]
-  /** Texts for Warning headers on create and update. */
+  /** Warnings for a create or update. */
   warnings?(object: T, old: T | undefined): string[]
 }

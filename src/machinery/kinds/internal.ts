@@ -1,6 +1,6 @@
 /**
- * Values as upstream's error texts show them: by the names, and in the order, of the fields of its internal types, which
- * have no JSON names. What is absent is shown, too.
+ * Formats values as upstream's error messages do: with the field names and order of its internal types, which have no
+ * JSON names. Absent fields are included.
  */
 import { internals } from '../types/generated/internal.ts'
 import { typeTable } from '../types/index.ts'

@@ -1,4 +1,4 @@
-/** Warnings for addresses that are let through and not written as they should be. */
+/** Warnings for IP addresses that are accepted but not in canonical form. */
 import { formatAddress, maskAddress, parseAddress, parsePrefix } from '../ip.ts'
 import { goQuote } from '../quote.ts'
 

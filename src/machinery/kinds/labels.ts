@@ -1,4 +1,4 @@
-/** Labels and label selectors in objects: `k8s.io/apimachinery/pkg/apis/meta/v1/validation`'s rules and texts. */
+/** Labels and label selectors in objects: `k8s.io/apimachinery/pkg/apis/meta/v1/validation`'s rules and messages. */
 import { child, forbidden, index, invalid, required } from '../field.ts'
 import type { FieldError } from '../field.ts'
 import { isLabelValue, isQualifiedName } from '../names.ts'

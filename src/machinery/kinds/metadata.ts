@@ -1,4 +1,4 @@
-/** What every object's `metadata` must be: `k8s.io/apimachinery/pkg/api/validation`'s rules and texts. */
+/** Validation of `metadata`, with the rules and messages of `k8s.io/apimachinery/pkg/api/validation`. */
 import { DecodeError } from '../codec/error.ts'
 import { normalize } from '../codec/normalize.ts'
 import { child, forbidden, index, invalid, notSupported, required, tooLong } from '../field.ts'

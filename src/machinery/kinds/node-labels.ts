@@ -1,4 +1,4 @@
-/** Labels of nodes that have better names by now. */
+/** Deprecated node labels and their replacements. */
 import { child, index } from '../field.ts'
 import { entriesOf, listOf, same } from './json.ts'
 import type { Json } from './json.ts'

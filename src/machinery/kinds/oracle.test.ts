@@ -1,6 +1,6 @@
 /**
- * Our rules against the answers of a real kube-apiserver, which `scripts/kinds-oracle.ts` recorded in `testdata/`:
- * the same defaults and server-set fields, and the same field errors with the same texts.
+ * Compares the kind rules with the responses of a real kube-apiserver, which `scripts/kinds-oracle.ts` recorded in
+ * `testdata/`: defaults, server-set fields, and field errors with their messages.
  */
 import assert from 'node:assert/strict'
 import { readFileSync, readdirSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** Objects that are asked for but not stored: scales, token requests. */
+/** Request objects that are not stored: Scale and TokenRequest. */
 import { invalid } from '../field.ts'
 import type { FieldError } from '../field.ts'
 import { nonNegative } from './checks.ts'

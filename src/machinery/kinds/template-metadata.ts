@@ -1,4 +1,4 @@
-/** Metadata of objects that are made from a template: labels and annotations alone may be set. */
+/** Metadata in templates, where only labels and annotations may be set. */
 import { child, forbidden } from '../field.ts'
 import type { Errors } from './checks.ts'
 import { isSet } from './json.ts'

@@ -1,4 +1,4 @@
-/** What `kubectl explain` says of services, nodes, storage and other things beside pods, by type of core/v1. */
+/** `kubectl explain` descriptions of core/v1 types other than pods, such as Services, nodes and storage. */
 import { condition, type Fields } from './fields.ts'
 
 const files: Fields = {

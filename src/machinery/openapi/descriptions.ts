@@ -1,4 +1,4 @@
-/** Short descriptions of the kinds that people ask `kubectl explain` about, and of their most used fields. */
+/** Short `kubectl explain` descriptions of common kinds and their most used fields. */
 import { coreFields, metaFields } from './core-fields.ts'
 import { condition, type Fields } from './fields.ts'
 import { podFields } from './pod-fields.ts'

@@ -1,7 +1,7 @@
 /**
- * OpenAPI documents in protobuf, as client-go's discovery client asks for them: the messages of gnostic
- * (openapiv2/OpenAPIv2.proto, openapiv3/OpenAPIv3.proto), as far as the documents here have such fields. What other servers
- * publish may be anything: values that a field cannot have are left out.
+ * OpenAPI documents in protobuf, as client-go's discovery client requests them: the messages of gnostic
+ * (openapiv2/OpenAPIv2.proto, openapiv3/OpenAPIv3.proto), as far as the documents here have such fields. What other
+ * servers publish may be anything: values that a field cannot have are left out.
  */
 import { BackWriter } from '../codec/back-writer.ts'
 import { WireType } from '../codec/wire.ts'

@@ -1,4 +1,4 @@
-/** OpenAPI paths: what can be done where, lean: without the prose and the responses' headers. */
+/** OpenAPI paths and operations, without descriptions and response headers. */
 import type { ResourceInfo, SubresourceInfo } from '../types/table.ts'
 import type { Dialect, Schema } from './schemas.ts'
 

@@ -1,4 +1,4 @@
-/** What `kubectl explain` says of the fields of pods, by type of core/v1. */
+/** `kubectl explain` descriptions of pod fields, by core/v1 type. */
 import { condition, type Fields } from './fields.ts'
 
 const container: Fields = {

@@ -1,8 +1,8 @@
 /**
- * Version 2 documents of OpenAPI as version 3, as far as Kubernetes' own conversion goes (k8s.io/kube-openapi,
- * openapiconv): definitions become schemas, bodies and answers content by media type. Where upstream loses
- * something that version 3 can say, it is kept: references below `allOf` and the like and to shared parameters lead
- * somewhere, and operations without media types have the document's.
+ * Converts OpenAPI v2 documents to v3, to the extent of Kubernetes' own conversion (k8s.io/kube-openapi, openapiconv):
+ * definitions become schemas, and bodies and responses become content by media type. Unlike upstream, it keeps what v3
+ * can express: references under `allOf` and similar keywords and references to shared parameters still resolve, and
+ * operations without media types inherit those of the document.
  */
 type Json = Readonly<Record<string, unknown>>
 

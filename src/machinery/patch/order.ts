@@ -1,4 +1,4 @@
-/** The order of merged lists: what the patch says first, else the live order. */
+/** The order of merged lists: the patch's order takes precedence over the live order. */
 import { PatchError } from './error.ts'
 import { goText, goType, isObject, jsonType, own } from './value.ts'
 import type { JsonObject } from './value.ts'

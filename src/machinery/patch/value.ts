@@ -1,4 +1,4 @@
-/** Small tools for plain JSON values that other people wrote: `__proto__` is an ordinary key. */
+/** Helpers for untrusted JSON values. `__proto__` is an ordinary key. */
 
 export type JsonObject = { [key: string]: unknown }
 

@@ -1,6 +1,6 @@
 /**
- * New P-256 keys with the forms in which certificates and files have them. These forms differ from key to key in the numbers
- * alone, which a JWK tells ten times sooner than OpenSSL writes them.
+ * Generates P-256 key pairs in the encodings of certificates and key files. The encodings differ between keys only in
+ * the numbers, and exporting those as a JWK is ten times faster than having OpenSSL encode the key.
  */
 import { generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { pem } from './pem.ts'

@@ -1,4 +1,4 @@
-/** Certificate requests, as those make them who want a certificate. */
+/** Builds certificate signing requests. */
 import { generateKeyPair, generateKeyPairSync, sign, type KeyObject, createPublicKey } from 'node:crypto'
 import { parseAddress } from '../ip.ts'
 import { extension } from './certificate.ts'

@@ -1,4 +1,4 @@
-/** Bytes as the text that files have. */
+/** PEM encoding and decoding. */
 
 export function pem(der: Buffer, label = 'CERTIFICATE'): string {
   const text = der.toString('base64')

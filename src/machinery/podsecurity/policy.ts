@@ -1,4 +1,4 @@
-/** What a namespace's labels ask of its pods. Pure. */
+/** Reads the Pod Security policy from a namespace's labels. Pure. */
 import type { FieldError } from '../field.ts'
 import { invalid } from '../field.ts'
 import type { StringMap } from '../object.ts'

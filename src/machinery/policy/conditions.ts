@@ -1,4 +1,4 @@
-/** Match conditions of policies and webhooks: all must be true for a request to be asked about. */
+/** Match conditions of policies and webhooks. All must be true for the policy or webhook to apply. */
 import type { Steps } from '../schema/steps.ts'
 import type { Scope } from './environment.ts'
 import type { Checked, Values } from './evaluate.ts'

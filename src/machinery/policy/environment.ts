@@ -1,4 +1,4 @@
-/** What expressions of admission policies and match conditions may name: variables with their types, as upstream declares them. */
+/** The variables, with their types, that admission policies and match conditions can use, as upstream declares them. */
 import { AUTHORIZER_TYPE, NAMESPACE_TYPE, REQUEST_TYPE, RESOURCE_CHECK_TYPE } from '../cel/builtin-type.ts'
 import type { CelType } from '../cel/contract.ts'
 

@@ -1,4 +1,4 @@
-/** Whether a write fits into a namespace's ResourceQuotas, and what they show afterwards. Pure. */
+/** Checks whether a write fits a namespace's ResourceQuotas, and computes the new usage. Pure. */
 import type { KubeObject } from '../object.ts'
 import { quantities, type Quantities } from '../pod-resources.ts'
 import type { Quantity } from '../quantity.ts'

@@ -1,4 +1,4 @@
-/** What objects use of what a ResourceQuota limits. Pure. */
+/** Computes the ResourceQuota usage of objects. Pure. */
 import type { KubeObject } from '../object.ts'
 import { podLimits, podRequests, quantities, type Quantities } from '../pod-resources.ts'
 import type { Quantity } from '../quantity.ts'

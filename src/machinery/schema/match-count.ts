@@ -1,4 +1,4 @@
-/** Which of several failed alternatives explains the failure: upstream tells the errors of the one with most checks. */
+/** Picks the failed alternative that best explains a failure: upstream reports the one with the most checks. */
 import { isObject, own } from './props.ts'
 import type { SchemaProps } from './props.ts'
 

@@ -1,4 +1,4 @@
-/** What a validation finds. */
+/** Collects the results of a validation. */
 import type { RE2JS } from 're2js'
 import type { FieldError } from '../field.ts'
 import { isTooMuch, workOf } from './pattern.ts'

@@ -1,6 +1,6 @@
 /**
- * The rules of a schema, evaluated over an object: in upstream's order, with its texts, under its budgets. In steps,
- * because the rules of one object may take long.
+ * Evaluates the CEL rules of a schema against an object, with upstream's order, messages and budgets. It runs in steps,
+ * because the rules of one object can take long.
  */
 import type { CelBudget, CelType } from '../cel/contract.ts'
 import { adapt } from '../cel/json.ts'

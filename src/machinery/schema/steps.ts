@@ -1,10 +1,10 @@
 /**
- * Work in steps: a generator that yields where others may have their turn. Pure work knows nothing of clocks; whoever
- * drives it decides when to pause.
+ * Stepwise work: a generator that yields where other requests may run. The work itself reads no clock; its driver
+ * decides when to pause.
  *
- * Rules of custom resources yield between rules and between dear patterns; the registry drives them for eight
- * milliseconds a turn. Patterns are RE2; one that is larger than 4,096 characters, or a text that would take it longer
- * than a tenth of a second, is refused.
+ * Validation of custom resources yields between rules and between expensive patterns, and the registry runs it for
+ * eight milliseconds per time slice. Patterns are RE2. A pattern longer than 4,096 characters is rejected, as is a
+ * string that would take more than 0.1 seconds to match.
  */
 export type Steps<T> = Generator<undefined, T, undefined>
 

@@ -1,4 +1,4 @@
-/** Tables as `kubectl get` asks for them (metav1.Table). */
+/** Tables as `kubectl get` requests them (metav1.Table). */
 import type { KubeObject } from '../object.ts'
 
 /** metav1.TableColumnDefinition. Priority 0 is always shown, 1 only in wide output. */
@@ -25,16 +25,16 @@ export interface TableDefinition {
   /** The order of the rows of a list. @default as they are listed */
   compare?(a: KubeObject, b: KubeObject): number
   /**
-   * The object as upstream's internal type has it, which tables and metadata alone are made from: in it there are no
-   * annotations that stand for fields. @default as it is
+   * Converts the object to upstream's internal type, from which tables and metadata-only responses are built. That type
+   * has no annotations that represent fields. @default the object unchanged
    */
   internal?(object: KubeObject): KubeObject
-  /** Rows of an empty list are null: upstream's converter makes none then. @default false */
+  /** Whether the rows of an empty list are null, as with upstream's converter. @default false */
   readonly nullable?: boolean
   readonly columns: readonly Column[]
   /**
-   * One cell for each column. `now` is in milliseconds, for ages. `siblings` are all objects of the answer, where a row
-   * depends on them (the default StorageClass).
+   * One cell for each column. `now` is in milliseconds, for ages. `siblings` are all objects of the response, where a
+   * row depends on them (the default StorageClass).
    */
   cells(object: KubeObject, now: number, siblings?: readonly KubeObject[]): Cell[]
   conditions?(object: KubeObject): readonly RowCondition[]

@@ -1,4 +1,4 @@
-/** Tables of the core group beside pods, and of discovery. */
+/** Tables of the core group other than pods, and of discovery.k8s.io. */
 import { keysOf } from '../codec/wide.ts'
 import { ageOf } from '../duration.ts'
 import type { KubeObject } from '../object.ts'

@@ -1,4 +1,4 @@
-/** Tables of devices and their claims, and of kinds that name other kinds: definitions, migrations, certificates of pods. */
+/** Tables of devices and their claims, CRDs, storage version migrations and pod certificate requests. */
 import { ageOf } from '../duration.ts'
 import type { KubeObject } from '../object.ts'
 import { age, isTrue, labelsText, list, nameOf, simple, text } from './cells.ts'

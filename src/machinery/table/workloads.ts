@@ -1,4 +1,4 @@
-/** Tables of what makes pods: apps, batch, autoscaling, policy. */
+/** Tables of workload kinds: apps, batch, autoscaling and policy. */
 import { TEMPLATE_GENERATION } from '../kinds/apps/daemonset.ts'
 import { ageOf, humanDuration } from '../duration.ts'
 import type { KubeObject } from '../object.ts'

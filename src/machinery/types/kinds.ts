@@ -1,4 +1,4 @@
-/** The kinds that Tenantry handles itself, and what they are made of, as Go writes them in JSON. */
+/** Types of the kinds that Tenantry handles itself, in the JSON form that Go writes. */
 export type {
   AWSElasticBlockStoreVolumeSource,
   Affinity,

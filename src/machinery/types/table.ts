@@ -1,7 +1,7 @@
 /**
- * The type table: what is known of every built-in type. It is generated (npm run
- * generate) from the published Go modules and read lazily; everything that needs to
- * know a field (strict decoding, protobuf, strategic merge, apply, OpenAPI) asks here.
+ * The type table: what is known of every built-in type. It is generated (npm run generate) from the published Go
+ * modules and read lazily; everything that needs to know a field (strict decoding, protobuf, strategic merge, apply,
+ * OpenAPI) reads it from here.
  */
 
 /** The JSON shape of a value. `object` values have a `type`. */

@@ -1,4 +1,4 @@
-/** A place in a YAML text, and what characters mean there. */
+/** A position in a YAML document, with character classification. */
 import { YamlError } from './error.ts'
 
 const TAB = 0x09

@@ -1,4 +1,4 @@
-/** What is wrong with a document; the text is go-yaml's, which upstream answers with. */
+/** A YAML syntax error. The message is go-yaml's, which upstream returns. */
 export class YamlError extends Error {
   constructor(problem: string, line = 0) {
     super(line > 0 ? `line ${line}: ${problem}` : problem)

@@ -1,4 +1,4 @@
-/** Scalars: how their lines become one text. Each function begins at the first character. */
+/** Reads plain and quoted scalars, with line folding. Each function starts at the scalar's first character. */
 import type { Cursor } from './cursor.ts'
 
 /** Blanks and breaks between two pieces of a flow scalar. */

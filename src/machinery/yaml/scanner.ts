@@ -1,6 +1,6 @@
 /**
- * Tokens of a YAML text, found as libyaml finds them: it is what upstream reads with, and takes other documents than the
- * specification says. What may be a key is known only at its `:`; until then what follows it waits in a queue.
+ * A YAML scanner that follows libyaml, which upstream uses and which deviates from the specification. A simple key is
+ * recognized only at its `:`, so the tokens after a possible key are queued until then.
  */
 import { readBlock } from './block.ts'
 import { Cursor, type Mark } from './cursor.ts'

@@ -1,4 +1,4 @@
-/** The class that stands for those which objects do not name. */
+/** Finds the default class for objects that do not specify one. */
 import type { KubeObject } from '../../../machinery/object.ts'
 
 /**

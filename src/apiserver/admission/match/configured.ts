@@ -1,4 +1,4 @@
-/** What tenants configure for admission: straight from what is stored, so that a change counts at once. */
+/** Reads webhook and policy configurations directly from the store, so that a change takes effect immediately. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { ClusterState } from '../contract.ts'
 

@@ -1,4 +1,4 @@
-/** A request as those outside see it: what webhooks are sent and what expressions read, without the objects. */
+/** Builds the AdmissionRequest that webhooks receive and CEL expressions read, without the objects. */
 import type { ServedResource, UserInfo } from '../../contract.ts'
 import type { View } from './view.ts'
 import { kindOf } from './view.ts'

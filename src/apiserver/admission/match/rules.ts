@@ -1,4 +1,4 @@
-/** Whether rules of webhooks and policies are about a request. */
+/** Matches the rules of webhooks and policies against a request. */
 import type { ServedResource } from '../../contract.ts'
 import type { View } from './view.ts'
 import { equivalents, isNamespaces } from './view.ts'

@@ -1,6 +1,6 @@
 /**
- * A write as the outside sees it: what rules and selectors are asked about, and what webhooks and expressions get. In
- * the version of the request's URL first, and in any other version that the cluster serves the object in.
+ * A write as webhooks and policies see it: the input to rules, selectors and CEL expressions. It is available in the
+ * version of the request URL and in every other served version of the object.
  */
 import type { Catalog, CustomResource, ServedResource } from '../../contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'

@@ -1,4 +1,4 @@
-/** What an operator may allow nodes beyond what their pods need. */
+/** Checks permissions that an administrator grants to nodes beyond those that their pods need. */
 import type { AdmissionRequest } from '../contract.ts'
 
 /** Whether the node has a verb on what stands for a resource here: an audience, or a signer. */

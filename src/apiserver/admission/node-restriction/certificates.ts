@@ -1,4 +1,4 @@
-/** Certificates that a node asks for in the name of a pod that it runs. */
+/** Restricts the PodCertificateRequests that a node creates for its pods. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import type { AdmissionRequest } from '../contract.ts'

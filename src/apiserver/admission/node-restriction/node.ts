@@ -1,4 +1,4 @@
-/** What a node may say about itself: nothing that would draw pods to it that are not meant for it. */
+/** Restricts changes to a node's own Node object, so that it cannot attract pods that are meant for other nodes. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { AdmissionRequest } from '../contract.ts'

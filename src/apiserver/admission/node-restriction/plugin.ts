@@ -1,6 +1,6 @@
 /**
- * NodeRestriction: who comes as `system:node:x` changes node x and what is on it, and nothing else. The partner of the
- * node authorizer, which lets nodes at the kinds; here it is about the objects.
+ * NodeRestriction: the user `system:node:x` may modify only node x and the objects bound to it. The node authorizer
+ * grants access by resource; this plug-in checks the individual objects.
  */
 import type { UserInfo } from '../../contract.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'

@@ -1,4 +1,6 @@
-/** What a node may do with pods: mirror its own, report on those it runs, and let them go. */
+/**
+ * Restricts a node to creating its own mirror pods, and to updating the status of, deleting and evicting its own pods.
+ */
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import { equalJson } from '../../../machinery/equality.ts'

@@ -1,4 +1,4 @@
-/** What a pod refers to in the API. A mirror pod stands for files on a node and must refer to nothing. */
+/** Finds a pod's references to other API objects. A mirror pod represents files on a node and must have none. */
 import type { KubeObject } from '../../../machinery/object.ts'
 
 /** Volume sources that need nothing but the node. */

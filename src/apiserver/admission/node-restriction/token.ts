@@ -1,4 +1,6 @@
-/** Tokens that a node asks for: bound to a pod that it runs, for an audience that the pod has a use for. */
+/**
+ * Restricts a node's token requests: the token must be bound to a pod on that node, for an audience that the pod uses.
+ */
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import type { AdmissionRequest } from '../contract.ts'

@@ -1,4 +1,4 @@
-/** What expressions read of a write: the values of the variables that machinery/policy declares. */
+/** Builds the CEL activation for a write: the values of the variables that machinery/policy declares. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Values } from '../../../machinery/policy/evaluate.ts'
 import type { ServedResource } from '../../contract.ts'

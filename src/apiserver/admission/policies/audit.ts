@@ -1,4 +1,4 @@
-/** What validating policies note in the audit log of one request. */
+/** Collects the audit annotations of validating policies for one request. */
 import type { AuditSink } from '../../contract.ts'
 
 const MOST_VALUE_BYTES = 10 * 1024

@@ -1,4 +1,7 @@
-/** The variables `authorizer` and `authorizer.requestResource`: what whoever writes, or a service account, may do. */
+/**
+ * The CEL variables `authorizer` and `authorizer.requestResource`, which check permissions of the caller or of a
+ * service account.
+ */
 import type { CelAuthorizer } from '../../../machinery/cel/contract.ts'
 import { AuthorizerValue, requestResource } from '../../../machinery/cel/library/authz.ts'
 import type { Attributes, Decision, UserInfo } from '../../contract.ts'

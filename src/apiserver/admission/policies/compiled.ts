@@ -1,4 +1,4 @@
-/** Compiled policies. Clusters with the same text share one; what nobody used for long is forgotten. */
+/** Cache of compiled policies. Clusters with identical policies share an entry, and long-unused entries are evicted. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Composed } from '../../../machinery/policy/composition.ts'
 import { compose } from '../../../machinery/policy/composition.ts'

@@ -1,4 +1,4 @@
-/** Which policies a write meets: with which binding, in which version, and with which parameters. */
+/** Finds the policies that match a write, each with its binding, version and parameters. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import { StatusError } from '../../../machinery/status.ts'
 import type { ServedResource } from '../../contract.ts'

@@ -1,4 +1,4 @@
-/** How metrics tell what a policy says when it refuses or fails: upstream's types, by its texts. */
+/** Maps a policy's denial or failure message to upstream's `error_type` metric label. */
 import type { PolicyError } from '../../metrics/admission.ts'
 
 export function errorOf(message: string): PolicyError {

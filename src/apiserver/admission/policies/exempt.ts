@@ -1,4 +1,4 @@
-/** Policies are not asked about policies, so that a cluster can always be repaired. */
+/** Admission policies do not apply to policies and bindings, so that a cluster can always be repaired. */
 export const EXEMPT: ReadonlySet<string> = new Set([
   'validatingadmissionpolicies',
   'validatingadmissionpolicybindings',

@@ -1,4 +1,4 @@
-/** MutatingAdmissionPolicy: the policies that are bound to a write change its object, each seeing what those before it did. */
+/** MutatingAdmissionPolicy: applies the matching policies in order. Each sees the result of the previous one. */
 import { meetsConditions } from '../../../machinery/policy/conditions.ts'
 import { withVariables } from '../../../machinery/policy/composition.ts'
 import type { KubeObject } from '../../../machinery/object.ts'

@@ -1,4 +1,4 @@
-/** Puts what a policy made of an object back into the request. */
+/** Writes the object that a policy mutated back into the request. */
 import { DecodeError } from '../../../machinery/codec/error.ts'
 import { normalize } from '../../../machinery/codec/normalize.ts'
 import type { KubeObject } from '../../../machinery/object.ts'

@@ -1,4 +1,4 @@
-/** Parameters of a policy: the objects that a binding refers to, as they are now. */
+/** Resolves a policy's parameters: the current state of the objects that a binding refers to. */
 import type { Catalog, ServedResource } from '../../contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { LabelSelectorObject } from '../../../machinery/selector/labels.ts'

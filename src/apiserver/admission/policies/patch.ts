@@ -1,4 +1,4 @@
-/** Mutations of policies: what their expressions evaluate to, put into the object. */
+/** Applies the result of a mutating policy's expressions to the object. */
 import type { Schema } from '../../../machinery/apply/index.ts'
 import { TypedError, builtinSchema, checkTyped, fieldSchema, merge } from '../../../machinery/apply/index.ts'
 import type { KubeObject } from '../../../machinery/object.ts'

@@ -1,6 +1,6 @@
 /**
- * Who makes a policy see parameters must be able to read them: the kind of a policy's parameters, and the objects that
- * a binding refers to. Upstream checks this in its registry, behind the mutating and before the validating plug-ins.
+ * Requires the author of a policy or binding to have read access to its parameter kind and parameter objects. Upstream
+ * checks this in its registry, after mutating and before validating admission.
  */
 import { forbidden } from '../../../machinery/field.ts'
 import type { KubeObject } from '../../../machinery/object.ts'

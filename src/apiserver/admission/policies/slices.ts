@@ -1,4 +1,7 @@
-/** Work on a tenant's expressions: in the caller's turn while it is quick, in slices with others in between when it is not. */
+/**
+ * Evaluates a tenant's CEL expressions synchronously while that is fast, and otherwise in time slices that let other
+ * requests run.
+ */
 import { setImmediate } from 'node:timers/promises'
 import { errors } from '../../../machinery/status.ts'
 import type { Call } from '../../contract.ts'

@@ -1,11 +1,11 @@
 /**
- * The policies of a cluster with their bindings.
+ * The admission policies of a cluster, with their bindings.
  *
- * They are read where they are stored: each write compares the stored policies and bindings with those of the write
- * before. A change counts at once, no cache lags, and a cluster without any pays a look-up. Compiled policies are
- * shared by text between all clusters. Expressions are charged as upstream charges them; work that takes longer than a
- * few milliseconds is done in slices with other requests in between (`slices.ts`), and ends with 504 after ten seconds.
- * Rules and selectors (`admission/match`) are the same code for policies and webhooks.
+ * Policies are read from the store: each write compares the stored policies and bindings with those that the previous
+ * write saw. A change takes effect immediately, there is no cache to lag, and a cluster without policies pays for one
+ * lookup. All clusters share compiled policies by their source. Expression cost is computed as upstream does. Work that
+ * takes more than a few milliseconds runs in time slices (`slices.ts`) and fails with 504 after ten seconds. Policies
+ * and webhooks share the code for rules and selectors (`admission/match`).
  */
 import type { KubeObject } from '../../../machinery/object.ts'
 import { Configured } from '../match/configured.ts'

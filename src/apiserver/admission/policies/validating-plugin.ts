@@ -1,7 +1,4 @@
-/**
- * ValidatingAdmissionPolicy: the policies that are bound to a write may refuse it, warn about it, or note it in the
- * audit log.
- */
+/** ValidatingAdmissionPolicy: the matching policies can deny a write, add a warning or add an audit annotation. */
 import { StatusError } from '../../../machinery/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
 import { GROUP } from '../match/configured.ts'

@@ -1,4 +1,7 @@
-/** The AdmissionReview that a webhook answers: read with the types of Go's decoder, then checked as upstream does. */
+/**
+ * Parses a webhook's AdmissionReview response with the typing rules of Go's decoder, then validates it as upstream
+ * does.
+ */
 import { DecodeError } from '../../../machinery/codec/error.ts'
 import { jsonTypeOf } from '../../../machinery/codec/json.ts'
 import { normalize } from '../../../machinery/codec/normalize.ts'

@@ -1,4 +1,4 @@
-/** One call of one webhook: what it is asked, and what its answer means. */
+/** Calls one admission webhook and interprets its response. */
 import { DecodeError } from '../../../machinery/codec/error.ts'
 import type { ServedResource } from '../../contract.ts'
 import type { Dialler } from '../../dial/contract.ts'

@@ -1,4 +1,4 @@
-/** What configures admission is never subject to webhooks: a mistake could not be undone else. */
+/** Admission configuration is exempt from webhooks, so that a misconfiguration can always be undone. */
 import type { ResourceInfo } from '../../../machinery/types/table.ts'
 import { GROUP } from '../match/configured.ts'
 

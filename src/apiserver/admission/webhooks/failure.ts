@@ -1,4 +1,4 @@
-/** What goes wrong with a webhook, and what the client hears of it. */
+/** Webhook failures and denials, and the errors that the client receives for them. */
 import type { Status } from '../../../machinery/status.ts'
 import { errors, StatusError } from '../../../machinery/status.ts'
 

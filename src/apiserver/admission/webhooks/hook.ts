@@ -1,10 +1,11 @@
 /**
- * Webhooks as they are configured, read once for each stored configuration.
+ * Webhook configurations, parsed once per stored object.
  *
- * A cluster without any pays a look-up, one whose rules do not mean a write a comparison. A review's JSON is made once
- * for all webhooks that want the same version. Patches are applied to the version that the webhook saw, decoded as a
- * body is, and put into the one object that the other plug-ins hold. `test/server/webhooks` has 253 requests with what
- * a real kube-apiserver answered, made of them, and asked its webhooks.
+ * A cluster without webhooks pays for one lookup, and a write that no rule matches for one comparison. An
+ * AdmissionReview is serialized once for all webhooks that want the same version. Patches are applied to the version
+ * that the webhook saw, decoded like a request body, and written into the object that the other plug-ins hold.
+ * `test/server/webhooks` has 253 requests, with the responses, resulting objects and webhook calls of a real
+ * kube-apiserver.
  */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { MatchCondition } from '../../../machinery/policy/conditions.ts'

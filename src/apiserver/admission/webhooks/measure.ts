@@ -1,4 +1,4 @@
-/** Counts calls of webhooks by what came of them. */
+/** Records metrics of webhook calls by outcome. */
 import { StatusError } from '../../../machinery/status.ts'
 import type { Called, HookPass } from '../../metrics/admission.ts'
 import type { AdmissionRequest } from '../contract.ts'

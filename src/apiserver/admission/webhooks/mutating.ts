@@ -1,4 +1,4 @@
-/** MutatingAdmissionWebhook: webhooks that may change what is written, one after the other. */
+/** MutatingAdmissionWebhook: calls the matching mutating webhooks in sequence. */
 import { decodeManagers } from '../../../machinery/apply/index.ts'
 import { errors } from '../../../machinery/status.ts'
 import { equalJson } from '../../../machinery/equality.ts'

@@ -1,4 +1,4 @@
-/** The JSON patch of a mutating webhook, applied to what it was sent and taken over into the request's object. */
+/** Applies a mutating webhook's JSON patch to the object that it received, and copies the result into the request. */
 import { DecodeError } from '../../../machinery/codec/error.ts'
 import { decodeJsonBytes } from '../../../machinery/codec/json.ts'
 import { normalize } from '../../../machinery/codec/normalize.ts'

@@ -1,4 +1,4 @@
-/** The time of a request that waits for webhooks. */
+/** The deadline of a request that waits for webhooks. */
 import type { Call } from '../../contract.ts'
 
 export const TIMED_OUT = 'Timeout: request did not complete within requested timeout'

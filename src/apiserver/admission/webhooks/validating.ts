@@ -1,4 +1,4 @@
-/** ValidatingAdmissionWebhook: webhooks that may refuse what is written, all at the same time. */
+/** ValidatingAdmissionWebhook: calls the matching validating webhooks concurrently. */
 import { errors } from '../../../machinery/status.ts'
 import type { ServedResource } from '../../contract.ts'
 import type { AdmissionPlugin } from '../contract.ts'

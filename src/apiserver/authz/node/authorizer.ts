@@ -1,7 +1,7 @@
 /**
- * What kubelets may do: their own node, its lease, and what the pods that are bound to it need.
+ * The node authorizer: a kubelet may access its Node, its Lease and the objects that its pods need.
  *
- * Pods are indexed by node from the first question of a node's identity on: clusters without kubelets have no index.
+ * Pods are indexed by node on the first request of a node identity, so clusters without kubelets have no index.
  */
 import { parseFieldSelector } from '../../../machinery/selector/fields.ts'
 import type { Range } from '../../../store/contract.ts'

@@ -1,6 +1,6 @@
 /**
- * Which objects have to do with which node. Pods are followed from the first question on, by node; what hangs on claims
- * is looked up. A cluster that no kubelet asks has none of it.
+ * The relations between nodes and objects. Pods are indexed by node from the first query on, and objects behind claims
+ * are looked up on demand. A cluster without kubelets builds no graph.
  */
 import { objectOf } from '../../contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'

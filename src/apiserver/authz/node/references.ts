@@ -1,4 +1,4 @@
-/** What a pod lets its node read. */
+/** Lists the objects that a pod references, which its node may read. */
 import type { KubeObject } from '../../../machinery/object.ts'
 
 type Json = Readonly<Record<string, unknown>>

@@ -1,4 +1,4 @@
-/** delete: marks an object, or removes it when nothing keeps it. */
+/** delete: marks an object for deletion, or removes it if no finalizer or grace period applies. */
 import type { Call, DeleteOptions, Stored, Target } from '../../contract.ts'
 import { objectOf } from '../../contract.ts'
 import type { Entry } from '../../../store/contract.ts'

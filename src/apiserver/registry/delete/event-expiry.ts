@@ -1,4 +1,7 @@
-/** Events live for an hour. Whoever runs the cluster asks now and then whether some are due; new ones take old ones away, too. */
+/**
+ * Expires Events after an hour. The cluster's maintenance checks periodically, and creating an Event also removes
+ * expired ones.
+ */
 import { objectOf } from '../../contract.ts'
 import { RevisionMismatch, type Range, type Write } from '../../../store/contract.ts'
 import { reencoder } from '../stored.ts'

@@ -1,4 +1,4 @@
-/** Server-side apply as a patch: makes the object that the applier wants, or creates it. */
+/** Server-side apply: merges the applied configuration into the object, or creates the object. */
 import type { Call, Target, Written } from '../../contract.ts'
 import type { Managers, ReplicasPaths, Typed } from '../../../machinery/apply/index.ts'
 import {

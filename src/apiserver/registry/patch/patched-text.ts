@@ -1,4 +1,4 @@
-/** The text of a patched object as upstream shows it in errors: what the patch went through is written in sorted order. */
+/** Formats a patched object as upstream does in errors: the maps that the patch touched have sorted keys. */
 import { isObject } from '../../../machinery/patch/value.ts'
 import { escapeHtml } from '../../../machinery/quote.ts'
 import { typeTable } from '../../../machinery/types/index.ts'

@@ -1,4 +1,4 @@
-/** What comes out of a patch is decoded as strictly as what comes over the wire. */
+/** Decodes the result of a patch as strictly as a request body. */
 import type { Call, PatchType, Target } from '../../contract.ts'
 import { DecodeError } from '../../../machinery/codec/error.ts'
 import { setOwn } from '../../../machinery/codec/exact.ts'

@@ -1,6 +1,6 @@
 /**
- * One ticker for the bookmarks of all watches of a process. Watches that began in the same second share a timer, and no timer
- * fires without a watch that is due: to wake a process that is at rest costs more than a bookmark.
+ * One bookmark ticker for all watches of a process. Watches that started in the same second share a timer. No timer
+ * fires unless a watch is due, because waking an idle process costs more than sending a bookmark.
  */
 
 /** Milliseconds between two bookmarks of a watch. */

@@ -1,4 +1,4 @@
-/** Validation of list and watch parameters, with upstream's texts. */
+/** Validation of list and watch parameters, with upstream's messages. */
 import type { ListCall, WatchCall } from '../../contract.ts'
 import type { FieldError } from '../../../machinery/field.ts'
 import { forbidden, notSupported } from '../../../machinery/field.ts'

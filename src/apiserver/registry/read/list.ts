@@ -1,4 +1,4 @@
-/** list: consistent pages of a resource, at the newest revision or at an asked one. */
+/** list: consistent pages of a resource, at the latest or a requested revision. */
 import type { Call, ListCall, Listed, ServedResource, Target } from '../../contract.ts'
 import type { Entry, ListResult, Range } from '../../../store/contract.ts'
 import { Compacted } from '../../../store/contract.ts'

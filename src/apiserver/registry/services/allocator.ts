@@ -1,6 +1,6 @@
 /**
- * Cluster IPs and node ports of services, given out within the request: the answer to a create has them. IPv4 only;
- * dual-stack is refused as an upstream cluster with one family refuses it.
+ * Allocates cluster IPs and node ports within the request, so that the response to a create contains them. IPv4 only:
+ * dual-stack is rejected as in a single-stack upstream cluster.
  */
 import { index } from '../../../machinery/field.ts'
 import type { KubeObject } from '../../../machinery/object.ts'

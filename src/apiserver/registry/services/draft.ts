@@ -1,4 +1,4 @@
-/** What one write of a service takes from the pools. */
+/** Tracks what one Service write allocates from the pools. */
 import type { Call } from '../../contract.ts'
 import type { FieldError } from '../../../machinery/field.ts'
 import { invalid } from '../../../machinery/field.ts'

@@ -1,4 +1,4 @@
-/** Services of one cluster whose addresses another one gives; both are real. */
+/** Tests Services whose addresses are allocated by a host cluster. Both clusters are real. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SYNCER_USER } from '../../authn/engine.ts'

@@ -1,4 +1,4 @@
-/** What a service says of its addresses and ports. */
+/** Accessors for the addresses and ports in a Service spec. */
 import type { KubeObject } from '../../../machinery/object.ts'
 
 interface Port {

@@ -1,4 +1,4 @@
-/** Keeps a watch in order while a webhook converts what it shows. */
+/** Keeps watch events in order while a conversion webhook converts their objects. */
 import type { ServedResource } from '../../contract.ts'
 import { errors } from '../../../machinery/status.ts'
 import type { Entry } from '../../../store/contract.ts'

@@ -1,4 +1,4 @@
-/** The two faces of an event: core/v1 Event and events.k8s.io/v1 Event hold the same facts under different names. */
+/** Converts between core/v1 and events.k8s.io/v1 Events, which hold the same data under different field names. */
 import type { KubeObject } from '../../../machinery/object.ts'
 
 const renamed: readonly (readonly [core: string, event: string])[] = [

@@ -1,4 +1,4 @@
-/** metadata of a change: which object and state it is about, and what stays as it is stored. */
+/** Metadata handling of an update: checks identity and resourceVersion, and preserves server-owned fields. */
 import type { Target } from '../../contract.ts'
 import { objectOf } from '../../contract.ts'
 import type { FieldError } from '../../../machinery/field.ts'

@@ -1,4 +1,4 @@
-/** A pod may come before a controller has made the default account of its namespace. */
+/** Handles pods that are created before a controller has created the default ServiceAccount of their namespace. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Range } from '../../../store/contract.ts'
 

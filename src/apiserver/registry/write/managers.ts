@@ -1,4 +1,4 @@
-/** metadata.managedFields through the verbs: who manages which fields after a write. */
+/** Maintains metadata.managedFields on writes. */
 import type { Call, Seat, ServedResource, Target } from '../../contract.ts'
 import type { ManagedFieldsEntry, Managers, Schema, Tracking, Typed, Versions } from '../../../machinery/apply/index.ts'
 import {

@@ -1,4 +1,4 @@
-/** What is wrong with an object of many members: found on the helper thread, by what checks every other object. */
+/** Validates objects with very many members on the worker thread, with the same checks as other objects. */
 import type { FieldError } from '../../../machinery/field.ts'
 import { validateMetadata, validateMetadataUpdate } from '../../../machinery/kinds/index.ts'
 import type { KubeObject } from '../../../machinery/object.ts'

@@ -1,4 +1,6 @@
-/** Which fields a write through an endpoint cannot change, and so nobody manages through it: upstream's reset fields. */
+/**
+ * Upstream's reset fields: fields that a write to an endpoint cannot change and that are therefore not tracked for it.
+ */
 import type { ServedResource } from '../../contract.ts'
 import type { FieldFilter } from '../../../machinery/apply/index.ts'
 import { fieldSetOf, without } from '../../../machinery/apply/index.ts'

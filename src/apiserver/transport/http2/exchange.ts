@@ -1,4 +1,4 @@
-/** One request over HTTP/2 with its answer: a stream. */
+/** One HTTP/2 stream: a request and its response. */
 import { Readable } from 'node:stream'
 import { errors, type StatusError } from '../../../machinery/status.ts'
 import type { AnswerStream } from '../../exchange.ts'

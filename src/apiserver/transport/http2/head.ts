@@ -1,4 +1,4 @@
-/** What a head of HTTP/2 asks for (RFC 9113, section 8). */
+/** Parses and validates the header fields of an HTTP/2 request (RFC 9113, section 8). */
 import type { RequestHead } from '../request.ts'
 
 /** Of which the first one counts; others are joined. */

@@ -1,4 +1,4 @@
-/** Heads as HTTP/2 writes them (RFC 7541). */
+/** HPACK header compression (RFC 7541). */
 import { CODE, ConnectionError } from './error.ts'
 import { decodeHuffman } from './huffman.ts'
 

@@ -1,4 +1,4 @@
-/** Texts in HPACK's Huffman code (RFC 7541, appendix B), which is canonical: the lengths of its codes say all. */
+/** Decodes HPACK's Huffman code (RFC 7541, appendix B). The code is canonical, so its code lengths define it. */
 import { CODE, ConnectionError } from './error.ts'
 
 /** Bits of the code of each byte, and of the end of a text, as digits of base 36. */

@@ -1,6 +1,6 @@
 /**
- * What one connection has to send. All that is written in a turn of the event loop goes to TLS together, in chunks whose
- * memory is used again; bodies wait with their streams, which take turns, while the client or the kernel takes no more.
+ * The send queue of one connection. Everything written in one event-loop tick goes to TLS together, in reused chunks.
+ * Under backpressure from the client or the kernel, bodies wait in their streams, which are served round robin.
  */
 import type { Writable } from 'node:stream'
 import { FLAG, FRAME, HEADER, TYPE, WINDOW, writeFrame, writeNumber } from './frame.ts'

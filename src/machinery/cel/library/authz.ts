@@ -1,4 +1,4 @@
-/** What rules ask about permissions: `authorizer.group('').resource('pods').check('get').allowed()`. */
+/** The CEL authorizer library: `authorizer.group('').resource('pods').check('get').allowed()`. */
 import { isDns1123Label, isDns1123Subdomain } from '../../names.ts'
 import type { CelAuthorizer } from '../contract.ts'
 import type { Overload } from '../overload.ts'

@@ -1,4 +1,4 @@
-/** URLs as Go's `net/url` reads them, with its errors. Texts are bytes inside: one character a byte. */
+/** URL parsing as in Go's `net/url`, with its errors. Internally, strings hold one byte per character. */
 import { goQuote } from '../../quote.ts'
 import { AddressError, parseAddr } from './netip.ts'
 

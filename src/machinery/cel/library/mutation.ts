@@ -1,4 +1,4 @@
-/** What mutations make: `Object{spec: Object.spec{…}}` and `JSONPatch{op: 'add', …}`. */
+/** The values that mutations construct: `Object{spec: Object.spec{…}}` and `JSONPatch{op: 'add', …}`. */
 import { equals } from '../equal.ts'
 import type { Context } from '../context.ts'
 import type { Overload } from '../overload.ts'

@@ -1,4 +1,4 @@
-/** Functions of the language: sizes, conversions, texts, times. */
+/** CEL's standard functions: sizes, conversions, strings and times. */
 import type { Context } from '../context.ts'
 import { doubleToInt, doubleToUint, checkedUint } from '../numbers.ts'
 import { goFloat } from '../gotext.ts'

@@ -1,4 +1,4 @@
-/** Lists and maps that an expression makes, and constants. */
+/** List and map literals, and constants. */
 import { Context } from '../context.ts'
 import { goValue } from '../gotext.ts'
 import { MutableList, MutableMap } from '../mutable.ts'

@@ -1,4 +1,4 @@
-/** Logic that a failure on one side need not end. */
+/** Logical operators, which can absorb an error in one operand. */
 import { Failure, Optional } from '../values.ts'
 import { noOverload } from './steps.ts'
 import type { Eval } from './steps.ts'

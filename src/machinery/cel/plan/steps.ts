@@ -1,4 +1,4 @@
-/** What a plan is made of. */
+/** The building blocks of an evaluation plan. */
 import { Context } from '../context.ts'
 import type { Type } from '../types.ts'
 import { Failure } from '../values.ts'

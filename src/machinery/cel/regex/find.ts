@@ -1,4 +1,4 @@
-/** Where the first match of a text is: the leftmost, and of those the one that the pattern prefers. */
+/** Finds the first match in a string: the leftmost, and among those the one that the pattern prefers. */
 import type { Context } from '../context.ts'
 import type { RegexProgram } from './program.ts'
 import { contextOf } from './program.ts'

@@ -1,4 +1,4 @@
-/** Whether a text has a match: an automaton whose states are made when they are first met. */
+/** Tests whether a string matches, with a lazily built automaton. */
 import type { Context } from '../context.ts'
 import type { RegexProgram } from './program.ts'
 import { classOf, contextOf } from './program.ts'

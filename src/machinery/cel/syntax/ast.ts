@@ -1,4 +1,4 @@
-/** The syntax tree of an expression, as the parser makes it and the checker annotates it. */
+/** The syntax tree of an expression, built by the parser and annotated by the checker. */
 import type { Type } from '../types.ts'
 import type { Overload } from '../overload.ts'
 

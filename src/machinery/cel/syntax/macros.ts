@@ -1,4 +1,4 @@
-/** Macros: calls that become loops and tests before types are looked at. */
+/** Macros: calls that are expanded to comprehensions and presence tests before type checking. */
 import type { Expr } from './ast.ts'
 import { ACCU, NONE, childrenOf } from './ast.ts'
 

@@ -1,4 +1,4 @@
-/** What string and bytes literals stand for. */
+/** Unescapes string and bytes literals. */
 
 /** Control characters, by the letter that stands for them after a backslash. */
 export const CONTROLS: Readonly<Record<string, string>> = {

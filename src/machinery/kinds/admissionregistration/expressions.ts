@@ -1,4 +1,4 @@
-/** Expressions in policies, checked where they stand. */
+/** Validation of the CEL expressions in policies. */
 import { child, index, invalid, required } from '../../field.ts'
 import type { CelType } from '../../cel/contract.ts'
 import type { Scope } from '../../policy/environment.ts'

@@ -1,4 +1,4 @@
-/** APIService: who serves a group version, this server or another one behind a Service. */
+/** APIService: specifies whether this server or an extension API server serves a group version. */
 import { invalid, notSupported, required } from '../../field.ts'
 import type { FieldError } from '../../field.ts'
 import { isDns1035Label, isDns1123Subdomain, isPathSegmentName, isPortNumber } from '../../names.ts'

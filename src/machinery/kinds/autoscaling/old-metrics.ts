@@ -1,7 +1,7 @@
 /**
- * Metrics of a HorizontalPodAutoscaler as autoscaling/v1's annotations have them, where targets and values stand beside
- * the metric's name, and as v2 has them; and its behaviour, which is kept with Go's names of fields. Annotations are
- * texts of clients: what does not have the shape is left out.
+ * Converts HorizontalPodAutoscaler metrics between v2 and the annotations of autoscaling/v1, where targets and values
+ * are siblings of the metric name. The behavior annotation uses Go's field names. Clients write the annotations, so
+ * malformed content is dropped.
  */
 import { parseQuantity } from '../../quantity.ts'
 

@@ -1,4 +1,4 @@
-/** What a Job's spec may say, also as the template of a CronJob. */
+/** Validation of a Job spec, also as the template of a CronJob. */
 import { child, index, invalid, notSupported, required, tooLong, tooMany } from '../../field.ts'
 import { isDns1123Subdomain } from '../../names.ts'
 import { each, nonNegative } from '../checks.ts'

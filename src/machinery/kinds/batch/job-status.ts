@@ -1,4 +1,4 @@
-/** What a Job's status may say, and which changes of it are possible. */
+/** Validation of a Job's status and its transitions. */
 import { child, duplicate, index, invalid, required } from '../../field.ts'
 import { nonNegative } from '../checks.ts'
 import type { Errors } from '../checks.ts'

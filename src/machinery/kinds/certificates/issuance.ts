@@ -1,4 +1,4 @@
-/** What a signer says of the certificate that it issued for a PodCertificateRequest. */
+/** Validation of the certificate that a signer issued for a PodCertificateRequest. */
 import { createPublicKey, X509Certificate } from 'node:crypto'
 import type { KeyObject } from 'node:crypto'
 import { invalid, required, tooLong } from '../../field.ts'

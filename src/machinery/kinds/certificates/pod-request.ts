@@ -1,4 +1,4 @@
-/** PodCertificateRequest: a node asks for a certificate of a pod. */
+/** PodCertificateRequest: a node's request for a pod certificate. */
 import { createPublicKey } from 'node:crypto'
 import { child, index, invalid, notSupported, required, tooLong } from '../../field.ts'
 import type { FieldError } from '../../field.ts'

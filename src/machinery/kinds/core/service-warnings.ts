@@ -1,4 +1,4 @@
-/** Texts for Warning headers on writes of services. */
+/** Warnings for writes of Services. */
 import { entry, isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
 import { isHeadless } from './service-ips.ts'

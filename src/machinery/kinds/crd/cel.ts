@@ -1,4 +1,4 @@
-/** The rules of a schema when its definition is written: that they compile, and what they may cost at most. */
+/** Validates the CEL rules of a CRD schema when the CRD is written: compilation and estimated cost. */
 import { maxCardinality, typeOfSchema } from '../../cel/schema-type.ts'
 import { child, forbidden, index, internal, invalid } from '../../field.ts'
 import type { FieldError } from '../../field.ts'

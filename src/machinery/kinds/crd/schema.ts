@@ -1,4 +1,4 @@
-/** What a CustomResourceDefinition's schema may not hold, beside being structural. */
+/** Restrictions on a CRD schema in addition to the structural rules. */
 import { child, forbidden, index, invalid, key as keyed, notSupported, required } from '../../field.ts'
 import type { Errors } from '../checks.ts'
 import { entriesOf, entry, isSet, listOf } from '../json.ts'

@@ -1,4 +1,4 @@
-/** A schema as upstream's errors show it: the fields of its internal type, all of them. */
+/** Formats a schema as upstream's errors do: with all fields of its internal type. */
 import { isSet, listOf, setEntry } from '../json.ts'
 import type { Json } from '../json.ts'
 

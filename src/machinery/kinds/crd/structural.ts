@@ -1,6 +1,6 @@
 /**
- * Structural schemas: every node has a type, and what stands below `allOf`, `anyOf`, `oneOf` and `not` only
- * restricts values. Texts and paths as upstream.
+ * Structural schemas: every node has a type, and subschemas of `allOf`, `anyOf`, `oneOf` and `not` only restrict
+ * values. Messages and paths are upstream's.
  */
 import { child, forbidden, index, invalid, key as keyed, required } from '../../field.ts'
 import type { FieldError } from '../../field.ts'

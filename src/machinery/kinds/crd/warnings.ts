@@ -1,4 +1,4 @@
-/** What the writer of a CustomResourceDefinition is told beside the answer. */
+/** Warnings for writes of CustomResourceDefinitions. */
 import { entriesOf, isSet, listOf, same } from '../json.ts'
 import type { Json } from '../json.ts'
 import { formatCheck } from '../../schema/formats.ts'

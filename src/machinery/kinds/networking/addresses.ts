@@ -1,4 +1,4 @@
-/** IPAddress and ServiceCIDR: what addresses services can have, and who has which. */
+/** IPAddress and ServiceCIDR: the ranges of Service addresses and their allocations. */
 import { child, index, invalid, required } from '../../field.ts'
 import type { FieldError } from '../../field.ts'
 import { isCanonicalCidr, isCanonicalIp, parsePrefix } from '../../ip.ts'

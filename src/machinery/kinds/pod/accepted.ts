@@ -1,7 +1,7 @@
 /**
- * Specs that were found to be right. Pods of one template have equal specs, and a check of a spec says the same of an
- * equal one: it is remembered by its text. Bounded, and shared by all clusters of the process: it holds no decision that
- * depends on a cluster.
+ * Cache of pod specs that passed validation, keyed by their JSON. Pods from one template have equal specs, and equal
+ * specs validate equally. The cache is bounded. All clusters of the process share it, because no entry depends on a
+ * cluster.
  */
 import { jsonText, lastText, shareText } from '../../text.ts'
 

@@ -1,4 +1,4 @@
-/** Selectors that messages show whole. */
+/** Formats label selectors for error messages. */
 import { isSet, sortedMap } from '../json.ts'
 import type { Json } from '../json.ts'
 

@@ -1,4 +1,4 @@
-/** Everything that a pod or a template may not be. */
+/** Validation of pods and pod templates. */
 import { child, forbidden } from '../../field.ts'
 import { nonNegative } from '../checks.ts'
 import type { Errors } from '../checks.ts'

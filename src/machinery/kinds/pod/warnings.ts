@@ -1,4 +1,4 @@
-/** Texts for Warning headers on writes of pods and pod templates: what is allowed and does not do what it says. */
+/** Warnings for writes of pods and pod templates: settings that are valid but do not have the expected effect. */
 import { child, index, key } from '../../field.ts'
 import { isDns1123Label, isLabelValue } from '../../names.ts'
 import { parseQuantity, quantityMilli } from '../../quantity.ts'

@@ -1,4 +1,4 @@
-/** Capacities of devices, and how much of them one claim may ask for. */
+/** Device capacities and their request policies. */
 import { child, duplicate, forbidden, index, invalid, required, tooMany } from '../../field.ts'
 import type { Quantity } from '../../quantity.ts'
 import { addQuantities, compareQuantities, formatQuantity, parseQuantity, signOf } from '../../quantity.ts'

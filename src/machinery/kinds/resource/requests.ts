@@ -1,4 +1,4 @@
-/** What a claim asks for. */
+/** The device requests of a claim. */
 import { child, index, invalid, notSupported, required } from '../../field.ts'
 import { isDns1123Subdomain, isLongName } from '../../names.ts'
 import type { Steps } from '../../schema/steps.ts'

@@ -1,4 +1,4 @@
-/** VolumeAttachment: a volume is to be at a node. */
+/** VolumeAttachment: the intent to attach a volume to a node. */
 import { child, forbidden, invalid, required, tooLong, tooLongCharacters } from '../../field.ts'
 import { isDns1123Subdomain, isDns1123SubdomainOfAnyCase, isInRange } from '../../names.ts'
 import { dnsSubdomain, each } from '../checks.ts'

@@ -1,4 +1,4 @@
-/** StorageVersionMigration: objects of a resource are to be stored anew. */
+/** StorageVersionMigration: a request to rewrite all objects of a resource. */
 import { invalid, required } from '../../field.ts'
 import type { FieldError } from '../../field.ts'
 import { isDns1035Label, isDns1123Subdomain } from '../../names.ts'

@@ -1,4 +1,4 @@
-/** PersistentVolume specs, also those that stand inside VolumeAttachments. */
+/** PersistentVolume specs, including those inlined in VolumeAttachments. */
 import { child, forbidden, invalid, key, notSupported, required } from '../../field.ts'
 import { isDns1123Label } from '../../names.ts'
 import { parseQuantity, quantityValue, signOf } from '../../quantity.ts'

@@ -1,4 +1,4 @@
-/** What `kubectl explain` says of who may do what, and of what extends the API, in the lines that `text.ts` reads. */
+/** `kubectl explain` descriptions of access control and API extension types, in the format that `text.ts` parses. */
 export const access = () => `
 @authentication.v1
 SelfSubjectReview: Tells you who you are.

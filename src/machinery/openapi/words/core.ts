@@ -1,4 +1,4 @@
-/** What `kubectl explain` says of the smaller things of core/v1 and meta/v1, in the lines that `text.ts` reads. */
+/** `kubectl explain` descriptions of the smaller core/v1 and meta/v1 types, in the format that `text.ts` parses. */
 export const core = () => `
 @core.v1
 Binding: Puts a pod on a node.

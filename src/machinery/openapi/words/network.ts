@@ -1,4 +1,4 @@
-/** What `kubectl explain` says of networks and of what parts of a cluster tell each other, in the lines that `text.ts` reads. */
+/** `kubectl explain` descriptions of networking and coordination types, in the format that `text.ts` parses. */
 export const network = () => `
 @networking.v1
 IPAddress: An address that is taken.

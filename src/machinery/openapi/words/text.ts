@@ -1,9 +1,9 @@
 /**
- * Descriptions of built-in types and their fields, read from their texts when somebody first asks for one: a server that
- * nobody asks for OpenAPI never makes them.
+ * Descriptions of built-in types and fields. They are parsed on first use, so a server that never serves OpenAPI does
+ * not pay for them.
  *
- * `@core.v1` begins a group. A line names types, with what they are after a colon; an indented one below them has a field,
- * and what it is in each of these types.
+ * `@core.v1` starts a group. An unindented line lists types, followed by a colon and their description. An indented
+ * line below it has a field and its description in each of these types.
  */
 import { access } from './access.ts'
 import { core } from './core.ts'

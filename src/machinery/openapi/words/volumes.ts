@@ -1,4 +1,4 @@
-/** What `kubectl explain` says of volumes, in the lines that `text.ts` reads. */
+/** `kubectl explain` descriptions of volume types, in the format that `text.ts` parses. */
 export const volumes = () => `
 @core.v1
 Volume PersistentVolumeSpec

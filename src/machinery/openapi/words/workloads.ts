@@ -1,4 +1,4 @@
-/** What `kubectl explain` says of what runs pods, in the lines that `text.ts` reads. */
+/** `kubectl explain` descriptions of workload types, in the format that `text.ts` parses. */
 export const workloads = () => `
 @apps.v1
 ControllerRevision

@@ -1,4 +1,4 @@
-/** Warnings for files of one volume that are to stand in the same place, or in each other. */
+/** Warnings for overlapping file paths within one volume. */
 import { goQuote } from '../../../quote.ts'
 import { isSet, listOf } from '../../json.ts'
 import type { Json } from '../../json.ts'

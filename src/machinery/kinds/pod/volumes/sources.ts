@@ -1,4 +1,4 @@
-/** The fields of a volume that say where its files come from. */
+/** The source fields of a volume. */
 export const VOLUME_SOURCES: readonly string[] = [
   'emptyDir',
   'hostPath',
