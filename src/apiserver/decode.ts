@@ -51,15 +51,15 @@ function managersIn(bytes: Buffer): readonly [from: number, to: number] | undefi
   const from = bytes.indexOf(MANAGERS)
   const metadata = bytes.indexOf(METADATA)
   if (from < 0 || metadata < 0 || metadata > from) return undefined
-  // Those of a template are elsewhere.
+  // The managed fields of a template are at another position.
   if (closing(bytes, metadata + METADATA.length - 1, from) !== -1) return undefined
   const to = quickEnd(bytes, from + MANAGERS.length) ?? closing(bytes, from + MANAGERS.length - 1, bytes.length) + 1
   return bytes[to] === CLOSED ? [from, to] : undefined
 }
 
 /**
- * Behind the list of managers whose first one begins at `at`, if that is easily seen: without a list inside, it ends before the
- * first key (a letter after a quote) that follows a closed list and a closed object.
+ * Finds the end of the manager list whose first entry starts at `at`, if that is cheap. Without a nested list, it ends
+ * before the first key (a letter after a quote) that follows a closed list and a closed object.
  */
 function quickEnd(bytes: Buffer, at: number): number | undefined {
   const end = bytes.indexOf(NEXT, at)

@@ -15,7 +15,7 @@ export interface Exchange {
   readonly headers: Readonly<Record<string, string>>
   /** DER of the verified client certificate, if one was shown and the cluster's CA signed it. */
   readonly clientCertificate: Buffer | undefined
-  /** DER of the verified certificate of a front proxy, whose headers say who asks. */
+  /** DER of the verified certificate of a front proxy, whose headers identify the caller. */
   readonly proxyCertificate?: Buffer
   /** Why a client certificate that was shown does not count (OpenSSL's code); absent if it counts or none was shown. */
   readonly certificateError?: string
@@ -27,9 +27,9 @@ export interface Exchange {
   body(limit: number): Promise<Buffer>
   /** The body for who passes it on as it comes, instead of `body`; undefined if there is none. */
   incoming?(): Readable | undefined
-  /** Sends the whole answer. Content-Length is set here. */
+  /** Sends the whole response. Content-Length is set here. */
   respond(status: number, headers: Record<string, string>, body: Buffer | string): void
-  /** Sends the head at once and goes on by pieces. */
+  /** Sends the headers immediately and returns a stream for the body. */
   stream(status: number, headers: Record<string, string>): AnswerStream
   /** Takes over the raw socket of an upgrade request (HTTP/1.1 only). */
   upgrade?(): Duplex
@@ -51,5 +51,5 @@ export interface AnswerStream {
   abort(): void
 }
 
-/** Answers one exchange. Never rejects: a failure becomes a Status. */
+/** Serves one exchange. Never rejects: a failure becomes a Status. */
 export type Handler = (exchange: Exchange) => Promise<void>

@@ -42,7 +42,7 @@ test('service accounts: missing ones, no token, pull secrets, the race after a n
   const { spec } = (await make(cluster, { serviceAccountName: 'x' })) as unknown as { spec: Record<string, unknown> }
   assert.deepEqual(spec['imagePullSecrets'], [{ name: 'pull' }])
   assert.equal(spec['volumes'], undefined)
-  // Nobody waits for an answer: what is on its way to the disk counts.
+  // The requests are not awaited one by one: in-flight writes must count.
   const namespace = refusalOf(cluster.create('v1/namespaces', { metadata: { name: 'fresh' } }))
   await new Promise(setImmediate)
   const results = await Promise.all([

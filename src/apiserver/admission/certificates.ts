@@ -56,7 +56,7 @@ export const certificateSigning: AdmissionPlugin = {
   },
 }
 
-/** What upstream's strategy asks of a status: whoever changes it must be allowed to sign for the signer. */
+/** As in upstream's strategy, changing the status requires the `sign` permission on the signer. */
 export const podCertificateSigning: AdmissionPlugin = {
   name: 'PodCertificateSigning',
   handles: (operation, info, subresource) =>

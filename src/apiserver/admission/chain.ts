@@ -29,7 +29,7 @@ interface Steps {
   readonly reserve: readonly Reserve[]
 }
 
-/** A chain whose choice of plug-ins is made once for each resource, operation and subresource. */
+/** A chain that selects its plug-ins once per resource, operation and subresource. */
 export function createChain(
   plugins: readonly AdmissionPlugin[],
   metrics: Pick<ClusterMetrics, 'admission' | 'onRender'> = new ClusterMetrics(),
@@ -102,7 +102,7 @@ export function createChain(
   }
 }
 
-/** The mutating pass, with a second run if the first one asks for it. */
+/** The mutating pass, with a second run if the first one requests reinvocation. */
 function twice(
   steps: readonly Step[],
   request: AdmissionRequest,
@@ -119,7 +119,7 @@ function twice(
   return waiting === undefined ? again() : waiting.then(again)
 }
 
-/** Runs in the caller's turn as long as no step waits for something. */
+/** Runs synchronously unless a step returns a promise. */
 function run(steps: readonly Step[], request: AdmissionRequest, from: number, measured: boolean): void | Promise<void> {
   for (let i = from; i < steps.length; i++) {
     const { work, timer } = steps[i]!

@@ -14,7 +14,7 @@ const account = {
   extra: { 'authentication.kubernetes.io/node-name': ['here'] },
 }
 
-/** The causes of the refusal, and what the authorizer was asked; `may` lists the verbs and resources that are allowed. */
+/** Returns the causes of the rejection and the authorizer's queries. `may` lists the allowed verbs and resources. */
 function write(old: object, now: object, may: readonly string[], user: object = { name: 'u' }, verb = 'update') {
   const asked: string[] = []
   const authorize = ({ verb: v, subresource, namespace = '', name = '' }: Attributes) => {

@@ -45,7 +45,7 @@ export const deviceStatus: AdmissionPlugin = {
   validate(request) {
     const [now, old] = [statusOf(request.object), statusOf(request.old)]
     const wrong = [...binding(request, now, old)]
-    // Without an allocation there are no devices left to tell of.
+    // Without an allocation there are no devices to report on.
     if (now.allocation !== undefined) wrong.push(...drivers(request, now, old))
     if (wrong.length === 0) return
     throw errors.invalid({ group: GROUP, kind: 'ResourceClaim' }, request.object.metadata.name ?? '', wrong)
@@ -91,7 +91,7 @@ function drivers(request: AdmissionRequest, now: Status, old: Status): FieldErro
   })
 }
 
-/** Drivers of whose devices something else is told than before, sorted. */
+/** The drivers whose device status changed, sorted. */
 function changedDrivers(now: Status, old: Status): string[] {
   const keyOf = ({ driver, pool, device, shareID }: Device) => JSON.stringify([driver, pool, device, shareID ?? ''])
   const left = new Map((old.devices ?? []).map((device) => [keyOf(device), device]))

@@ -6,7 +6,7 @@ import { NODES, OWN } from '../home.ts'
 import type { AdmissionPlugin } from './contract.ts'
 
 const TAINT = { key: NODES, value: OWN, effect: 'NoSchedule' }
-/** kube-router makes routes between nodes that have the same one, and leaves those of the host alone. */
+/** kube-router creates routes only between nodes with the same value, so it ignores the host's nodes. */
 const ROUTED = { 'kube-router.io/node.asn': '64512' }
 
 export const ownNodes: AdmissionPlugin = {

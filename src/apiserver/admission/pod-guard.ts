@@ -17,7 +17,7 @@ export interface PodGuard {
   readonly allowance?: Allowance
 }
 
-/** @param guard asked for each pod: it may be another one by then */
+/** @param guard called for each pod, because the guard can be replaced at run time */
 export function podGuard(guard: () => PodGuard | undefined): AdmissionPlugin {
   return {
     name: 'PodGuard',

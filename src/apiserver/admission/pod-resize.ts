@@ -36,7 +36,7 @@ const UNITS = [
   ['memory', quantityValue],
 ] as const
 
-/** What the pod asks for more of than the node can give. */
+/** The resources for which the pod's requests exceed the node's allocatable amount. */
 function beyond(pod: KubeObject, node: KubeObject): string[] {
   const asked = podRequests(pod)
   const there = quantities(node['status']?.allocatable as Record<string, string> | undefined)

@@ -22,7 +22,7 @@ const TEMPLATES: ReadonlyMap<string, (object: KubeObject) => KubeObject['templat
   ['batch/jobs', (object) => object['spec']?.template],
   ['batch/cronjobs', (object) => object['spec']?.jobTemplate?.spec?.template],
 ])
-/** Pods of a namespace that are looked at when its enforced level changes. */
+/** Maximum number of pods that are checked when a namespace's enforced level changes. */
 const MOST_PODS = 3000
 
 export const podSecurity: AdmissionPlugin = {
@@ -73,7 +73,7 @@ function validatePod(request: AdmissionRequest): void {
   warnAbout(request, warn, object)
 }
 
-/** Templates are never refused: their pods will be. */
+/** Templates are never rejected; their pods will be. */
 function validateTemplate(request: AdmissionRequest, template: KubeObject['template']): void {
   if (template === undefined) return
   const { policy, errors: wrong } = policyFor(request)
@@ -83,7 +83,7 @@ function validateTemplate(request: AdmissionRequest, template: KubeObject['templ
   warnAbout(request, policy.warn, template as KubeObject)
 }
 
-/** Refusals of the other modes are counted only: they change nothing. */
+/** Violations of the other modes are only counted. */
 function evaluated(
   request: AdmissionRequest,
   mode: 'enforce' | 'audit' | 'warn',
@@ -128,7 +128,7 @@ function say({ call: { warnings } }: AdmissionRequest, text: string): void {
   if (warnings !== undefined && !warnings.includes(text)) warnings.push(text)
 }
 
-/** A change of images or containers; anything else of a pod that runs was looked at before. */
+/** Whether images or containers changed. The rest of a running pod has been checked before. */
 function isSignificant(pod: KubeObject, old: KubeObject): boolean {
   const list = (of: KubeObject, field: string): { name: string; image?: string }[] => of['spec']?.[field] ?? []
   for (const field of ['containers', 'initContainers']) {
@@ -156,7 +156,7 @@ function validateNamespace(request: AdmissionRequest): void {
   for (const text of podWarnings(request, enforce)) say(request, text)
 }
 
-/** What the pods of the namespace violate, said once for pods that violate the same. */
+/** The violations of the namespace's pods. Pods with identical violations are reported together. */
 function podWarnings({ state, name }: AdmissionRequest, enforce: Standard): string[] {
   const all = state.list('', 'pods', name)
   const pods = all.slice(0, MOST_PODS)

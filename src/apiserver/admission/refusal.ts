@@ -9,7 +9,7 @@ export function refusal(request: AdmissionRequest, why: string, causes?: StatusC
   return errors.forbidden({ group, resource }, nameFor(request), why, causes)
 }
 
-/** The name in refusals: the request's, the object's, or what its name will begin with. */
+/** The name to use in errors: the request's name, the object's name, or its `generateName`. */
 function nameFor({ name, object, operation }: AdmissionRequest): string {
   if (name !== '') return name
   if (operation === 'DELETE') return 'Unknown'

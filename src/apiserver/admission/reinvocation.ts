@@ -3,7 +3,7 @@
  * built-in plug-ins see the change. Each policy and webhook opts in through its `reinvocationPolicy`.
  */
 export class Reinvocation {
-  /** Somebody from outside has changed the object in the first run. */
+  /** Whether a webhook or policy changed the object in the first run. */
   wanted = false
   /** This is the second run. */
   again = false
@@ -17,17 +17,17 @@ export class Reinvocation {
   }
 }
 
-/** Which of a plug-in's outside callees are asked in the second run: those before whose turn the object changed. */
+/** Tracks which of a plug-in's webhooks or policies are reinvoked: those after which the object changed. */
 export class Repeats {
   readonly #invoked = new Set<string>()
   readonly #due = new Set<string>()
 
-  /** One that wants to be asked again when the object changes after it. */
+  /** Registers a callee that wants to be reinvoked if the object changes after it. */
   invoked(key: string): void {
     this.#invoked.add(key)
   }
 
-  /** The object has been changed: those invoked so far are to be asked again. */
+  /** Records that the object changed: the callees invoked so far must be reinvoked. */
   changed(): void {
     for (const key of this.#invoked) this.#due.add(key)
     this.#invoked.clear()

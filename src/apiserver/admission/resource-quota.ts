@@ -28,7 +28,7 @@ export function resourceQuota(now: () => number): AdmissionPlugin {
       if (!evaluator.charges(request.subresource, request.object, request.old)) return NOTHING
       const result = charge(quotas, evaluator, request.object, request.old, now())
       if ('refused' in result) {
-        // A status is what has happened: it is counted, never refused.
+        // A status update reports what has already happened, so it is counted but never rejected.
         if (request.subresource === 'status') return NOTHING
         throw refusal(request, result.refused)
       }
@@ -37,7 +37,7 @@ export function resourceQuota(now: () => number): AdmissionPlugin {
   }
 }
 
-/** The quotas of the namespace in their newest state: `list` alone may lag behind commits under way. */
+/** The latest state of the namespace's quotas: `list` alone may lag behind in-flight commits. */
 function quotasOf({ state, namespace }: AdmissionRequest): KubeObject[] {
   const out: KubeObject[] = []
   for (const { metadata } of state.list('', 'resourcequotas', namespace)) {

@@ -46,7 +46,7 @@ export const runtimeClass: AdmissionPlugin = {
 function classOf(request: AdmissionRequest): RuntimeClass | undefined {
   const name: string | undefined = request.object['spec']?.runtimeClassName
   if (name === undefined) return undefined
-  // Upstream asks for it by its name, which a client does not do without one.
+  // Upstream fetches the class by name, and its client rejects an empty name.
   if (name === '') throw errors.unknown('resource name may not be empty')
   const found = request.state.find('node.k8s.io', 'runtimeclasses', '', name)
   if (found === undefined) throw refusal(request, `pod rejected: RuntimeClass ${JSON.stringify(name)} not found`)

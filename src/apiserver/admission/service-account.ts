@@ -51,7 +51,7 @@ export const serviceAccount: AdmissionPlugin = {
   mutate(request) {
     if (request.operation !== 'CREATE') return
     const spec = specOf(request)
-    // As upstream, what cannot be is refused before anybody else looks at it.
+    // As upstream, an invalid pod is rejected before any other plug-in sees it.
     if (isMirror(request.object)) {
       refuseMirror(request, spec)
       return

@@ -10,7 +10,7 @@ export const taintNodesByCondition: AdmissionPlugin = {
   handles: (operation, info, subresource) =>
     operation === 'CREATE' && subresource === '' && info.group === '' && info.resource === 'nodes',
   mutate({ object, call }) {
-    // What a node of the host is has been said already.
+    // The host has already determined the state of a mirrored node.
     if (call.user === SYNCER_USER) return
     const spec = (object['spec'] ??= {}) as { taints?: { key: string; effect: string }[] }
     if ((spec.taints ?? []).some((t) => t.key === NOT_READY && t.effect === EFFECT)) return

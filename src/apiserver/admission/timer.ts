@@ -5,15 +5,15 @@ export class Timer {
   readonly #cell: (rejected: boolean) => Distribution
   #passed: Distribution | undefined
   #rejected: Distribution | undefined
-  /** What passed before anything was measured: a cluster at rest has numbers and no distributions. */
+  /** Passes before the first measurement: an idle cluster keeps counts but no distributions. */
   #early = 0
 
-  /** @param cell asked once for each outcome, when there is something to keep */
+  /** @param cell called once per outcome, when there is something to record */
   constructor(cell: (rejected: boolean) => Distribution) {
     this.#cell = cell
   }
 
-  /** When the work begins; undefined: it is not measured. */
+  /** Returns the start time, or undefined if this run is not measured. */
   begin(measured: boolean): number | undefined {
     return measured ? performance.now() : undefined
   }

@@ -51,7 +51,7 @@ export interface RemoteResource {
   readonly verbs: readonly string[]
 }
 
-/** A resource as aggregated discovery tells it. */
+/** A resource as listed in aggregated discovery. */
 interface Discovered {
   readonly resource?: string
   readonly scope?: string
@@ -61,13 +61,13 @@ interface Discovered {
 
 const USER: UserInfo = { name: 'system:apiserver', groups: ['system:masters', 'system:authenticated'] }
 
-/** Milliseconds between two looks at availability; discovery and OpenAPI are asked for at every second one. */
+/** Milliseconds between availability checks. Discovery and OpenAPI are fetched at every second check. */
 const PERIOD = 30_000
-/** Milliseconds between the regular looks at two APIServices, at least. */
+/** Minimum milliseconds between the periodic checks of two APIServices. */
 const EACH = 500
-/** APIServices that are looked at at a time. */
+/** Number of APIServices that are checked concurrently. */
 const WORKERS = 4
-/** Milliseconds until a server that failed is asked again; doubled each time, up to PERIOD. */
+/** Milliseconds until a failed server is checked again; doubled each time, up to PERIOD. */
 const RETRY = 500
 
 export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
@@ -76,7 +76,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
   readonly #backends: Backends
   readonly #discovery: RemoteDiscovery
   readonly #openapi: RemoteOpenApi
-  /** Names of APIServices to look at; `true`: their documents too. */
+  /** Names of the APIServices to check; `true` means that their documents are refreshed too. */
   readonly #due = new Map<string, boolean>()
   readonly #failures = new Map<string, number>()
   readonly #timers = new Set<() => void>()
@@ -115,7 +115,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     return this.#services.find(group, version) !== undefined
   }
 
-  /** Resources of the servers that answer, each in the version that comes first. */
+  /** Resources of the available servers, each in its preferred version. */
   served(): RemoteResource[] {
     const found = new Map<string, RemoteResource>()
     const remotes = [...this.#services.all()].toSorted((a, b) => b.versionPriority - a.versionPriority)
@@ -134,7 +134,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     return [...found.values()]
   }
 
-  /** Calls `listener` when what is served elsewhere may have changed. */
+  /** Calls `listener` when the remote resources may have changed. */
   onChange(listener: () => void): void {
     this.#listeners.add(listener)
   }
@@ -255,7 +255,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
   }
 
   #next(): void {
-    // Many are looked at less often.
+    // With many APIServices, each is checked less often.
     this.#later(Math.max(PERIOD, this.#services.size * EACH), () => {
       this.#beat++
       for (const { name } of this.#services.all()) this.#look(name, this.#beat % 2 === 0)
@@ -347,7 +347,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
       const call = { user: USER, fieldManager: 'kube-apiserver' }
       await api.update(call, target, { ...object, metadata: { ...object.metadata }, status })
     } catch (error) {
-      // Whoever wrote in between made an event of their own, which is looked at.
+      // A concurrent write produced its own event, which triggers another check.
       if (!(error instanceof StatusError) || (error.code !== 409 && error.code !== 404)) throw error
     }
   }

@@ -26,7 +26,7 @@ export interface RemoteService {
   /** PEM. */
   readonly caBundle?: string
   readonly insecure: boolean
-  /** What its status says: nothing is sent to a service that is not available. */
+  /** The Available condition of its status. No request is sent to an unavailable service. */
   readonly available: boolean
   readonly groupPriority: number
   readonly versionPriority: number

@@ -5,11 +5,11 @@ import { objectOf } from '../contract.ts'
 import type { Condition, RemoteService } from './apiservice.ts'
 import type { Backends } from './backend.ts'
 
-/** Milliseconds for an answer. */
+/** Response timeout in milliseconds. */
 const TIMEOUT = 5000
-/** How often the server is asked before it counts as failing: a Service may have many endpoints. */
+/** Number of attempts before the server counts as failing, because a Service may have many endpoints. */
 const ATTEMPTS = 5
-/** An answer is read up to so many bytes; only its status matters. */
+/** Maximum bytes read from a response; only its status matters. */
 const MAX_ANSWER = 4 * 1024 * 1024
 
 /** A condition without its time. */
@@ -56,7 +56,7 @@ export function judgeService(
   )
 }
 
-/** Looks at what is stored, then asks the server. */
+/** Checks the stored Service and endpoints, then probes the server. */
 export async function judge(range: Range, backends: Backends, remote: RemoteService): Promise<Verdict> {
   const { namespace, name } = remote.service
   const entry = range.get(`core/services/${namespace}/${name}`)
@@ -75,7 +75,7 @@ export async function judge(range: Range, backends: Backends, remote: RemoteServ
   }
 }
 
-/** Asks again where other endpoints may answer. @throws Error of the last one */
+/** Retries, because other endpoints may respond. @throws Error of the last attempt */
 async function others(backends: Backends, remote: RemoteService, path: string): Promise<void> {
   const tries = Array.from({ length: ATTEMPTS - 1 }, () => probe(backends, remote, path))
   try {

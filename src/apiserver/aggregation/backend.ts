@@ -5,7 +5,7 @@ import { DialledAgent, openStreamed, type Streamed, type StreamedRequest } from 
 import type { UserInfo } from '../contract.ts'
 import type { RemoteService } from './apiservice.ts'
 
-/** PEM texts of the certificate by which aggregated servers know this one. */
+/** The PEM client certificate and key that identify this server to extension API servers. */
 export interface ProxyClient {
   readonly certificate: string
   readonly key: string
@@ -31,10 +31,7 @@ export class Backends {
     this.#client = client
   }
 
-  /**
-   * A short GET of this server's own, with the whole answer.
-   * @throws Error as the dialler words it
-   */
+  /** Sends a short GET as this server and buffers the response. @throws Error from the dialer */
   call(
     remote: RemoteService,
     path: string,
@@ -53,7 +50,7 @@ export class Backends {
     })
   }
 
-  /** @throws Error when the server cannot be reached or breaks off before its answer begins */
+  /** @throws Error when the server is unreachable or disconnects before its response starts */
   open(remote: RemoteService, request: StreamedRequest): Promise<Streamed> {
     const upgrade = request.headers['upgrade'] !== undefined
     const agent = upgrade ? new DialledAgent(() => this.#connect(remote)) : this.#agentFor(remote)
@@ -98,7 +95,7 @@ const bytesOf = (text: string): string => Buffer.from(text, 'utf8').toString('la
 
 const TOKEN = /[A-Za-z0-9!#$&'*+.^_`|~-]/
 
-/** Percent-encodes what may not stand in a header's name. */
+/** Percent-encodes characters that are invalid in a header name. */
 function headerKey(key: string): string {
   let out = ''
   for (const byte of Buffer.from(key, 'utf8')) {
@@ -108,7 +105,7 @@ function headerKey(key: string): string {
   return out
 }
 
-/** How a front proxy says who asks. */
+/** The headers in which a front proxy passes the caller's identity. */
 export function identityHeaders(user: UserInfo): Record<string, string | string[]> {
   const headers: Record<string, string | string[]> = { 'x-remote-user': bytesOf(user.name) }
   if (user.uid !== undefined && user.uid !== '') headers['x-remote-uid'] = bytesOf(user.uid)

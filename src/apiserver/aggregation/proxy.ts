@@ -7,7 +7,7 @@ import type { Reply } from '../http/reply.ts'
 import type { RemoteService } from './apiservice.ts'
 import { identityHeaders, type Backends } from './backend.ts'
 
-/** Answers the exchange; authorization has been done. `onFailure` is called when the server cannot be reached. */
+/** Serves an authorized request. `onFailure` is called when the server cannot be reached. */
 export async function proxyRequest(
   backends: Backends,
   remote: RemoteService,

@@ -10,7 +10,7 @@ const MAX_ANSWER = 2 * 1024 * 1024
 const MAX_SERVICES = 16
 const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
 
-/** APIVersionDiscovery, as it stands in an aggregated document. */
+/** APIVersionDiscovery, as it appears in an aggregated document. */
 export interface VersionDiscovery {
   readonly version: string
   readonly resources?: readonly object[]
@@ -45,7 +45,7 @@ interface Fetched {
   readonly versions: ReadonlyMap<string, readonly object[]>
 }
 
-/** Keeps the last answer of each service, to be shown as stale while it gives none. */
+/** Keeps each service's last response, which is served as stale while the service does not respond. */
 export class RemoteDiscovery {
   readonly #backends: Backends
   readonly #fetched = new Map<string, Fetched>()
@@ -70,7 +70,7 @@ export class RemoteDiscovery {
     for (const key of this.#fetched.keys()) if (!used.has(key)) this.#fetched.delete(key)
   }
 
-  /** Asks the service; true when what is shown has changed. */
+  /** Queries the service. Returns true if the served discovery has changed. */
   async refresh(remote: RemoteService): Promise<boolean> {
     const before = this.#entries.get(remote.name)
     const key = `${remote.group}/${remote.version}`
@@ -110,7 +110,7 @@ export class RemoteDiscovery {
     return this.#legacy(remote)
   }
 
-  /** Servers from before aggregated discovery say it version by version. */
+  /** Servers that predate aggregated discovery are queried per version. */
   async #legacy(remote: RemoteService): Promise<readonly object[]> {
     const path = remote.group === '' ? `/api/${remote.version}` : `/apis/${remote.group}/${remote.version}`
     const headers = { accept: 'application/json' }

@@ -14,7 +14,7 @@ import { parseJson } from '../../machinery/codec/json.ts'
 const TIMEOUT = 10_000
 /** Bytes of one document. */
 const MAX_ANSWER = 2 * 1024 * 1024
-/** Bytes of the version 3 document that is made of one. */
+/** Maximum bytes of a converted v3 document. */
 const MAX_CONVERTED = 4 * MAX_ANSWER
 /** Bytes of documents that one cluster keeps. */
 const MAX_KEPT = 16 * 1024 * 1024
@@ -35,7 +35,7 @@ interface Kept {
   specTag: string | undefined
   spec: SpecV2 | undefined
   converted: ConvertedSpec | undefined
-  /** Of the answer that `spec` was cut out of. */
+  /** Belongs to the response from which `spec` was extracted. */
   answered: string
   /** What `spec` was cut out for, and whether it was to be converted. */
   wanted: string
@@ -50,7 +50,7 @@ export class RemoteOpenApi {
     this.#backends = backends
   }
 
-  /** The URL of a group version's document, as its server tells it, or here if it is made here. */
+  /** The URL of a group version's document: the one that its server reports, or a local one if it is converted here. */
   url(remote: RemoteService): string | undefined {
     const kept = this.#kept.get(serviceKey(remote))
     const path = `apis/${remote.group}/${remote.version}`
@@ -73,8 +73,8 @@ export class RemoteOpenApi {
   }
 
   /**
-   * Asks one service, which serves all of `remotes`. True when what is published has changed. What it published last
-   * stays while it does not answer.
+   * Queries one service, which serves all of `remotes`. Returns true if the published documents have changed. The last
+   * documents are kept while the service does not respond.
    */
   async refresh(remotes: readonly RemoteService[]): Promise<boolean> {
     const [remote] = remotes
@@ -96,7 +96,7 @@ export class RemoteOpenApi {
 
   async #index(remote: RemoteService, kept: Kept): Promise<void> {
     const answer = await this.#get(remote, '/openapi/v3', kept.indexTag)
-    // What it published last stays while it answers with an error.
+    // The last documents are kept while the service returns errors.
     if (answer.status !== 200 && answer.status !== 404) return
     kept.indexTag = answer.status === 200 ? answer.headers['etag'] : undefined
     kept.index = answer.status === 200 ? indexOf(answer.body) : NONE
@@ -110,7 +110,7 @@ export class RemoteOpenApi {
     const answer = await this.#get(remote, '/openapi/v2', kept.wanted === wanted ? kept.specTag : undefined)
     if (answer.status === 304) return
     const found = answer.status === 200
-    // Servers without ETags say the same again and again, once for each of their group versions.
+    // Servers without ETags return the same document repeatedly, once for each of their group versions.
     const answered = found ? createHash('sha256').update(answer.body).digest('hex') : ''
     kept.specTag = found ? answer.headers['etag'] : undefined
     if (found && answered === kept.answered && kept.wanted === wanted) return
@@ -160,7 +160,7 @@ function indexOf(body: Buffer): Map<string, string> {
   const { paths } = parseJson(body.toString('utf8')) as { paths?: Record<string, { serverRelativeURL?: unknown }> }
   const index = new Map<string, string>()
   for (const [path, { serverRelativeURL }] of Object.entries(paths ?? {})) {
-    // It is told to clients as a place on this server.
+    // Clients receive it as a path on this server.
     if (typeof serverRelativeURL === 'string' && serverRelativeURL.startsWith(`/openapi/v3/${path}`)) {
       index.set(path, serverRelativeURL)
     }
@@ -170,7 +170,7 @@ function indexOf(body: Buffer): Map<string, string> {
 
 const REFERENCE = /"\$ref":"#\/definitions\/([^"]+)"/g
 
-/** The paths of some group versions, and the definitions that they lead to. */
+/** The paths of some group versions, and the definitions that they reference. */
 function cutOut(document: DocumentV2, remotes: readonly RemoteService[]): SpecV2 {
   const own = (record: object | undefined, name: string): object | undefined =>
     record !== undefined && Object.hasOwn(record, name) ? (record as Record<string, object>)[name] : undefined

@@ -37,7 +37,7 @@ export class Services {
   readonly #options: ServicesOptions
   /** By `group/version`. */
   readonly #remote = new Map<string, RemoteService>()
-  /** Keys of what was written beside the bootstrap objects. */
+  /** Keys of the objects that were written in addition to the bootstrap objects. */
   readonly #written = new Set<string>()
   readonly #listeners = new Set<ServiceListener>()
   readonly #stops: (() => void)[]
@@ -48,7 +48,7 @@ export class Services {
   constructor(options: ServicesOptions) {
     this.#options = options
     const { range, catalog } = options
-    // Those of built-in groups are the same in every cluster; only what was written says more.
+    // APIServices of built-in groups are the same in every cluster; only written ones need to be read.
     const { entries, revision } = range.list(PREFIX, { written: true })
     for (const entry of entries) this.#learn(entry)
     this.#stops = [
@@ -115,7 +115,7 @@ export class Services {
     for (const listener of this.#listeners) listener(before, now)
   }
 
-  /** Custom resources come in bursts: they are looked at together, once the burst is over. */
+  /** CRD changes come in bursts, so they are processed together after the burst. */
   #schedule(): void {
     if (this.#pending || this.#closed) return
     this.#pending = true
@@ -130,7 +130,7 @@ export class Services {
     })
   }
 
-  /** Makes APIServices of what is served for custom resources, and takes those away of what is not served any more. */
+  /** Creates APIServices for the served custom resource versions, and deletes those that are no longer served. */
   async #register(): Promise<void> {
     const { range, catalog } = this.#options
     const wanted = new Map<string, LocalGroupVersion>()
@@ -183,7 +183,7 @@ export class Services {
   }
 }
 
-/** Somebody who wrote in between made an event of their own. */
+/** A concurrent write produced its own event. */
 async function settled(write: Promise<unknown>): Promise<void> {
   try {
     await write

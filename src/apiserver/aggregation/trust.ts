@@ -18,9 +18,9 @@ const KEY = `core/configmaps/${TRUST.namespace}/${TRUST.name}`
 export interface TrustOptions {
   readonly range: Range
   readonly api: Pick<Api, 'catalog' | 'create' | 'update'>
-  /** PEM of the authority of client certificates. */
+  /** PEM of the client CA. */
   readonly clientCa: string
-  /** PEM of the authorities of front proxies. */
+  /** PEM of the front-proxy CAs. */
   readonly proxyCa: string
   readonly frontProxy: FrontProxyOptions
   readonly log: HttpLog
@@ -45,7 +45,7 @@ const canonical = (header: string): string => header.replace(/(?:^|-)[a-z]/g, (s
 export interface KeptTrust {
   /** Resolves when it has been right once, or could not be put right. */
   readonly ready: Promise<void>
-  /** Other authorities from now on. */
+  /** Replaces the CAs. */
   change(authorities: Pick<TrustOptions, 'clientCa' | 'proxyCa'>): void
   stop(): void
 }
@@ -59,7 +59,7 @@ export function keepTrust(options: TrustOptions): KeptTrust {
     if (stopped || working !== undefined || isRight(range, data)) return
     working = put(options, data)
       .catch((error: unknown) => {
-        // Somebody was faster: that write is looked at.
+        // A concurrent write won, and its event triggers another check.
         const meanwhile = isReason(error, 'AlreadyExists') || isReason(error, 'Conflict') || isReason(error, 'NotFound')
         if (!stopped && !meanwhile) log.error('trust of aggregated servers', { error: String(error) })
       })
@@ -69,7 +69,7 @@ export function keepTrust(options: TrustOptions): KeptTrust {
   }
   const stop = range.watch(KEY, range.revision, () => setImmediate(look))
   const { promise: ready, resolve } = Promise.withResolvers<void>()
-  // Nobody needs it before the cluster answers.
+  // The ConfigMap is not needed before the cluster serves requests.
   setImmediate(() => {
     look()
     resolve(working)

@@ -72,7 +72,7 @@ test('a runtime class takes what the host says, also of pods that name none', as
   assert.equal(ledger.used['requests.cpu'], '1050m')
   await cluster.create('v1/pods', pod('two', 'a', asking('1', { runtimeClassName: 'kata' })))
   assert.equal(ledger.used['requests.cpu'], '2300m')
-  // Which one it gets is for the host to say.
+  // The host decides which runtime the pod gets.
   await cluster.create('node.k8s.io/v1/runtimeclasses', { metadata: { name: 'own' }, handler: 'cheap' })
   await cluster.create('v1/pods', pod('three', 'a', asking('1', { runtimeClassName: 'own' })))
   assert.equal(ledger.used['requests.cpu'], '3550m')

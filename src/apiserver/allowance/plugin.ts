@@ -19,12 +19,12 @@ export function allowance(ledger: Ledger): AdmissionPlugin {
       SUBRESOURCES.has(subresource) &&
       evaluatorFor(info.group, info.resource) !== undefined,
     mutate(request) {
-      // The host gives addresses before the Service is written: it is not asked for one that will not be.
+      // The host allocates addresses before the Service is written, so reject a Service over quota before that.
       if (request.resource.prefix === 'core/services/' && request.subresource === '') judge(request)
     },
     validate(request) {
       if (ledger.quota === undefined) return undefined
-      // Who says that a pod has ended gets its room back, and cannot take that back.
+      // Marking a pod as terminated releases its quota, so it cannot be undone.
       if (request.subresource === 'status' && request.resource.prefix === 'core/pods/')
         if (hasEnded(request.old) && !hasEnded(request.object))
           throw refusal(request, 'it has ended, and no status makes it run again')
@@ -32,7 +32,7 @@ export function allowance(ledger: Ledger): AdmissionPlugin {
     },
     reserve(request) {
       if (ledger.quota === undefined) return NOTHING
-      // A status is what has happened: it is counted, never refused.
+      // A status update reports what has already happened, so it is counted but never rejected.
       if (request.subresource !== 'status') judge(request)
       ledger.enter(request)
       return NOTHING

@@ -6,7 +6,7 @@ import type { Evaluator } from '../../machinery/quota/usage.ts'
 import type { Entry, Range } from '../../store/contract.ts'
 import { objectOf } from '../contract.ts'
 
-/** Objects that are counted in one turn. */
+/** Number of objects that are counted per event-loop tick. */
 const SLICE = 100
 const NOBODY: KubeObject = { metadata: {} }
 const ZERO = quantityOf(0)
@@ -21,7 +21,7 @@ export interface TallyOptions {
   readonly evaluator: Evaluator
   /** What is limited of what the resource has to do with. */
   readonly names: readonly string[]
-  /** Keys of writes that may be under way. */
+  /** Keys of writes that may be in flight. */
   readonly underWay: Iterable<string>
   onChange(): void
 }
@@ -29,8 +29,8 @@ export interface TallyOptions {
 type Change = (sum: Quantity, amount: Quantity) => Quantity
 
 /**
- * Committed objects are counted as their events come. A write that was let in counts from then on; whether it is still
- * under way is looked up in the range.
+ * Committed objects are counted from their events. An admitted write counts from its admission on; the keyspace shows
+ * whether it is still in flight.
  */
 export class Tally {
   readonly evaluator: Evaluator
@@ -80,13 +80,13 @@ export class Tally {
     return this.evaluator.usage(this.evaluator.alike === true ? NOBODY : objectOf(entry), ANY_TIME)
   }
 
-  /** A write of this object was let in, and begins in this turn. */
+  /** Records that a write of this object was admitted and starts in this tick. */
   enter(key: string, object: KubeObject, old: KubeObject | undefined): void {
     const before = old === undefined ? NOTHING : this.evaluator.usage(old, ANY_TIME)
     this.#expect(key, more(this.evaluator.usage(object, ANY_TIME), before))
   }
 
-  /** Looks up what is still under way of a key. */
+  /** Looks up the in-flight write of a key. */
   #settle(key: string): void {
     const [latest, before] = [this.#options.range.latest(key), this.#options.range.get(key)]
     this.#count(this.#pending.get(key) ?? NOTHING, subtractQuantities)
@@ -106,7 +106,7 @@ export class Tally {
     }
   }
 
-  /** What is used. It may be less if a write has failed: {@link exact} says. */
+  /** The current usage. It can be too high after a failed write; {@link exact} corrects that. */
   get most(): Quantities {
     return this.#sum
   }

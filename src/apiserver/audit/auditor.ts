@@ -12,7 +12,7 @@ import { LEVELS, policyEvaluator, type AuditConfig, type AuditPolicy, type Level
 import { AuditRecord, type AuditOutput } from './record.ts'
 
 export interface Auditor {
-  /** Begins a record; undefined: the policy wants nothing of this request. */
+  /** Starts a record. Returns undefined if the policy does not log this request. */
   begin(exchange: Exchange, id: string, attributes: Attributes, authenticated: boolean): AuditRecord | undefined
   /** Requests by the level that the policy gave them, and events written, since the start. */
   readonly counts: Readonly<Record<Level, number>> & { readonly events: number }
@@ -58,7 +58,7 @@ export function auditor({ policy, output, now = fineClock(Date.now) }: AuditorOp
   }
 }
 
-/** As upstream: what proxies say, then the other end of the connection. */
+/** As upstream: the addresses that proxies report, then the peer address. */
 function sourceIpsOf({ headers, remoteAddress }: Exchange): string[] {
   const forwarded = (headers['x-forwarded-for'] ?? '').split(',').map((part) => part.trim())
   const ips = forwarded.filter((part) => part !== '' && part.length < 64 && /^[0-9a-fA-F.:]+$/.test(part))
@@ -69,7 +69,7 @@ function sourceIpsOf({ headers, remoteAddress }: Exchange): string[] {
   return ips
 }
 
-/** How somebody says who it is. */
+/** The authentication methods that a request tried. */
 export function triedBy(exchange: Exchange): string[] {
   const methods: string[] = []
   const [scheme = '', value = ''] = (exchange.headers['authorization'] ?? '').trim().split(' ')

@@ -19,7 +19,7 @@ export interface AuditLogOptions {
   readonly maxBackup?: number
   /** Bytes that may wait. @default 16 MiB */
   readonly buffer?: number
-  /** Told of a file that cannot be written. @default none */
+  /** Called when the file cannot be written. @default none */
   readonly onError?: (error: unknown) => void
   /** Milliseconds since the epoch. @default Date.now */
   readonly now?: () => number
@@ -62,7 +62,7 @@ export class AuditLog implements AuditOutput {
   }
 
   async #drain(): Promise<void> {
-    // What comes in the same turn is written together.
+    // Lines from the same event-loop tick are written together.
     await new Promise(setImmediate)
     while (this.#waiting.length > 0) {
       const lines = this.#waiting.splice(0, this.#fitting())
@@ -125,7 +125,7 @@ export class AuditLog implements AuditOutput {
     const extension = extname(path)
     const stem = `${basename(path, extension)}-`
     const backups = (await readdir(dirname(path)))
-      // Another log's name may begin with this one's.
+      // Another log's name may start with this log's name.
       .filter(
         (name) =>
           name.startsWith(stem) && /^\d{4}-\d\d-\d\dT/.test(name.slice(stem.length)) && name.endsWith(extension),

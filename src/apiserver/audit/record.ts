@@ -13,7 +13,7 @@ export interface AuditOutput {
   readonly dropped?: number
 }
 
-/** What is known of a request when its record begins. */
+/** The data of a request that is known when its record starts. */
 export interface Received {
   readonly id: string
   /** As sent, with the query. */
@@ -21,13 +21,13 @@ export interface Received {
   readonly userAgent: string
   readonly sourceIps: readonly string[]
   readonly attributes: Attributes
-  /** Whether the one who asks is known. */
+  /** Whether the caller is authenticated. */
   readonly authenticated: boolean
   /** Milliseconds since the epoch. */
   readonly at: number
 }
 
-/** Characters of a message that is logged without what else a long Status says. */
+/** Maximum characters of the message that is logged for a long Status, whose other fields are dropped. */
 const MAX_MESSAGE = 4096
 /** Bytes of a body beyond which it is left out, with upstream's mark. */
 const MAX_BODY = 1024 * 1024
@@ -79,7 +79,7 @@ export class AuditRecord implements AuditSink {
     return isAtLeast(this.level, 'Request')
   }
 
-  /** Whether bodies of answers are logged. */
+  /** Whether response bodies are logged. */
   get wantsResponse(): boolean {
     return isAtLeast(this.level, 'RequestResponse')
   }
@@ -99,7 +99,7 @@ export class AuditRecord implements AuditSink {
     if (this.wantsRequest) this.#requestObject = this.#bounded(JSON.stringify(patch))
   }
 
-  /** What is answered, if it is worth it: a Status always is. */
+  /** Records the response object if the level requires it. A Status is always recorded. */
   responseObject(object: object): void {
     if (isStatus(object)) {
       const { kind: _kind, apiVersion: _apiVersion, ...rest } = object
@@ -129,17 +129,17 @@ export class AuditRecord implements AuditSink {
     this.annotate('audit.k8s.io/truncated', 'true')
   }
 
-  /** The code that is answered. A status that was set before gets it. */
+  /** Records the response code, also in a status that was set earlier. */
   code(code: number): void {
     this.#status = { ...(this.#status ?? { metadata: {} }), code }
   }
 
-  /** What stands for an answer that has none. */
+  /** The substitute status for a response that has none. */
   status(status: Partial<Status>): void {
     this.#status = { metadata: {}, ...status }
   }
 
-  /** Whether the one who asked could not be authenticated. */
+  /** Whether the caller could not be authenticated. */
   get isRefusal(): boolean {
     return !this.#received.authenticated
   }

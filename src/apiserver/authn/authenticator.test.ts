@@ -34,7 +34,7 @@ function tokensOf(issuer: string, key_ = key): ServiceAccountTokens {
 }
 
 const tokens = tokensOf('https://a')
-/** Certificates and service account tokens are known in the same turn. */
+/** Certificates and service account tokens are authenticated synchronously. */
 const authenticate = (request: Partial<Credentials>): UserInfo | undefined => {
   const user = authenticator({ tokens, clock })({
     path: '/',

@@ -25,22 +25,22 @@ export interface AuthenticatorOptions {
   /** @default certificates of proxies do not count */
   readonly frontProxy?: FrontProxyOptions
   /**
-   * Whether a request without credentials may go on as system:anonymous; what it may do then is RBAC's.
-   * @default every request may
+   * Whether a request without credentials continues as system:anonymous, subject to RBAC. @default true for every
+   * request
    */
   mayBeAnonymous?(path: string): boolean
-  /** Told for how many milliseconds a certificate that was shown still counts. */
+  /** Called with the remaining validity, in milliseconds, of a presented certificate. */
   onCertificate?(left: number): void
-  /** Told why a token is nobody's, once a second at most: who guesses must not fill a log. */
+  /** Called with the reason why a token was rejected, at most once a second, so that guessing cannot flood the log. */
   onRefused?(reason: string): void
   readonly clock: Pick<Clock, 'now' | 'steady'>
 }
 
-/** Milliseconds between refusals that are told, and characters of one. */
+/** Minimum milliseconds between reported rejections, and the maximum length of a report. */
 const QUIET = 1000
 const MAX_REASON = 500
 
-/** What is asked about a request. */
+/** The parts of a request that authentication reads. */
 export type Credentials = Pick<
   Exchange,
   'path' | 'headers' | 'clientCertificate' | 'proxyCertificate' | 'certificateError'
@@ -90,7 +90,7 @@ export function authenticator(options: AuthenticatorOptions): Authenticate {
       const user = frontProxyUser(request.proxyCertificate, request.headers, options.frontProxy)
       if (user !== undefined) return user
     }
-    // A proxy's certificate proves nothing about who asks.
+    // A proxy's certificate does not identify the caller.
     const proxy = request.proxyCertificate !== undefined && request.clientCertificate === undefined
     let wrong = proxy || request.certificateError !== undefined
     if (request.clientCertificate !== undefined) {
@@ -113,7 +113,7 @@ export function authenticator(options: AuthenticatorOptions): Authenticate {
   }
 }
 
-/** Whose is the first of the tokens that is anybody's. In the caller's turn when the source knows at once. */
+/** Returns the user of the first valid token. Synchronous if the token source is. */
 function firstUser(
   source: TokenSource,
   tokens: readonly string[],
@@ -138,7 +138,7 @@ export function bearerToken(header: string | undefined): string | undefined {
   return scheme.toLowerCase() === 'bearer' && token !== '' ? token : undefined
 }
 
-/** A certificate without a common name names nobody; one that cannot be read is refused. */
+/** A certificate without a common name identifies no user; an unreadable one is rejected. */
 function readCertificate(raw: Buffer): CertificateUser | 'nobody' | 'wrong' {
   let subject: ReturnType<typeof subjectOf>
   let period: ReturnType<typeof periodIn>

@@ -7,7 +7,7 @@ export type TokenResult =
   /** `problem` is '' for what is no token of this kind at all. */
   | { readonly user?: undefined; readonly problem: string }
 
-/** Told what is worth a note about a token that is used. */
+/** Receives audit annotations and warnings about a token that is used. */
 export interface TokenNotes {
   /** For the audit log. */
   annotate(key: string, value: string): void
@@ -49,9 +49,7 @@ function authenticated(user: UserInfo): UserInfo {
   return user.groups.includes(AUTHENTICATED) ? user : { ...user, groups: [...user.groups, AUTHENTICATED] }
 }
 
-/**
- * All kinds in order; the first that knows the token answers. In the caller's turn as long as no kind asks others.
- */
+/** Tries all sources in order; the first that recognizes the token wins. Synchronous unless a source calls out. */
 export function tokenUnion(sources: readonly TokenSource[]): TokenSource {
   return { check: (token, audiences, notes) => ask(sources, 0, [], { token, audiences, notes }) }
 }

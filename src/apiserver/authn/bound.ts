@@ -3,7 +3,7 @@ import { metaOf, objectOf } from '../contract.ts'
 import type { ObjectMeta } from '../../machinery/object.ts'
 import type { Range } from '../../store/contract.ts'
 
-/** What a token needs of an object. Each function answers undefined when there is no such object. */
+/** The fields of an object that a token needs. Each function returns undefined if the object does not exist. */
 export interface BoundObjects {
   serviceAccount(namespace: string, name: string): ObjectMeta | undefined
   pod(namespace: string, name: string): BoundPod | undefined

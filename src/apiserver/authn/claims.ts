@@ -119,7 +119,7 @@ export function claimsProblem(claims: TokenClaims, objects: BoundObjects, now: n
     if (problem !== undefined) return problem
   }
   if (pod !== undefined) return bindingProblem('pod', pod, objects.pod(namespace, pod.name)?.metadata, now)
-  // The node of a pod's token only says where the pod runs.
+  // The node in a pod's token is only informational.
   if (node !== undefined) return bindingProblem('node', node, objects.node(node.name), now)
   return undefined
 }

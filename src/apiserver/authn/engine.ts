@@ -21,7 +21,7 @@ export const SYNCER_USER: UserInfo = {
 /** The variable in which another process gets the engine's key. */
 export const ENGINE_KEY = 'TENANTRY_ENGINE_KEY'
 
-/** The header in which an engine in another process shows its key. Nobody passes it on to other servers. */
+/** The header in which an engine in another process presents its key. It is never forwarded to other servers. */
 export const engineHeader = (key: string): string => `Tenantry ${key}`
 
 /** Knows the syncer of an engine in another process. */

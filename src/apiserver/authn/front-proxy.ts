@@ -5,7 +5,7 @@ import { AUTHENTICATED } from './username.ts'
 
 /** As kube-apiserver's `--requestheader-*` flags. Header names in lower case. */
 export interface FrontProxyOptions {
-  /** Common names of the proxies' certificates. Empty: any that the request-header authority signed. */
+  /** Common names of the proxies' certificates. Empty: any that the request-header CA signed. */
   readonly allowedNames: readonly string[]
   readonly usernameHeaders: readonly string[]
   readonly uidHeaders: readonly string[]
@@ -27,9 +27,8 @@ export const frontProxyDefaults: FrontProxyOptions = {
 type Headers = Readonly<Record<string, string>>
 
 /**
- * Whom the headers name; undefined when the certificate is no proxy's or they name nobody.
- *
- * @param certificate DER, verified against the request-header authority
+ * The user that the headers name; undefined if the certificate is not a proxy's or the headers name no user.
+ * @param certificate DER, verified against the request-header CA
  */
 export function frontProxyUser(
   certificate: Buffer,

@@ -5,7 +5,7 @@ import { impersonate } from './impersonation.ts'
 
 const asking: UserInfo = { name: 'admin', groups: ['system:authenticated'] }
 
-/** Allows what a line `verb resource[/subresource] name` says; `*` is everything. */
+/** Allows the requests given as lines of `verb resource[/subresource] name`; `*` matches everything. */
 function allowing(...lines: string[]): Authorizer {
   return {
     authorize({ verb, resource, subresource, name, namespace, group }: Attributes) {
@@ -27,7 +27,7 @@ function as(headers: Record<string, string>, authorizer: Authorizer, user = aski
   }
 }
 
-/** The text of a refusal. */
+/** The message of a rejection. */
 function refusal(...asked: Parameters<typeof as>): string {
   const answer = as(...asked)
   return typeof answer === 'string' ? answer : `acts as ${answer.name}`

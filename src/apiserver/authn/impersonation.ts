@@ -19,7 +19,7 @@ import {
 
 const EXTRA = 'impersonate-extra-'
 const AUTHENTICATION = 'authentication.k8s.io'
-/** From so many checks of one kind on, a constrained mode asks for `*` first. */
+/** From this many checks of one kind on, a constrained mode checks `*` first. */
 const MANY = 4
 
 interface Wanted {
@@ -33,7 +33,7 @@ type Mode = 'associated-node' | 'arbitrary-node' | 'serviceaccount' | 'user-info
 
 const modes: readonly Mode[] = ['associated-node', 'arbitrary-node', 'serviceaccount', 'user-info']
 
-/** Told of impersonations and of the checks that they need; the mode is `legacy` for the plain verb. */
+/** Records impersonations and their authorization checks. The mode is `legacy` for the plain verb. */
 export interface ImpersonationMetrics {
   impersonated(allowed: boolean, mode: string, milliseconds: number): void
   impersonationChecked(allowed: boolean, mode: string): void
@@ -47,10 +47,9 @@ export interface Impersonated {
 }
 
 /**
- * Whom the request acts as, if its headers ask for somebody else. `attributes` are those of the request itself, with the
- * asking user.
- *
- * @throws StatusError 400 for headers without a user name, 403 when it may not
+ * The impersonated user, if the request's headers name one. `attributes` are those of the request itself, with the
+ * authenticated caller.
+ * @throws StatusError 400 for headers without a user name, 403 if impersonation is denied
  */
 export function impersonate(
   headers: Readonly<Record<string, string>>,
@@ -85,7 +84,7 @@ export function impersonate(
   throw first!
 }
 
-/** What the headers ask for. Repeated headers arrive joined with `, `. */
+/** The identity that the headers request. Repeated headers arrive joined with `, `. */
 function wantedUser(headers: Readonly<Record<string, string>>): Wanted | undefined {
   const name = headers['impersonate-user'] ?? ''
   const uid = headers['impersonate-uid'] ?? ''

@@ -73,7 +73,7 @@ export function parseToken(token: string): ParsedToken | undefined {
   }
 }
 
-/** Whether one of the keys signed the token. A token that names a known key is asked of that one only. */
+/** Whether one of the keys signed the token. A token that names a known key is checked only against that key. */
 export function isSignedBy(token: ParsedToken, keys: readonly TokenKey[]): boolean {
   const named = keys.filter((key) => key.id === token.keyId)
   return (named.length > 0 ? named : keys).some((key) =>
@@ -111,7 +111,7 @@ function decode(part: string): Record<string, unknown> | undefined {
   return raw === undefined ? undefined : readRecord(raw)
 }
 
-/** What a part of a token says; undefined for anything but an object. */
+/** Decodes a part of a token. Returns undefined unless it is an object. */
 export function readRecord(raw: Buffer): Record<string, unknown> | undefined {
   try {
     const value: unknown = parseJson(raw.toString('utf8'))

@@ -101,7 +101,7 @@ function problemOf(context: Context, token: string, { namespace, name, uid, secr
   return track(context, secret, account)
 }
 
-/** Notes the use of a token that is right in all else. Says what is wrong when it does not count any more. */
+/** Records the use of an otherwise valid token. Returns an error if the token has been invalidated. */
 function track({ use, notes }: Context, secret: KubeObject, account: KubeObject): string | undefined {
   const { name = '', namespace = '', labels = {} } = secret.metadata
   let problem: string | undefined
@@ -124,7 +124,7 @@ function track({ use, notes }: Context, secret: KubeObject, account: KubeObject)
   return problem
 }
 
-/** Whether a Secret is one that was made for an account: those it lists. */
+/** Whether a Secret was generated for a service account, that is, the account lists it. */
 export function isOwnSecret(account: KubeObject, secret: string): boolean {
   const secrets = account['secrets'] as readonly { readonly name?: string }[] | undefined
   return secrets?.some(({ name }) => name === secret) === true

@@ -5,7 +5,7 @@ import type { PlainTokenSource } from './bearer.ts'
 
 /** @throws Error for a line with fewer than three columns */
 export function staticTokens(text: string): PlainTokenSource {
-  // By hash: how long a look-up takes says nothing about the tokens.
+  // Keyed by hash, so that lookup time reveals nothing about the tokens.
   const users = new Map<string, UserInfo>()
   for (const [i, line] of text.split(/\r?\n/).entries()) {
     if (line.trim() === '' || line.startsWith('#')) continue

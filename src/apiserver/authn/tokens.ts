@@ -6,14 +6,14 @@ import { claimsProblem, makeClaims, readClaims, userOf, type ClaimsRequest, type
 import { isSignedBy, parseToken, signToken, type TokenKey } from './jwt.ts'
 
 export interface TokenOptions {
-  /** What `iss` says: each cluster has its own. */
+  /** The `iss` claim. Each cluster has its own. */
   readonly issuer: string
   /** Audiences of the API server itself. @default the issuer */
   readonly audiences?: readonly string[]
   /** The first one signs; all verify. */
   readonly keys: readonly [TokenKey, ...TokenKey[]]
   readonly objects: BoundObjects
-  /** Told of tokens that live longer than they should be used. @default nobody is */
+  /** Called for tokens that are used after they should have been renewed. @default none */
   used?(what: 'valid' | 'stale'): void
   /** Milliseconds since the epoch. */
   now(): number

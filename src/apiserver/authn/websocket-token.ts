@@ -7,7 +7,7 @@ const PREFIX = 'base64url.bearer.authorization.k8s.io.'
 
 type Headers = Readonly<Record<string, string>>
 
-/** What is offered in `Sec-WebSocket-Protocol`, without tokens: they concern nobody behind the one who asks who it is. */
+/** The protocols offered in `Sec-WebSocket-Protocol`, without tokens, which only the authenticator may see. */
 export function offeredProtocols(headers: Headers): readonly string[] {
   return offered(headers).filter((protocol) => !protocol.startsWith(PREFIX))
 }

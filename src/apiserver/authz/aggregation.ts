@@ -4,8 +4,8 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { rulesOf, type PolicyRule } from './rule.ts'
 
 /**
- * Rules of `role`: of each selector in order, the selected roles by name, each rule once. `selected` answers which
- * roles a clusterRoleSelector (a metav1.LabelSelector) chooses.
+ * Rules of `role`: of each selector in order, the selected roles by name, each rule once. `selected` returns the roles
+ * that a clusterRoleSelector (a metav1.LabelSelector) chooses.
  */
 export function aggregatedRules(
   role: KubeObject,

@@ -27,7 +27,7 @@ export interface RoleRef {
   readonly name: string
 }
 
-/** A binding ready to be asked. `decisions` are the answers per subject, made when first needed. */
+/** A compiled binding. `decisions` caches the result per subject and is filled lazily. */
 export interface Binding {
   readonly key: string
   readonly name: string
@@ -127,7 +127,7 @@ function* subjectsOf(user: UserInfo): Generator<string> {
   for (const group of user.groups) yield `g:${group}`
 }
 
-/** How a subject of a binding in `namespace` is indexed; undefined if it can mean nobody. */
+/** The index key of a subject of a binding in `namespace`; undefined if the subject can match no user. */
 function subjectKey(subject: Subject, namespace: string): string | undefined {
   if (subject.kind === 'User') return `u:${subject.name}`
   if (subject.kind === 'Group') return `g:${subject.name}`

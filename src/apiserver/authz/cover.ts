@@ -4,7 +4,7 @@ import { urlCovers, type PolicyRule } from './rule.ts'
 
 const none: readonly string[] = []
 
-/** Work of one step, in pairs compared; a part is as dear as some of them. */
+/** The work of one step, in compared pairs. A part costs as much as several pairs. */
 const STEP = 50_000
 const PART = 20
 /** Parts that are joined in one step. */

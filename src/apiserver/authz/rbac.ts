@@ -6,12 +6,12 @@ import type { Range, StoreEvent } from '../../store/contract.ts'
 import { RoleBook, baseBook, prefixes, subjectIndex, type Binding, type KeyedObject, type RoleRef } from './book.ts'
 import { ruleAllows, type PolicyRule } from './rule.ts'
 
-/** Members may do everything, whatever roles say. */
+/** Members may do everything, regardless of roles. */
 export const PRIVILEGED_GROUP = 'system:masters'
 
-/** What the escalation check needs beside the authorizer. */
+/** The rule lookups that the escalation check needs in addition to the authorizer. */
 export interface RuleSource {
-  /** All rules that a user has in a namespace ('' for the cluster), and texts of what could not be resolved. */
+  /** All rules that a user has in a namespace ('' for the cluster), and errors for unresolved references. */
   rules(user: UserInfo, namespace: string): { rules: PolicyRule[]; problems: string[] }
   /** Rules of the role that a binding refers to; undefined if there is no such role. */
   roleRules(ref: RoleRef, namespace: string): readonly PolicyRule[] | undefined
@@ -87,7 +87,7 @@ class Rbac implements RbacAuthorizer {
     this.#stops = []
   }
 
-  /** Most clusters at rest never get here: the book is opened by the first request of somebody without the bypass. */
+  /** Most idle clusters never get here: the index is built for the first request of a user without the bypass. */
   #opened(): RoleBook {
     if (this.#book !== undefined) return this.#book
     const book = new RoleBook(baseBook(this.#base))

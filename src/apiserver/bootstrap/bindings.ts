@@ -59,7 +59,7 @@ export const roles: readonly RoleFacts[] = [
   },
 ]
 
-/** Beside these, each ClusterRole `system:controller:X` is bound to the service account X of kube-system. */
+/** In addition to these, each ClusterRole `system:controller:X` is bound to the service account X of kube-system. */
 export const bindings: readonly BindingFacts[] = [
   { name: 'cluster-admin', subjects: ['group:system:masters'] },
   { name: 'system:basic-user', subjects: ['group:system:authenticated'] },

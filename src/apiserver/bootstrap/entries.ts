@@ -19,7 +19,7 @@ export interface BootstrapOptions {
 
 export const DEFAULT_SERVICE_CIDR = '10.96.0.0/16'
 
-/** The revision that base entries carry: a range's first. */
+/** The revision of base entries: the first revision of a keyspace. */
 const BASE_REVISION = '1'
 
 /** Stands for the birth time inside shared objects. No Kubernetes text holds a NUL. */
@@ -71,7 +71,7 @@ function keyed(prefix: string, objects: readonly KubeObject[]): KeyedObject[] {
   return objects.map((object) => ({ key: `${prefix}/${object.metadata.name!}`, object }))
 }
 
-/** Text around the fields that each cluster has of its own, made when first rendered. Field order is Go's. */
+/** The JSON around the per-cluster fields, built when first rendered. The field order is Go's. */
 function template({ key, object }: KeyedObject): BaseEntry {
   let parts: { head: string; generation: string; tail: string[] } | undefined
   const dated = object['data'] !== undefined
@@ -102,7 +102,7 @@ function split(object: KubeObject): { head: string; generation: string; tail: st
   }
 }
 
-/** As it stands in JSON. */
+/** In its JSON form. */
 const marker = (text: string): string => JSON.stringify(text).slice(1, -1)
 
 /** Members of an object with a leading comma; '' if it has none. */
@@ -124,8 +124,8 @@ function namespaces(): KubeObject[] {
 }
 
 /**
- * Since when uses of tokens from Secrets are noted (here there are none): kube-apiserver makes it, and the cleaner of
- * such tokens in kube-controller-manager wants it.
+ * Records since when the use of legacy tokens is tracked (there are none yet). kube-apiserver creates it, and the
+ * legacy token cleaner of kube-controller-manager requires it.
  */
 function tokenTracking(): KubeObject {
   return {

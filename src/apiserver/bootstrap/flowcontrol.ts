@@ -10,7 +10,7 @@ const user = (name: string): object => ({ kind: 'User', user: { name } })
 const systemAccounts = { kind: 'ServiceAccount', serviceAccount: { namespace: 'kube-system', name: '*' } }
 const everybody = [group('system:unauthenticated'), group('system:authenticated')]
 
-/** name, priority level, precedence, distinguisher ('' for none), subjects, what they ask */
+/** name, priority level, precedence, distinguisher ('' for none), subjects, rules */
 type SchemaFacts = readonly [string, string, number, '' | 'ByUser' | 'ByNamespace', readonly object[], object]
 
 const schemas: readonly SchemaFacts[] = [

@@ -8,13 +8,13 @@ export const STDOUT = 1
 export const STDERR = 2
 export const ERROR = 3
 export const RESIZE = 4
-/** A message of this channel says which other one has ended. */
+/** A message on this channel names another channel that was closed. */
 const ENDED = 255
 
 export interface ChannelListener {
   /** The piece may be kept. */
   data(channel: number, piece: Buffer): void
-  /** The client says no more on a channel. */
+  /** The client has closed a channel. */
   end(channel: number): void
   /** The client is gone. */
   close(): void

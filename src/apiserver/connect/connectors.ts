@@ -27,24 +27,21 @@ import { offersTunnel, tunnel } from './tunnel.ts'
 export interface ConnectorOptions extends Proxying {
   readonly objects: Objects
   readonly logs: LogSource
-  /**
-   * Why nobody answers on a node that runs nothing; undefined for one that does.
-   * @default every node runs its pods
-   */
+  /** Explains why a node runs no containers; undefined for a node that does. @default every node runs its pods */
   readonly absent?: (node: KubeObject | undefined) => string | undefined
   /** Where the pods of this cluster are, if they are pods of another one. @default on its own nodes */
   readonly elsewhere?: Elsewhere
-  /** With `elsewhere`: whether some are at home, see ../home.ts. @default false */
+  /** With `elsewhere`: whether some pods run on the tenant's own nodes, see ../home.ts. @default false */
   readonly mixed?: boolean
   /** A number in [0, 1). */
   random(): number
 }
 
 /**
- * By `resource/subresource`.
+ * Connectors by `resource/subresource`.
  *
- * Where other pods are in a cluster behind this server, it calls no address that users write of their own nodes and pods there: they
- * could be anybody's in that network. Kubelets are asked for nothing but what they have of a pod.
+ * When other pods run on a host cluster, this server never dials addresses that tenants write for their own nodes and
+ * pods, because those could point anywhere in the host's network. Only pod endpoints of kubelets are requested.
  */
 export function createConnectors(options: ConnectorOptions): Readonly<Record<string, Connector>> {
   const { objects, random, elsewhere } = options
@@ -178,7 +175,7 @@ async function stream(
   await passOn(options, { reply, place, path, query, upgradeOnly: true, asked: path })
 }
 
-/** As Go's encoder writes what the kubelet is asked. */
+/** Encodes the kubelet request as Go's encoder does. */
 function streamQuery(asked: KubeObject, verb: 'exec' | 'attach' | 'portForward'): string {
   const pairs: [string, string][] = []
   if (verb === 'portForward') {

@@ -8,8 +8,8 @@ import type { Objects, Place } from './place.ts'
 
 export interface Elsewhere {
   /**
-   * Answers the exchange as the other cluster answers it for what this pod is there. `rest`: what follows the pod in
-   * the path, such as `exec?command=ls`.
+   * Serves the request with the host cluster's response for the corresponding host pod. `rest` is the path after the
+   * pod, such as `exec?command=ls`.
    * @throws StatusError
    */
   stream(pod: KubeObject, rest: string, reply: Reply): Promise<void>
@@ -51,7 +51,7 @@ export async function servicePlaceElsewhere(
   }
 }
 
-/** What the other cluster's API server is asked, as this one was. */
+/** The path and query for the host's API server that correspond to this request. */
 export function streamRest(asked: KubeObject, subresource: string, container: string | undefined): string {
   const pairs: [string, string][] = container === undefined ? [] : [['container', container]]
   for (const [name, value] of Object.entries(asked)) {

@@ -2,7 +2,7 @@
 import { pipeline, type Readable } from 'node:stream'
 import { createDeflateRaw, createGunzip, createGzip, createInflateRaw } from 'node:zlib'
 
-/** Attributes that hold one URL: the tags of HTML 4 and 5 that upstream's proxy looks at. */
+/** Attributes that hold one URL: the tags of HTML 4 and 5 that upstream's proxy rewrites. */
 const ATTRIBUTES: Readonly<Record<string, readonly string[]>> = {
   a: ['href'],
   applet: ['codebase'],
@@ -31,12 +31,12 @@ const ATTRIBUTES: Readonly<Record<string, readonly string[]>> = {
   video: ['poster', 'src'],
 }
 
-/** What stands in these is no markup. */
+/** The content of these elements is not markup. */
 const RAW = new Set(['script', 'style', 'textarea', 'title', 'xmp', 'iframe', 'noembed', 'noframes', 'noscript'])
 /** Characters of a tag that is waited for; a longer one is passed on as it is. */
 const LONGEST = 8192
 const TAG = /^<([A-Za-z][^\s/>]*)((?:[^>"']|"[^"]*"|'[^']*')*)>/
-// The value is optional, so that no character is looked at twice.
+// The value is optional, so that no character is scanned twice.
 const ATTRIBUTE = /([^\s=/>"']+)(?:(\s*=\s*)("[^"]*"|'[^']*'|[^\s>"']+))?/g
 
 /** Gives each reference to `rewrite`. Text comes in pieces of any size. */

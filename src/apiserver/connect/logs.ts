@@ -32,8 +32,8 @@ export interface LogQuery {
 export type Log = string | AsyncIterable<Uint8Array>
 
 /**
- * The log of a pod from elsewhere than a kubelet; undefined: ask the node's kubelet. `node` is absent when there is none
- * of the pod's node name; `signal` fires when the log has been read, or nobody reads it any more.
+ * Provides a pod's log from a source other than a kubelet, or returns undefined to use the node's kubelet. `node` is
+ * absent if the pod's node does not exist. `signal` fires when the log has been read or the client has gone.
  * @throws StatusError
  */
 export type LogSource = (
@@ -43,7 +43,7 @@ export type LogSource = (
   signal: AbortSignal,
 ) => Promise<Log | undefined> | Log | undefined
 
-/** Answers the exchange. @throws StatusError */
+/** Serves the request. @throws StatusError */
 export async function answerLog(
   proxying: Proxying,
   objects: Objects,
@@ -125,10 +125,10 @@ async function stream(proxying: Proxying, reply: Reply, { place, target, name, s
   throw refusal(statusCode, await textUpTo(response, MAX_REFUSAL), name)
 }
 
-/** Bytes of a kubelet's refusal that are told. */
+/** Maximum bytes of a kubelet's error body that are reported. */
 const MAX_REFUSAL = 50_000
 
-/** By code: the reason, and what the client is told instead of the kubelet's words. */
+/** By status code: the reason, and the message that replaces the kubelet's. */
 const REFUSALS: Readonly<Record<number, readonly [string, string]>> = {
   401: ['Unauthorized', 'the server has asked for the client to provide credentials'],
   404: ['NotFound', 'the server could not find the requested resource'],
@@ -143,7 +143,7 @@ const REFUSALS: Readonly<Record<number, readonly [string, string]>> = {
   ],
 }
 
-/** What upstream makes of a kubelet's answer that is no log. */
+/** Converts a kubelet's error response as upstream does. */
 function refusal(code: number, text: string, name: string): StatusError {
   if (code === 500) return errors.internal(text)
   if (code === 400) return errors.badRequest(text)
@@ -173,7 +173,7 @@ function refusalOf(code: number, text: string): readonly [string, string] {
   return ['', `the server responded with the status code ${code} but did not return more information`]
 }
 
-/** What a request for the log of the pod `name` asks. @throws StatusError 400, 422 */
+/** Parses the options of a request for the log of the pod `name`. @throws StatusError 400, 422 */
 export function logOptions(query: Query, name: string): Omit<LogQuery, 'container'> {
   const options = {
     follow: query.flag('follow') ?? false,

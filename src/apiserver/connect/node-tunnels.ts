@@ -20,7 +20,7 @@ import { nodeNameOf, podAt, type Objects } from './place.ts'
 
 /** Tunnels of one node; the oldest goes when there is one more. */
 const EACH = 4
-/** Milliseconds within which a node says whether there is a connection: it gives up on its kubelet before. */
+/** Milliseconds within which a node must report whether it connected. Its own timeout for the kubelet is shorter. */
 const SILENT = 20_000
 /** Characters of a reason that a node gives. */
 const MAX_WHY = 200
@@ -34,7 +34,7 @@ export function isOf(node: string, user: UserInfo): boolean {
 
 export class NodeTunnels {
   readonly #objects: Objects
-  /** By uid of the node, the newest last: one that is made anew has another machine behind it. */
+  /** Tunnels by node uid, newest last. A recreated Node is a different machine. */
   readonly #open = new Map<string, ClientHttp2Session[]>()
 
   constructor(objects: Objects) {
@@ -66,12 +66,12 @@ export class NodeTunnels {
     await this.#hold(uid, session, exchange.signal)
   }
 
-  /** The way to the kubelet of a node that has a tunnel, or to an address of a pod that is there. */
+  /** Returns a dialer for the kubelet of a node that has a tunnel, or for a pod address on that node. */
   to({ uid = '' }: ObjectMeta, pod?: Address): Through | undefined {
     if (!this.#open.has(uid) || (pod !== undefined && !isGlobalUnicast(pod.host))) return undefined
     const place = pod === undefined ? KUBELET : authority(pod.host, pod.port)
     return async (signal) => {
-      // Who has the way may keep it for longer than a tunnel lasts.
+      // The caller may keep the dialer for longer than one tunnel lasts.
       const session = this.#open.get(uid)?.at(-1)
       if (session === undefined) throw new Error('the node has no tunnel')
       return through(session, place, signal)
@@ -113,14 +113,14 @@ export class NodeTunnels {
   }
 }
 
-/** @throws Error in the node's words, or why there is no answer */
+/** @throws Error with the node's message, or the reason why it did not respond */
 function through(session: ClientHttp2Session, to: string, signal: AbortSignal): Promise<Duplex> {
   return new Promise((resolve, reject) => {
     signal.throwIfAborted()
     const stream = session.request({ ':method': 'CONNECT', ':authority': to })
     // Who gets it sees it close.
     stream.on('error', () => undefined)
-    // The next call takes another tunnel, and the node makes a new one.
+    // The next call uses another tunnel, and the node opens a new one.
     const timer = setTimeout(() => session.destroy(), SILENT).unref()
     const fail = (error: Error): void => {
       clearTimeout(timer)

@@ -22,19 +22,19 @@ export function escapePath(path: string): string {
   return out
 }
 
-/** Where a page that came through a proxy was asked for, and where it came from. */
+/** The URL under which a proxied page was requested, and the URL that it came from. */
 export interface Mount {
   /** What stands before the other server's own paths. */
   readonly prefix: string
   /** Host and port that were dialled. */
   readonly source: string
-  /** Host that the client asked for. */
+  /** The host that the client requested. */
   readonly asked: string | undefined
 }
 
 const URL_PARTS = /^(?:([A-Za-z][A-Za-z0-9+.-]*):)?(?:\/\/([^/?#]*))?([^?#]*)(.*)$/s
 
-/** A reference in an answer, so that it leads through the proxy again; other hosts and relative paths are left alone. */
+/** Rewrites a URL in a response to go through the proxy. Other hosts and relative paths are unchanged. */
 export function throughProxy(reference: string, { prefix, source, asked }: Mount): string {
   const [, scheme, host = '', path = '', rest = ''] = URL_PARTS.exec(reference) ?? []
   const elsewhere = host !== '' && host !== source && host !== asked

@@ -29,7 +29,7 @@ export interface Place {
   readonly vetted: boolean
   /** The node that has it, if that may hold a tunnel. */
   readonly on?: ObjectMeta | undefined
-  /** Whether nothing but that tunnel may lead there. @default false */
+  /** Whether the target may be reached only through that tunnel. @default false */
   readonly tunnelled?: boolean
 }
 
@@ -61,7 +61,7 @@ interface NodeStatus {
 const PREFERRED = ['InternalIP', 'ExternalIP', 'Hostname']
 const KUBELET_PORT = 10_250
 
-/** A kubelet that says so speaks WebSocket itself. */
+/** Whether the node's kubelet declares WebSocket support. */
 export const speaksWebSocket = (node: KubeObject): boolean =>
   ((node['status'] as NodeStatus | undefined)?.declaredFeatures ?? []).includes('ExtendWebSocketsToKubelet')
 
@@ -108,7 +108,7 @@ export function splitName(
   return scheme === '' || scheme === 'http' || scheme === 'https' ? { scheme, name, port } : undefined
 }
 
-/** The pod's first address, at the asked port or the first one that its containers name. @throws StatusError 400 */
+/** The pod's first address, at the requested port or the first one that its containers name. @throws StatusError 400 */
 export function podPlace(pod: KubeObject, scheme: Place['scheme'], port: string): Place {
   const { containers = [] } = (pod['spec'] ?? {}) as PodSpec
   const first = containers.find(({ ports = [] }) => ports.length > 0)?.ports?.[0]?.containerPort

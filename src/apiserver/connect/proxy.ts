@@ -15,9 +15,9 @@ import type { Place } from './place.ts'
 
 export interface Proxying {
   readonly dialler: Dialler
-  /** PEM texts of the certificate by which kubelets know this server. */
+  /** The PEM client certificate and key that identify this server to kubelets. */
   readonly kubeletClient: { readonly certificate: string; readonly key: string }
-  /** The ways that nodes offer themselves. @default every node is dialled */
+  /** The reverse tunnels that nodes have opened. @default every node is dialed directly */
   readonly tunnels?: Pick<NodeTunnels, 'to'>
 }
 
@@ -28,7 +28,7 @@ export interface Passage {
   readonly path: string
   /** Of upgrades, instead of the client's. */
   readonly query: string
-  /** Nothing but an upgrade is taken. @default false: HTTP is passed on, and references in answers lead back here */
+  /** Accepts only upgrades. @default false: plain HTTP is proxied, and URLs in responses are rewritten */
   readonly upgradeOnly?: boolean
   /** As the client sent it, decoded. */
   readonly asked: string
@@ -54,7 +54,7 @@ export async function dialPlace(
     host: place.host,
     port,
     plain: place.scheme === 'http',
-    // As the real server without an authority for kubelets: their certificates are their own.
+    // Like kube-apiserver without a kubelet CA: kubelet certificates are self-signed.
     insecure: true,
     ...(place.kubelet && { client: kubeletClient }),
     ...(place.vetted && { vet }),
@@ -80,17 +80,17 @@ function portOf({ scheme, port }: Place): number {
   return number
 }
 
-/** `1.2.3.4:80`, as it stands in a URL. */
+/** The host and port in URL form, such as `1.2.3.4:80`. */
 export function hostOf({ host, port }: Pick<Place, 'host' | 'port'>): string {
   const name = host.includes(':') ? `[${host}]` : host
   return port === '' ? name : `${name}:${port}`
 }
 
-/** Whether the client asks for another protocol on its connection. */
+/** Whether the client requests a protocol upgrade. */
 export const wantsUpgrade = ({ headers, upgrade }: Exchange): boolean =>
   upgrade !== undefined && (headers['connection'] ?? '').toLowerCase().includes('upgrade')
 
-/** Answers the exchange. @throws StatusError */
+/** Serves the request. @throws StatusError */
 export async function passOn(proxying: Proxying, passage: Passage): Promise<void> {
   const { reply, place } = passage
   const { exchange } = reply
@@ -130,7 +130,7 @@ export async function withConnection(exchange: Exchange, work: (signal: AbortSig
 
 const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
-/** @throws StatusError that was thrown below; what `otherwise` makes of anything else */
+/** @throws StatusError as thrown by the connection; any other error as converted by `otherwise` */
 async function opened(
   agent: DialledAgent,
   request: StreamedRequest,

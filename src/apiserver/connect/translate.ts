@@ -32,10 +32,10 @@ export interface Translation {
 
 /** What a kubelet may choose from. */
 const SPOKEN = [5, 4, 3, 2].map((version) => `v${version}.channel.k8s.io`).concat('channel.k8s.io')
-/** Bytes of what stands on the error stream, and of a refusal. */
+/** Maximum bytes read from the error stream or from an error response. */
 const MAX_STATUS = 64 * 1024
 
-/** Answers the exchange. Failures from the handshake on are told on the error channel. @throws StatusError */
+/** Serves the request. Failures from the handshake on are reported on the error channel. @throws StatusError */
 export async function translate({ reply, target, origin, streams, signal, dial }: Translation): Promise<void> {
   const head = handshake(reply.exchange, { 'Sec-WebSocket-Protocol': PROTOCOL })
   const socket = reply.takeOver(101)
@@ -136,7 +136,7 @@ class Session {
     if (stderr === true && tty !== true) this.#output.set(open('stderr'), STDERR)
     this.#resize = tty === true ? open('resize') : undefined
     for (const stream of [this.#error, ...this.#output.keys()]) this.#open.add(stream)
-    // Whoever is slow holds up the other one's connection, and no memory here.
+    // A slow side applies backpressure to the other side's connection, so nothing is buffered here.
     channels.onDrain(() => this.#spdy.resume())
     this.#spdy.onDrain(() => channels.resume())
   }
@@ -171,7 +171,7 @@ class Session {
 
   #broken(): void {
     if (this.#open.size === 0) return
-    // A status that has come tells more than that the connection ended behind it.
+    // A received status is more informative than the connection closing after it.
     const told = Buffer.concat(this.#told).toString()
     this.#resolve(
       told === '' ? errors.internal('error reading from error stream: unexpected EOF').status : resultOf(told),
@@ -179,7 +179,7 @@ class Session {
   }
 }
 
-/** What the client is told of what a command's error stream said. */
+/** Converts the content of a command's error stream into the status for the client. */
 function resultOf(told: string): Partial<Status> {
   if (told === '') return { metadata: {}, status: 'Success' }
   let status: Partial<Status>

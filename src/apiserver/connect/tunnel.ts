@@ -16,7 +16,7 @@ const isTunnel = (protocol: string): boolean => protocol.startsWith(PREFIX) && p
 /** Whether one of the protocols on offer tunnels. */
 export const offersTunnel = (reply: Reply): boolean => offeredProtocols(reply.exchange.headers).some(isTunnel)
 
-/** Answers the exchange. @throws StatusError */
+/** Serves the request. @throws StatusError */
 export async function tunnel(
   reply: Reply,
   target: string,
@@ -24,7 +24,7 @@ export async function tunnel(
   signal: AbortSignal,
 ): Promise<void> {
   const { exchange } = reply
-  // Nobody is called for a client that could not be answered.
+  // Do not dial for a client whose handshake would fail.
   handshake(exchange, {})
   const protocols = offeredProtocols(exchange.headers).filter(isTunnel)
   const headers = forwardedHeaders(exchange)

@@ -93,7 +93,7 @@ test('a Service is reached at its address under its own name', async (t) => {
 test('a Service that is not dialled is reached through what leads there', async (t) => {
   const server = await httpsServer(t, (request, response) => response.end(request.url), { dns: ['hook.system.svc'] })
   let led = 0
-  // Nobody could be dialled there.
+  // This address cannot be dialed.
   const far = { host: 'nowhere.invalid', port: 1 }
   const through = (): Promise<Duplex> => {
     led++
@@ -271,7 +271,7 @@ test('a connection that the server closed meanwhile is replaced', async (t) => {
       headers: {},
       timeout: 60_000,
     })
-  // One that follows at once may find the connection still busy with the end of the one before, and makes its own.
+  // An immediate next call may find the connection still finishing the previous one, and then opens its own.
   while (lost === 0) assert.equal((await call()).body.toString(), 'ok')
 })
 

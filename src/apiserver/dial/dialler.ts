@@ -48,7 +48,10 @@ export interface DiallerOptions {
   readonly services: ServiceResolver
   /** @default everywhere: for clusters of the operator only */
   readonly reach?: Reach
-  /** Addresses at which nobody is, as this process knows: simulated pods'. They are refused without a connection. @default none */
+  /**
+   * Addresses at which nothing listens, such as those of simulated pods. They are refused without dialing.
+   * @default none
+   */
   readonly vacant?: (address: string) => boolean | Promise<boolean>
 }
 
@@ -61,9 +64,9 @@ interface Bounds {
 const MAX_ANSWER = 8 * 1024 * 1024
 /** Milliseconds that a connection is kept for the next call. */
 const IDLE = 30_000
-/** Milliseconds for a connection to be made, which the calls that wait for it may have given up already. */
+/** Connection timeout in milliseconds. The calls that wait for the connection may time out earlier. */
 const CONNECT = 30_000
-/** Milliseconds after which a destination nobody calls is forgotten, and after which connections are made anew. */
+/** Milliseconds after which an unused destination is evicted, and after which connections are replaced. */
 const UNUSED = 60_000
 const OLD = 10 * 60_000
 /** After these a call that may be repeated on a kept connection goes again, once: the server had closed it. */
@@ -107,7 +110,7 @@ export class DialPools {
     this.#clock = options.clock ?? systemClock
   }
 
-  /** Calls under way and waiting, and destinations kept. */
+  /** The numbers of in-flight and queued calls, and of cached destinations. */
   get load(): { readonly running: number; readonly waiting: number; readonly pools: number } {
     return { ...this.#lanes.load, pools: this.#kept.size }
   }
@@ -339,7 +342,7 @@ export class DialPools {
   }
 }
 
-/** Ends when what is under way has ended. */
+/** Resolves when the in-flight calls have finished. */
 function retire({ pool }: Kept): void {
   pool.close().catch(() => undefined)
 }

@@ -30,7 +30,7 @@ interface Coded {
   readonly message: string
 }
 
-/** As it looks where nobody listens. */
+/** The error for a port on which nothing listens. */
 export const refusedAt = (host: string, port: number): Error =>
   new Error(`dial tcp ${host.includes(':') ? `[${host}]` : host}:${port}: ${CONNECT['ECONNREFUSED']}`)
 
@@ -66,8 +66,8 @@ const ALERTS: Readonly<Record<string, string>> = {
 }
 
 /**
- * Why a peer's certificate is not taken. `code`: what Node says of it. Go looks at the time and the name before it
- * looks for the authority. `now`: milliseconds since the epoch.
+ * Explains why a peer's certificate was rejected. `code` is Node's error code, and `now` is in milliseconds since the
+ * epoch. Go checks the validity period and the name before the CA.
  */
 export function certificateFailure(code: string, socket: TLSSocket, serverName: string, now: number): Error {
   return new Error(`tls: failed to verify certificate: x509: ${certificate(code, socket, serverName, now)}`)
@@ -105,7 +105,7 @@ function wrongName(names: string | undefined, subject: string | undefined, wante
   return `certificate is valid for ${held.join(', ')}, not ${wanted}`
 }
 
-/** After the request was sent. `limit`: bytes that an answer may have. */
+/** Describes a failure after the request was sent. `limit` is the maximum response size in bytes. */
 export function answerFailure(error: unknown, limit: number): Error {
   const { code = '', message } = error as Coded
   const text = ((): string => {

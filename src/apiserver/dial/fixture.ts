@@ -27,11 +27,11 @@ export interface TestServerOptions {
   readonly days?: number
   /** Where it listens. @default '127.0.0.1' */
   readonly host?: string
-  /** Answers with a client certificate only. */
+  /** Requires a client certificate. */
   readonly clientCa?: string
 }
 
-/** Makes one that ends with the test. */
+/** Starts a server that is closed when the test ends. */
 export async function httpsServer(
   t: TestContext,
   handler: (request: IncomingMessage, response: ServerResponse, body: Buffer) => void,

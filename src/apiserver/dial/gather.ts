@@ -8,7 +8,7 @@ export interface GatherOptions {
   take(bytes: number): boolean
 }
 
-/** @throws the error of undici, or the signal's reason; then nothing of the answer is kept */
+/** @throws the error of undici, or the signal's reason; then nothing of the response is kept */
 export function gather(
   dispatcher: Dispatcher,
   request: Dispatcher.DispatchOptions,
@@ -20,7 +20,7 @@ export function gather(
   })
 }
 
-/** The answer is longer than what is taken. */
+/** The response exceeds the size limit. */
 export class TooMuch extends Error {}
 
 class Gatherer implements Dispatcher.DispatchHandler {

@@ -14,7 +14,7 @@ export interface LaneOptions {
   readonly queue?: number
 }
 
-/** What holds where the options say nothing. */
+/** Defaults of the options. */
 export const LANES = { own: 4, each: 64, shared: 1024, queue: 256 } as const satisfies LaneOptions
 
 interface Cluster {
@@ -43,7 +43,7 @@ export class Lanes {
     this.#queue = queue
   }
 
-  /** Calls under way and waiting, of all clusters. */
+  /** In-flight and queued calls of all clusters. */
   get load(): { readonly running: number; readonly waiting: number } {
     let running = 0
     let waiting = 0
@@ -55,7 +55,8 @@ export class Lanes {
   }
 
   /**
-   * Calls `start` at once, or when there is room; undefined: too many of this cluster wait already. The answer ends it.
+   * Calls `start` as soon as a slot is free, and returns a function that releases it. Returns undefined if this
+   * cluster's queue is full.
    */
   enter(id: string, start: () => void): Leave | undefined {
     let cluster = this.#clusters.get(id)

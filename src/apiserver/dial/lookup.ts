@@ -6,8 +6,8 @@ import { Resolver } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 
 /**
- * Addresses of a name, best first. `asks`: whether name servers may be asked, beside what this machine knows.
- * @throws Error with Go's words: `lookup x: no such host`
+ * Resolves a name to addresses, best first. `asks` allows querying name servers in addition to the hosts file.
+ * @throws Error with Go's message: `lookup x: no such host`
  */
 export type Lookup = (name: string, asks: boolean) => Promise<readonly string[]>
 
@@ -18,7 +18,7 @@ export interface LookupOptions {
   readonly clock?: () => number
 }
 
-/** Milliseconds that an answer is used again. */
+/** Milliseconds for which a result is cached. */
 const FRESH = 10_000
 /** Names remembered. */
 const MAX = 1024

@@ -10,7 +10,7 @@ export interface MeterOptions {
 }
 
 const MI = 1024 * 1024
-/** What holds where the options say nothing. */
+/** Defaults of the options. */
 export const MEMORY = { own: 8 * MI, each: 64 * MI, shared: 256 * MI } as const satisfies MeterOptions
 
 export class Meter {

@@ -13,22 +13,22 @@ export interface PostOptions {
   readonly destination: Destination
   readonly caBundle?: string
   readonly body: Buffer | string
-  /** Milliseconds; told to the webhook in whole seconds, rounded up, as `?timeout=`. */
+  /** Milliseconds; sent to the webhook in whole seconds, rounded up, as `?timeout=`. */
   readonly timeout: number
   readonly signal?: AbortSignal
   /** Bytes. @default 8 MiB */
   readonly maxAnswer?: number
 }
 
-/** Numbers are kept as they were written, which makes objects of some. */
+/** Numbers keep their exact text, so some are represented as objects. */
 const isObject = (value: unknown): value is Record<string, unknown> => jsonTypeOf(value) === 'object'
 
-/** Bytes of an answer that is no JSON that errors show. */
+/** Maximum bytes of a non-JSON response that an error quotes. */
 const SHOWN = 2048
 
 /**
- * @throws StatusError for an answer that is no success, as the server gave it; Error `Post "https://…": …` when there
- *   is none
+ * @throws StatusError for an error response, as the server returned it; Error `Post "https://…": …` if there is no
+ * response
  */
 export async function postJson(dialler: Dialler, options: PostOptions): Promise<Record<string, unknown>> {
   const { caBundle, body, timeout, signal, maxAnswer } = options
@@ -65,7 +65,7 @@ export async function postJson(dialler: Dialler, options: PostOptions): Promise<
   return parsed(answer.body)
 }
 
-/** With a path as Go's `path.Join` makes it: one slash where there are several, none at the end. envtest gives two. */
+/** Cleans the path like Go's `path.Join`: no repeated or trailing slashes. envtest sends two. */
 function cleaned(destination: Destination): Destination {
   const clean = (path: string): string => posix.join('/', path).replace(/(?<=.)\/$/, '')
   if ('service' in destination) {
@@ -92,7 +92,7 @@ function parsed(body: Buffer): Record<string, unknown> {
 
 const HEAD = 'struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }'
 
-/** What upstream says where it expects an object of the API and finds another value. */
+/** Upstream's error for a response that is JSON but not an API object. */
 export function noObject(value: unknown): string {
   return `couldn't get version/kind; json parse error: json: cannot unmarshal ${jsonTypeOf(value)} into Go value of type ${HEAD}`
 }

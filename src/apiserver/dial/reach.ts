@@ -17,17 +17,17 @@ export interface ReachOptions {
   /** @default none */
   readonly allowed?: readonly string[]
   /**
-   * Whether addresses of other machines may be called that `allowed` does not name. If not, connections to them cannot be
-   * made, whatever is looked up, and name servers are asked only when `allowed` names other machines.
-   * @default true; false for virtual clusters on an embedded host
+   * Whether the API server may call remote addresses that `allowed` does not list. If false, such connections fail
+   * whatever a name resolves to, and name servers are queried only if `allowed` lists remote addresses. @default true;
+   * false for virtual clusters on an embedded host
    */
   readonly outside?: boolean
 }
 
 /**
- * What tenants of a shared process must not reach through it: the process itself and its node's services (loopback and
- * the unspecified address, which the kernel takes for it), metadata services of clouds, multicast and broadcast. IPv6
- * forms that a gateway translates to IPv4 are looked at as the IPv4 address.
+ * Ranges that tenants must not reach through a shared process: the process itself and its node's services (loopback and
+ * the unspecified address, which the kernel treats as loopback), cloud metadata services, multicast and broadcast. IPv6
+ * forms that a gateway translates to IPv4 are checked as the IPv4 address.
  */
 export const SENSITIVE: readonly string[] = [
   '0.0.0.0/8',
@@ -47,7 +47,7 @@ export const SENSITIVE: readonly string[] = [
 export interface Reach {
   /** How an address may be dialled: `home` by a connection that cannot leave this machine. */
   way(address: string): 'no' | 'home' | 'any'
-  /** Whether name servers may be asked. Otherwise names are what this machine knows. */
+  /** Whether name servers may be queried. Otherwise only locally known names resolve. */
   readonly asks: boolean
 }
 

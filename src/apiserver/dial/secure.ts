@@ -125,7 +125,7 @@ function shake(
     secureContext: context,
     ALPNProtocols: ['http/1.1'],
     minVersion: 'TLSv1.2',
-    // Checked below, where the certificate can still be looked at.
+    // Verified below, where the certificate is still accessible.
     rejectUnauthorized: false,
     checkServerIdentity: (_, certificate) => checkServerIdentity(serverName, certificate),
   })

@@ -6,7 +6,7 @@ import type { Range } from '../../store/contract.ts'
 import { objectOf } from '../contract.ts'
 import type { Address, ServiceResolver, Through } from './contract.ts'
 
-/** What is asked of a cluster's state. */
+/** The cluster state that Service resolution reads. */
 export interface ServiceSource {
   service(namespace: string, name: string): KubeObject | undefined
   /** EndpointSlices of the namespace. */
@@ -27,18 +27,17 @@ interface Endpoint {
 /** A ready endpoint of a Service's port. */
 export interface Ready extends Address {
   readonly slice: KubeObject
-  /** What stands behind it, if it says so. */
+  /** The object behind the endpoint, if specified. */
   readonly targetRef: Endpoint['targetRef']
 }
 
 const SERVICE_NAME = 'kubernetes.io/service-name'
 
 /**
- * A ready endpoint of the Service's port, any of them (k8s.io/apiserver/pkg/util/proxy, ResolveEndpoint); for
- * ExternalName its name and the asked port.
- *
+ * Resolves to a random ready endpoint of the Service's port (k8s.io/apiserver/pkg/util/proxy, ResolveEndpoint), or for
+ * ExternalName to that name and the requested port.
  * @param random a number in [0, 1)
- * @param wayTo the way to an endpoint that is not dialled
+ * @param wayTo returns the tunnel to an endpoint that is not dialed directly
  */
 export function endpointResolver(
   source: ServiceSource,

@@ -15,7 +15,7 @@ export interface StreamedRequest {
   readonly signal: AbortSignal
 }
 
-/** What came back: an ordinary answer, or a connection that speaks another protocol from now on. */
+/** The result: an ordinary response, or an upgraded connection. */
 export type Streamed =
   | { readonly response: IncomingMessage; readonly socket?: undefined }
   | { readonly response: IncomingMessage; readonly socket: Duplex; readonly head: Buffer }
@@ -37,7 +37,7 @@ export class DialledAgent extends http.Agent {
   }
 }
 
-/** @throws Error when the server cannot be reached or breaks off before its answer begins */
+/** @throws Error when the server is unreachable or disconnects before its response starts */
 export function openStreamed(
   agent: DialledAgent,
   { method, path, headers, body, signal }: StreamedRequest,

@@ -58,7 +58,7 @@ function contextOf(ca: string, identity: Identity | undefined): SecureContext {
   if (ca.length > MAX_BUNDLE) throw new Error(`unable to load root certificates: more than ${MAX_BUNDLE} bytes`)
   const own = identity === undefined ? {} : { cert: identity.certificate, key: identity.key }
   try {
-    // As Go does, whatever stands in the bundle is trusted, a server's own certificate too: envtest gives that.
+    // As in Go, every certificate in the bundle is trusted, even a server's own. envtest relies on that.
     const trusted = ca === '' ? system() : bundle(ca)
     return createSecureContext({ ca: trusted, allowPartialTrustChain: true, ecdhCurve: KEY_GROUPS, ...own })
   } catch (error) {

@@ -29,7 +29,7 @@ function answer(document: Tagged, type: string, headers: Readonly<Record<string,
   return { status: 200, headers: { ...cache, 'content-type': type }, body: document.body }
 }
 
-/** The documents are made before upstream's router looks at media types. */
+/** Upstream serves these documents before its router checks media types. */
 const UNROUTED = { table: false, metadata: false, unrouted: true } as const
 
 /** JSON text as the client takes it. */

@@ -30,7 +30,7 @@ function storageHash({ info, custom }: ServedResource): { readonly storageVersio
 
 function storageOf({ group, version, resource }: ServedResource['info'], custom: ServedResource['custom']) {
   if (custom !== undefined) return { group, version: custom.storageVersion }
-  // Events are stored in the core group, whatever they are asked in.
+  // Events are stored in the core group, whichever group is requested.
   if (resource === 'events') return { group: '', version: 'v1' }
   // Upstream stores definitions in the version that is not served any more.
   if (resource === 'customresourcedefinitions') return { group, version: 'v1beta1' }
@@ -42,7 +42,7 @@ function storageOf({ group, version, resource }: ServedResource['info'], custom:
   return best
 }
 
-/** A kind beside its own group version; empty group and version mean the enclosing one. */
+/** A kind with its own group version; an empty group and version mean the enclosing one. */
 function responseKind(own: { group: string; version: string }, of: { group: string; version: string; kind: string }) {
   const same = of.group === own.group && of.version === own.version
   return same ? { group: '', version: '', kind: of.kind } : { group: of.group, version: of.version, kind: of.kind }
@@ -76,7 +76,7 @@ function aggregatedResource(resource: ServedResource): object {
   }
 }
 
-/** Texts of resources, which stay while others come and go. */
+/** Serialized resources, cached across changes to other resources. */
 const texts = new WeakMap<ServedResource, string>()
 
 function resourceText(resource: ServedResource): string {

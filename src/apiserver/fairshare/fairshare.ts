@@ -28,15 +28,15 @@ export interface FairShareOptions {
   readonly quantum?: number
   /** Seats that each cluster may have whatever others hold; as many again for what is urgent. @default 8 */
   readonly reserve?: number
-  /** Milliseconds that a cluster may use the event loop before others have their turn. @default 0.5 */
+  /** The time slice: milliseconds for which a cluster may use the event loop before others run. @default 0.5 */
   readonly slice?: number
   /** Longest wait in milliseconds. @default 15 000 */
   readonly maxWait?: number
   /** Watches and other long-running requests that one cluster may have open. @default 4096 */
   readonly longRunning?: number
-  /** Told how long each admitted request waited, in seconds. Not called for those that did not wait. @default none */
+  /** Called with the seconds that an admitted request waited. Not called if it did not wait. @default none */
   readonly onWait?: (cluster: string, seconds: number) => void
-  /** Told of each refused request. @default none */
+  /** Called for each rejected request. @default none */
   readonly onRefuse?: (cluster: string, why: 'queue-full' | 'time-out' | 'long-running') => void
   /** Monotonic milliseconds. @default performance.now */
   readonly clock?: () => number
@@ -45,13 +45,13 @@ export interface FairShareOptions {
 /** Gives back what was counted. Calling it again does nothing. */
 export type Release = () => void
 
-/** What a request asks for. */
+/** The seats that a request needs. */
 export interface Asked {
   /** Seats: 1 for one object, more for lists. @default 1 */
   readonly cost?: number
   /** Whether it goes before its tenant's other requests. @default false */
   readonly urgent?: boolean
-  /** Ends the wait. Looked at only when it must wait. */
+  /** Aborts the wait. Read only if the request has to wait. */
   readonly signal?: AbortSignal
 }
 
@@ -67,7 +67,7 @@ interface Waiter {
   refuse(error: unknown): void
 }
 
-/** What holds where the options say nothing. */
+/** Defaults of the options. */
 export const DEFAULTS = {
   seats: 64,
   queue: 512,
@@ -110,9 +110,8 @@ export class FairShare {
   }
 
   /**
-   * Lets a request in: at once, or when it is its turn.
-   *
-   * @throws StatusError 429 with retryAfterSeconds when too many wait or it waited too long; the signal's reason
+   * Admits a request, immediately or after queueing.
+   * @throws StatusError 429 with retryAfterSeconds when the queue is full or the wait times out; the signal's reason
    */
   admit(cluster: string, asked: Asked = {}): Held | Promise<Held> {
     const { cost = 1, urgent = false } = asked
@@ -129,12 +128,12 @@ export class FairShare {
       .then(() => held)
   }
 
-  /** Asks for the loop: {@link Turns.enter}. */
+  /** Requests event-loop time: see {@link TimeSlicer.enter}. */
   turn(cluster: string, urgent = false): Promise<void> | undefined {
     return this.#turns.enter(cluster, urgent)
   }
 
-  /** The same for work that is no request: {@link Turns.follow}. */
+  /** Requests event-loop time for background work: see {@link TimeSlicer.follow}. */
   follow(cluster: string, underWay: number): Promise<void> | undefined {
     return this.#turns.follow(cluster, underWay)
   }
@@ -147,7 +146,7 @@ export class FairShare {
   #queue(cluster: string, line: string, seats: number, signal: AbortSignal | undefined): Promise<void> {
     if (signal?.aborted === true) return Promise.reject(signal.reason)
     const waiting = Promise.withResolvers<void>()
-    // With a reason of its own, or an error is made for each that waited.
+    // Pass an explicit reason; otherwise an error would be constructed for each waiter.
     const stop = signal && new AbortController()
     const waiter: Waiter = {
       since: this.#clock(),
@@ -176,7 +175,7 @@ export class FairShare {
     return waiting.promise
   }
 
-  /** Runs work of other threads than the loop's, as much at a time as leaves the loop a processor. */
+  /** Runs work on helper threads, with a concurrency that leaves one CPU for the event loop. */
   async pack<T>(cluster: string, work: () => Promise<T>): Promise<T> {
     const helpers = (this.#helpers ??= new FairShare({ ...HELPERS, clock: this.#clock }))
     await helpers.take(cluster, cluster, 1)
@@ -224,7 +223,7 @@ export class FairShare {
     }
   }
 
-  /** One timer for all that wait, and none when nobody does. */
+  /** One timer serves all waiters, and none exists without waiters. */
   #arm(): void {
     if (this.#armed) return
     this.#armed = true

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import fc from 'fast-check'
 import { Rounds } from './rounds.ts'
 
-/** Runs what waits, one seat at a time given back, and says in which order. */
+/** Runs the queued requests, releasing one seat at a time, and returns their order. */
 function order(rounds: Rounds<string>, seats: number): string[] {
   const used = [{ id: 'x', seats }]
   const out: string[] = []

@@ -37,11 +37,11 @@ export class Rounds<T> {
   readonly #options: RoundsOptions
   /** Only tenants with something waiting. */
   readonly #tenants = new Map<string, Tenant<T>>()
-  /** The same, in the order of their turns. */
+  /** The same tenants in round-robin order. */
   #ring: Tenant<T>[] = []
   /** Seats in use by tenant, of those that have some. */
   readonly #held = new Map<string, number>()
-  /** Tenants whose first may have come to fit into their own seats since somebody asked who is next. */
+  /** Tenants whose first request may have come to fit their reserved seats since the last dispatch. */
   readonly #freed = new Set<string>()
   #turn = 0
   #used = 0
@@ -66,7 +66,7 @@ export class Rounds<T> {
     return Math.max(1, Math.min(cost, this.#options.seats))
   }
 
-  /** Takes seats at once if there are enough and nobody waits for them, or out of the tenant's own. */
+  /** Takes seats immediately if enough are free and no request waits for them, or from the tenant's reserved seats. */
   enter(id: string, seats: number): boolean {
     const free = this.#waiting === 0 && this.#used + seats <= this.#options.seats
     if (!free && (this.#tenants.has(id) || !this.#isReserved(id, seats))) return false
@@ -124,7 +124,7 @@ export class Rounds<T> {
         this.#pass(tenant)
         continue
       }
-      // Whoever's turn it is keeps it until there is room: large requests are not passed by for ever.
+      // The current tenant keeps its position until enough seats are free, so that large requests do not starve.
       if (this.#used + head.cost > this.#options.seats) return undefined
       tenant.deficit -= head.cost
       return this.#start(tenant, head)
@@ -158,7 +158,7 @@ export class Rounds<T> {
 
   #join(tenant: Tenant<T>): void {
     this.#tenants.set(tenant.id, tenant)
-    // Behind all others: the tenant before whose turn it is.
+    // Insert last in the round, which is just before the current tenant.
     this.#ring.splice(this.#turn, 0, tenant)
     if (this.#ring.length > 1) this.#turn++
   }
@@ -183,7 +183,7 @@ export class Rounds<T> {
       this.#leave(tenant)
       return
     }
-    // The room of what has gone is given back now and then, not each time.
+    // Compact the queue occasionally rather than on every removal.
     if (tenant.head < 64 || tenant.head * 2 < tenant.queue.length) return
     tenant.queue.splice(0, tenant.head)
     tenant.head = 0

@@ -32,7 +32,7 @@ class Loop {
     }
   }
 
-  /** The loop looks at its sockets once; whatever may then run, runs. False: nothing is waiting. */
+  /** Simulates one I/O poll and runs the work that it releases. Returns false if nothing is waiting. */
   async look(): Promise<boolean> {
     await settle()
     this.log.push('|')

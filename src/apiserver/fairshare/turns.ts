@@ -10,27 +10,27 @@
  */
 
 export interface TurnsOptions {
-  /** Milliseconds of a tenant between two looks at the sockets. @default 0.5 */
+  /** Milliseconds that a tenant may run between two I/O polls. @default 0.5 */
   readonly slice?: number
   /** The same while several tenants are active. @default 0.15, at most `slice` */
   readonly shared?: number
   /**
-   * Milliseconds each second by which a tenant may exceed its slice and not pay: collections of garbage, and other
-   * programs that take the processor, hit whoever runs. @default 20
+   * Milliseconds per second by which a tenant may exceed its slice without penalty, because garbage collection and
+   * other processes on the CPU hit whichever tenant is running. @default 20
    */
   readonly grace?: number
   /** Monotonic milliseconds. @default performance.now */
   readonly clock?: () => number
-  /** Calls once, after the loop has looked at its sockets. @default setImmediate */
+  /** Calls the function once, after the next I/O poll. @default setImmediate */
   readonly later?: (run: () => void) => void
   /** Calls once everything has run that can run without looking at sockets. @default a tick behind the microtasks */
   readonly behind?: (run: () => void) => void
 }
 
-/** Milliseconds for which tenants count as active together after they took turns. */
+/** Milliseconds for which tenants count as concurrently active after they last alternated. */
 const TOGETHER = 50
 
-/** Pieces of work under way that are not much yet: see {@link Turns.follow}. */
+/** The number of in-flight tasks that still counts as little: see {@link TimeSlicer.follow}. */
 const FEW = 8
 /** Milliseconds for which it counts as much afterwards: work comes in waves, and all that shared a commit ends at once. */
 const WAVE = 250
@@ -93,10 +93,10 @@ export class Turns {
   readonly #behind: (run: () => void) => void
   /** Tenants that did something in this round, or wait. */
   readonly #tenants = new Map<string, Tenant>()
-  /** Those with something waiting, in the order of their turns. */
+  /** Tenants with waiting work, in round-robin order. */
   readonly #row = new Set<Tenant>()
   #waiting = 0
-  /** Whether a round is under way. */
+  /** Whether a round is in progress. */
   #open = false
   /** Who is using the loop, and since when. */
   #user: Tenant | undefined
@@ -105,11 +105,11 @@ export class Turns {
   readonly #graces = new Map<string, Grace>()
   /** Until when tenants have much that follows from their requests. */
   readonly #busy = new Map<string, number>()
-  /** When the round before began. */
+  /** When the previous round started. */
   #looked = 0
-  /** Milliseconds of this round that nobody asked for. */
+  /** Unattributed milliseconds of this round. */
   #nobodys = 0
-  /** Whether the end of what runs now has been asked for. */
+  /** Whether the callback that ends the current measurement is scheduled. */
   #ending = false
   /** Who was active last and when, and until when several count as active. */
   #last = ''
@@ -117,7 +117,7 @@ export class Turns {
   #together = -Infinity
   /** Milliseconds of a tenant in this round. */
   #slice: number
-  /** When the work on what waited must end, while it is under way. */
+  /** The deadline for running queued work, while that is in progress. */
   #until = Infinity
 
   constructor(options: TurnsOptions = {}) {
@@ -127,18 +127,18 @@ export class Turns {
     this.#grace = options.grace ?? 20
     this.#clock = options.clock ?? (() => performance.now())
     this.#later = options.later ?? ((run) => void setImmediate(run))
-    // A tick that a microtask asks for comes after all microtasks, and the next one after what they gave to TLS.
+    // A nextTick scheduled from a microtask runs after all microtasks, and the next one after their writes to TLS.
     this.#behind = options.behind ?? ((run) => queueMicrotask(() => process.nextTick(() => process.nextTick(run))))
   }
 
-  /** What waits for its turn. */
+  /** The work that waits for a time slice. */
   get waiting(): number {
     return this.#waiting
   }
 
   /**
-   * Asks for the loop. Undefined: go on at once, in the same call, so that the time counts for the right one. What is
-   * urgent goes before the rest of the same tenant.
+   * Requests event-loop time. If it returns undefined, continue synchronously, so that the time is charged to the right
+   * tenant. Urgent work goes before the tenant's other work.
    */
   enter(id: string, urgent = false): Promise<void> | undefined {
     if (!this.#open) this.#start()
@@ -166,11 +166,11 @@ export class Turns {
   }
 
   /**
-   * The same for what follows from a tenant's requests: its controllers' work, and the way of its pods. Who has a pod or two on their
-   * way goes on at once. Who has thousands would make every turn of the loop long, and the way of anybody's pod takes ten of them:
-   * its work waits, but only while others ask or have little. Work in long turns costs less, for more of it shares a commit.
-   *
-   * @param underWay pieces of this sort that the tenant has under way, with this one
+   * Like {@link enter}, for work that results from a tenant's requests: its controllers and the syncing of its pods. A
+   * tenant with a few tasks in flight continues immediately. A tenant with thousands would lengthen every event-loop
+   * tick, and syncing any tenant's pod takes ten ticks. Its work therefore waits, but only while other tenants send
+   * requests or have little in flight, because long ticks are more efficient: more work shares a commit.
+   * @param underWay the tenant's in-flight tasks of this kind, including this one
    */
   follow(id: string, underWay: number): Promise<void> | undefined {
     const now = this.#clock()
@@ -198,7 +198,7 @@ export class Turns {
     this.#last = id
   }
 
-  /** Counts work that was done for a tenant where nobody could ask, in milliseconds. */
+  /** Charges a tenant for milliseconds of work that could not request a time slice. */
   charge(id: string, milliseconds: number): void {
     if (!this.#open) this.#start()
     this.#tenant(id).spent += milliseconds
@@ -223,7 +223,7 @@ export class Turns {
     this.#later(this.#round)
   }
 
-  /** The time since somebody asked last is that one's. */
+  /** Charges the time since the last `enter` to the tenant that called it. */
   #charge(now: number): void {
     const used = now - this.#since
     if (this.#user === undefined) this.#nobodys += used
@@ -255,13 +255,13 @@ export class Turns {
     return given
   }
 
-  /** What the loop called has been done: what it does next is not for whoever asked last. */
+  /** The current callback has finished, so later time is not charged to the last tenant. */
   readonly #end = (): void => {
     this.#ending = false
     if (this.#until === Infinity) this.#charge(this.#clock())
   }
 
-  /** A tenant alone pays for nothing: nobody would use what it gives up. */
+  /** A single tenant is never penalized, because no other tenant would use the time. */
   #settle(): void {
     let most: Tenant | undefined
     for (const tenant of this.#tenants.values()) if (most === undefined || tenant.spent > most.spent) most = tenant
@@ -269,7 +269,7 @@ export class Turns {
     this.#nobodys = 0
   }
 
-  /** The loop has looked at its sockets: each tenant gets a slice. */
+  /** Starts a round after an I/O poll: each tenant gets a slice. */
   readonly #round = (): void => {
     this.#charge(this.#clock())
     if (this.#waiting === 0) {
@@ -293,7 +293,7 @@ export class Turns {
     this.#step()
   }
 
-  /** Lets one that waits go on, and comes back when it has done what it can. */
+  /** Resumes one waiter, and continues when it has run as far as it can. */
   readonly #step = (): void => {
     const now = this.#clock()
     this.#charge(now)
@@ -312,7 +312,7 @@ export class Turns {
     this.#behind(this.#step)
   }
 
-  /** The tenant whose turn it is. */
+  /** The next tenant in the round. */
   #next(): Tenant | undefined {
     for (const tenant of this.#row) if (tenant.spent < this.#slice) return tenant
     return undefined

@@ -85,7 +85,7 @@ export class FlowClassifier {
   }
 }
 
-/** Whether a flow's requests go before others of the same tenant, unless they ask for much. */
+/** Whether a flow's requests go before others of the same tenant, unless they are expensive. */
 export function isUrgent({ level }: Flow): boolean {
   return FIRST.has(level)
 }

@@ -52,7 +52,7 @@ export function flowSchemaOf(object: KubeObject): FlowSchema {
   }
 }
 
-/** The order in which they are asked. */
+/** The order in which FlowSchemas are matched. */
 export function compareSchemas(a: FlowSchema, b: FlowSchema): number {
   return a.precedence - b.precedence || (a.name < b.name ? -1 : 1)
 }

@@ -28,7 +28,7 @@ import { own } from './own.ts'
 import { RangeInformer } from './informer.ts'
 import { watchIterator } from './watch.ts'
 
-/** Answers a raw request: the HTTP layer's routes without a socket. */
+/** Serves a raw request: the HTTP layer's routes without a socket. */
 export type RawHandler = (
   user: UserInfo,
   method: 'GET' | 'POST' | 'PUT' | 'DELETE',
@@ -40,7 +40,7 @@ export type RawHandler = (
 /** Resources that are not in the catalog: other servers have them. */
 export interface Remote {
   has(group: string, version: string): boolean
-  /** Of the same identity. Whoever gives it closes it. */
+  /** A client with the same identity. The provider closes it. */
   client(): Client
 }
 
@@ -50,13 +50,13 @@ export interface InProcessOptions {
   readonly user?: UserInfo
   /** Names this client in managedFields. @default after the user; `kube-controller-manager` for this process's own */
   readonly fieldManager?: string
-  /** @default raw requests are refused with 404 */
+  /** @default raw requests are rejected with 404 */
   readonly raw?: RawHandler
   /** For what other servers serve. @default nothing */
   readonly remote?: Remote
 }
 
-/** `system:tenantry:syncer` → `tenantry-syncer`. The process's own parts stand in for those that tools know. */
+/** `system:tenantry:syncer` → `tenantry-syncer`. In-process components use the names that tools know. */
 function managerOf(user: UserInfo | undefined): string {
   if (user === undefined) return 'kube-controller-manager'
   return user.name

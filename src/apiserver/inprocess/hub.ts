@@ -13,7 +13,7 @@ export class Hub {
     this.#prefix = prefix
   }
 
-  /** Calls `listener` with every event from now on. The subscription exists only while somebody listens. */
+  /** Calls `listener` with every event from now on. The subscription exists only while there is a listener. */
   add(listener: (event: StoreEvent) => void): () => void {
     this.#listeners = withOne(this.#listeners, listener)
     this.#stop ??= this.#range.watch(this.#prefix, this.#range.revision, (event) => {

@@ -6,7 +6,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { apiVersionOf } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'
 
-/** Events that may wait for a reader. One that falls further behind gets the error that makes it list again. */
+/** Maximum number of buffered events. A reader that falls further behind gets an error and must relist. */
 const MAX_WAITING = 100_000
 
 type Start = (listener: (event: ApiWatchEvent) => void, onEnd: (error?: StatusError) => void) => () => void
@@ -65,7 +65,7 @@ export async function* watchIterator<T extends KubeObject>(
   }
 }
 
-/** Asked again after every event: a reader may abort in between. */
+/** Checked after every event, because the reader may abort in between. */
 const isAborted = ({ signal }: WatchQuery): boolean => signal?.aborted === true
 
 function shown<T extends KubeObject>(event: ApiWatchEvent, resource: Resource): WatchEvent<T> {

@@ -61,7 +61,7 @@ function find({ group, version, resource, subresource, namespace, name, edition 
 
 const objectOf = <T = KubeObject>(text: string): T => parseJson(text) as T
 const given = <T>(text: string | undefined): T | undefined => (text === undefined ? undefined : objectOf<T>(text))
-/** Nobody's: rights were looked at before. */
+/** A placeholder user: authorization has already been checked. */
 const caller = (rest: Partial<Call>): Call & { warnings: string[] } => ({
   user: { name: '', groups: [] },
   warnings: [],

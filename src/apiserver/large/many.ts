@@ -18,11 +18,11 @@ const FROM_MEMBERS = 4000
 const TEXT_SIGNS: readonly string[] = [',', '{', '[']
 const SIGNS: readonly number[] = [0x2c, 0x7b, 0x5b]
 
-/** Whether JSON may hold so many members: by the signs that stand before them, which its texts may hold as well. */
+/** Whether the JSON may have that many members. It counts separators, which strings can contain too. */
 export function hasMany(json: Buffer | string): boolean {
   if (json.length < FROM_BYTES) return false
   let count = 0
-  // Long texts between the signs are passed at the speed of memory.
+  // Long strings between separators are skipped at memory speed.
   for (const sign of typeof json === 'string' ? TEXT_SIGNS : SIGNS)
     for (let at = find(json, sign, 0); at >= 0; at = find(json, sign, at + 1)) if (++count >= FROM_MEMBERS) return true
   return false
@@ -32,7 +32,7 @@ const find = (json: Buffer | string, sign: string | number, from: number): numbe
   typeof json === 'string' ? json.indexOf(sign as string, from) : json.indexOf(sign, from)
 
 /**
- * Whether a body is decoded on the thread. YAML makes many of few with anchors; of protobuf nobody can tell.
+ * Whether to decode a body on the worker thread. YAML anchors can multiply members, and protobuf gives no hint.
  * @param mediaType the Content-Type header's value
  */
 export function mayHoldMany(bytes: Buffer, mediaType: string): boolean {
@@ -57,7 +57,7 @@ export async function parsed<T>(text: string, seat: Seat | undefined): Promise<T
   return (await driveFor(seat, parseInSteps(text))) as T
 }
 
-/** Objects that nobody changes, by the entry whose bytes are their text. */
+/** Immutable objects, mapped to the entry that holds their JSON. */
 const stored = new WeakMap<object, Entry>()
 
 /** What `JSON.stringify` writes of a value. */
@@ -87,7 +87,9 @@ export async function loaded(entry: Entry, seat: Seat | undefined): Promise<void
 
 const shaped = new WeakSet<object>()
 
-/** Says that the thread has pruned and defaulted an object: it does not where a subresource has a kind of its own. */
+/**
+ * Records that the thread has pruned and defaulted an object. It does not do so for a subresource with its own kind.
+ */
 export function noteShaped({ resource, subresource }: Target, object: object): void {
   if (resource.custom !== undefined || subresource === undefined) shaped.add(object)
 }

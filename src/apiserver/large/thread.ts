@@ -55,8 +55,8 @@ class LargeThread {
 let thread: LargeThread | undefined
 
 /**
- * Does a job on the thread, in the turn of the tenant.
- * @throws StatusError what the job threw; Error when the thread has failed: the next job gets another one
+ * Runs a job on the worker thread, queued fairly among tenants.
+ * @throws StatusError from the job; Error if the thread failed, in which case the next job starts a new one
  */
 export function onThread<N extends JobName>(
   seat: Seat | undefined,

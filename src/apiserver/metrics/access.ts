@@ -106,7 +106,7 @@ export class AccessMetrics {
       .at()
   }
 
-  /** @param user '' when it is not known who asks */
+  /** @param user '' if the caller is unknown */
   authenticated(result: Known, user: string, milliseconds: number | undefined): void {
     this.#authentications.count(milliseconds, result)
     if (result !== 'success') return

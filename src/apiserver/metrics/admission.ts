@@ -12,7 +12,7 @@ const POLICIES = [5e-7, 1e-3, 1e-2, 1e-1, 1] as const
 const SERIES = 300
 
 export type Pass = 'admit' | 'validate'
-/** Webhooks say `validating` where all else says `validate`. */
+/** Webhook metrics use `validating` where all others use `validate`. */
 export type HookPass = 'admit' | 'validating'
 export type PolicyError = 'no_error' | 'compile_error' | 'invalid_error' | 'out_of_budget'
 
@@ -21,7 +21,7 @@ export interface Called {
   readonly name: string
   readonly type: HookPass
   readonly operation: string
-  /** Of its answer; of a call that failed, what stands for it. */
+  /** The response's status code, or a substitute for a failed call. */
   readonly code: number
   readonly rejected: boolean
   readonly seconds: number
@@ -188,7 +188,7 @@ export class AdmissionMetrics {
     this.#requests.add([shown, name, operation, String(rejected), type])
   }
 
-  /** A webhook refused, or failed and did count. */
+  /** Records that a webhook denied a request or failed closed. */
   rejected(
     { name, type, operation, code }: Called,
     error: 'no_error' | 'calling_webhook_error' | 'apiserver_internal_error',

@@ -27,7 +27,7 @@ export class ClusterMetrics {
   #conversions: ConversionMetrics | undefined
   readonly #others: () => Iterable<readonly [name: string, text: string]>
 
-  /** @param others families that are read elsewhere when somebody asks, by name */
+  /** @param others returns further families, by name, at scrape time */
   constructor(others: () => Iterable<readonly [name: string, text: string]> = () => []) {
     this.#others = others
   }
@@ -65,7 +65,7 @@ export class ClusterMetrics {
     this.#before.push(work)
   }
 
-  /** Counts start anew. */
+  /** Resets the counts. */
   reset(): void {
     this.#registry.reset()
   }

@@ -5,7 +5,7 @@ import type { Registry } from './registry.ts'
 /** Seconds. */
 const CALLS = [0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 45, 60] as const
 const CONVERSIONS = Array.from({ length: 15 }, (_, i) => 0.001 * 2 ** i)
-/** Definitions are a tenant's to make. */
+/** Bounded, because tenants create CRDs. */
 const SERIES = 200
 
 export type ConversionFailure =

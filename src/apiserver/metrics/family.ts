@@ -7,7 +7,7 @@ export interface MetricOptions {
   /** Such as `apiserver_request_total`. */
   readonly name: string
   readonly help: string
-  /** What upstream promises of it; shown in the help text. @default nothing is said */
+  /** Upstream's stability level, shown in the help string. @default none */
   readonly stability?: 'STABLE' | 'BETA' | 'ALPHA'
   /** Names of the labels; values are given in this order. @default none */
   readonly labels?: readonly string[]
@@ -57,7 +57,7 @@ abstract class Family<C> {
     this.#cells.delete(labels.join('\0'))
   }
 
-  /** Starts anew; cells that somebody keeps stay. */
+  /** Resets the values. Cells that callers hold stay valid. */
   reset(): void {
     for (const { cell } of this.#cells.values()) this.clear(cell)
   }
@@ -81,7 +81,7 @@ export interface Cell {
   value: number
 }
 
-/** Numbers; one without labels may ask a function when it is read. */
+/** A gauge. One without labels can get its value from a function at scrape time. */
 abstract class Numbers extends Family<Cell> {
   readonly #read: (() => number) | undefined
 
@@ -134,7 +134,7 @@ export class Gauge extends Numbers {
     this.at(labels).value += by
   }
 
-  /** What is there now goes on being there. */
+  /** A gauge describes the current state, so it is not reset. */
   protected override clear(): void {}
 }
 

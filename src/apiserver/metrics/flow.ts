@@ -8,7 +8,7 @@ const QUEUES = [0, 10, 25, 50, 100, 250, 500, 1000] as const
 const SEATS = [1, 2, 4, 8, 16, 32, 64, 100] as const
 
 const FLOW = ['flow_schema', 'priority_level'] as const
-/** Schemas are a tenant's to make. */
+/** Bounded, because tenants create FlowSchemas. */
 const SERIES = 200
 
 /** Why a request was not let in. */
@@ -150,7 +150,7 @@ export class Flowing {
     this.#waits.observe(waited ?? 0)
   }
 
-  /** It ended; a watch has begun. */
+  /** Records that a request finished or a watch started. */
   end(seats: number, type: 'regular' | 'watch', seconds: number): void {
     this.#executing[0].value--
     this.#executing[1].value -= seats

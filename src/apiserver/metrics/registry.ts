@@ -31,12 +31,12 @@ export class Registry {
     this.#before.push(work)
   }
 
-  /** Counters and histograms start anew. */
+  /** Resets counters and histograms. */
   reset(): void {
     for (const metric of this.#metrics.values()) metric.reset()
   }
 
-  /** Each metric's text by its name: families of several registries may stand in one answer. */
+  /** The exposition of each metric by name, because one response can merge several registries. */
   texts(): Map<string, string> {
     for (const work of this.#before) work()
     return new Map([...this.#metrics].map(([name, metric]) => [name, metric.render()]))
@@ -48,7 +48,7 @@ export class Registry {
   }
 }
 
-/** Texts of families, in the order of their names. */
+/** Joins the expositions of families in name order. */
 export function inOrder(texts: ReadonlyMap<string, string>): string {
   return [...texts]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))

@@ -9,7 +9,7 @@ const DURATIONS = [0.005, 0.025, ...SLI] as const
 const SIZES = [1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9] as const
 const BODIES = Array.from({ length: 31 }, (_, i) => 50_000 + 100_000 * i)
 
-/** Histograms are dear: so many label sets of them are kept. */
+/** Maximum number of label sets per histogram, because histograms are expensive. */
 const SERIES = 500
 
 const WHERE = ['component', 'group', 'resource', 'scope', 'subresource', 'verb', 'version'] as const
@@ -24,7 +24,7 @@ export interface Route {
   /** Of paths: the path. */
   readonly subresource: string
   readonly scope: '' | 'resource' | 'namespace' | 'cluster'
-  /** Nobody waits for its end: a watch. */
+  /** Whether the request is long-running, such as a watch. */
   readonly endless: boolean
 }
 
@@ -169,17 +169,17 @@ export class RequestMetrics {
     this.#terminations.add([String(code), ...route.where])
   }
 
-  /** A request was not let in: it was answered with 429. */
+  /** Records a request that was rejected with 429. */
   dropped(route: RouteMetrics): void {
     this.total.at(['429', ...route.detailed]).value++
   }
 
-  /** A client went away before its answer. */
+  /** Records a client that disconnected before the response. */
   aborted(route: RouteMetrics): void {
     this.#aborts.add(route.where.slice(1))
   }
 
-  /** The work of a request that had been answered with 504 ended. */
+  /** Records that a request finished after it had timed out with 504. */
   late(source: 'rest-handler' | 'timeout-handler', status: 'ok' | 'error' | 'pending'): void {
     this.#late.add([source, status])
   }
@@ -189,17 +189,17 @@ export class RequestMetrics {
     this.#deprecated.set(1, [group!, '', resource!, subresource!, version!])
   }
 
-  /** Upstream makes the series and observes nothing. */
+  /** Upstream creates the series and observes nothing. */
   validated(how: string): void {
     this.#validations.at([how])
   }
 
-  /** A request without an end begins (1) or ends (-1). */
+  /** A long-running request starts (1) or ends (-1). */
   longRunning(route: RouteMetrics, by: 1 | -1): void {
     this.#longRunning.at(route.where).value += by
   }
 
-  /** A short request begins or ends. */
+  /** A short request starts or ends. */
   inFlight(mutating: boolean, by: 1 | -1): void {
     this.#inFlight[mutating ? 1 : 0].value += by
   }
@@ -209,7 +209,7 @@ export class RequestMetrics {
   }
 }
 
-/** Verbs whose answers' sizes are counted. */
+/** Verbs whose response sizes are recorded. */
 const READS: ReadonlySet<string> = new Set(['GET', 'LIST', 'WATCH'])
 
 /** Requests of one kind. */
@@ -218,7 +218,7 @@ export class RouteMetrics {
   /** Values of the labels but for the dry run. */
   readonly where: readonly string[]
   readonly detailed: readonly string[]
-  /** Whether sizes of answers are counted. */
+  /** Whether response sizes are recorded. */
   readonly reads: boolean
   readonly #timed: boolean
   readonly #codes = new Map<number, Cell>()
@@ -236,10 +236,9 @@ export class RouteMetrics {
   }
 
   /**
-   * One was answered.
-   *
-   * @param seconds from its arrival to its answer
-   * @param elsewhere seconds of these that it waited for its turn and for webhooks
+   * Records a completed request.
+   * @param seconds from its arrival to its response
+   * @param elsewhere the seconds of these that it spent queued or waiting for webhooks
    */
   done(code: number, seconds: number, elsewhere: number): void {
     let cell = this.#codes.get(code)
@@ -253,7 +252,7 @@ export class RouteMetrics {
     ;(this.#sli ??= this.#metrics.sliAt(this.where)).observe(Math.max(0, seconds - elsewhere))
   }
 
-  /** Bytes of an answer to a read. */
+  /** Records the size in bytes of a response to a read. */
   answered(bytes: number): void {
     ;(this.#sizes ??= this.#metrics.sizesAt(this.where)).observe(bytes)
   }

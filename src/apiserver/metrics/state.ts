@@ -16,7 +16,7 @@ export interface StateOptions {
 
 type Text = readonly [name: string, text: string]
 
-/** Families by name: objects by resource, limits by priority level, and what the audit policy made of requests. */
+/** Families by name: objects by resource, limits by priority level, and requests by audit level. */
 export function stateMetrics({ range, catalog, audit, seats }: StateOptions): readonly Text[] {
   const counts = new Map<string, readonly [labels: readonly string[], count: number]>()
   for (const { info, prefix } of catalog.all()) {

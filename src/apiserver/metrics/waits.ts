@@ -13,7 +13,7 @@ export interface WaitMetrics {
   /** Wait in the fair share's queue, in seconds. A cluster has a series from its first wait until {@link forget}. */
   waited(cluster: string, seconds: number): void
   refused(cluster: string, why: string): void
-  /** The cluster is gone or at rest. */
+  /** Drops the series of a cluster that is deleted or idle. */
   forget(cluster: string): void
 }
 

@@ -54,7 +54,7 @@ export class WatchMetrics {
 export class WatchCount {
   readonly #events: Cell
   readonly #sizes: Distribution
-  /** The initial state was sent, so many seconds after the watch began. */
+  /** Records the seconds from the start of a watch until its initial state was sent. */
   readonly listed: (seconds: number) => void
 
   constructor(events: Cell, sizes: Distribution, listed: (seconds: number) => void) {

@@ -67,13 +67,13 @@ function cached(headers: Headers, type: string, forms: Forms, extra: Record<stri
 }
 
 const JSON_TYPE = 'application/json'
-/** The name with "@" is from before media types were checked; clients still ask for it. */
+/** The name with "@" is from before media types were checked; clients still request it. */
 const protobufTypes = (version: 2 | 3): readonly [string, string] => [
   `application/com.github.proto-openapi.spec.v${version}.v1.0+protobuf`,
   `application/com.github.proto-openapi.spec.v${version}@v1.0+protobuf`,
 ]
 
-/** The media type that is answered: protobuf for those who name it first, or name nothing else. @throws StatusError 406 */
+/** The response media type: protobuf if the client lists it first or exclusively. @throws StatusError 406 */
 function typeOf(headers: Headers, version: 2 | 3): string {
   const types = protobufTypes(version)
   const asked = (headers['accept'] ?? '')
@@ -91,7 +91,7 @@ function typeOf(headers: Headers, version: 2 | 3): string {
 
 const FOREVER = 'public, immutable, max-age=31536000'
 
-/** Answers for the version 3 document of `path`, `apis/G/V`. @throws StatusError 406 */
+/** Serves the version 3 document of `path`, `apis/G/V`. @throws StatusError 406 */
 export function answerV3(path: string, query: Query, headers: Headers, document: Rendered): Document {
   const type = typeOf(headers, 3)
   const { hash } = document

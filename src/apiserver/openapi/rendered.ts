@@ -140,7 +140,7 @@ function pieces(resources: readonly ServedResource[]): PiecesV2 {
 /** Members of one message. */
 const STEP = 40
 
-/** Messages one behind the other are one: others may have their turn in between. */
+/** Concatenated protobuf messages form one message, so other requests can run in between. */
 function* messagesV2(routes: Buffer, definitions: Buffer): Generator<Buffer> {
   yield encodeV2(HEAD_V2, [], [])
   for (const paths of portions(parsed(routes))) yield messageV2({}, paths, {})
@@ -167,7 +167,7 @@ function builtinPieces(resources: readonly ServedResource[]): PiecesV2 {
   return builtins.pieces
 }
 
-/** Members of `paths` and `definitions` from elsewhere, without braces. */
+/** Members of `paths` and `definitions` from extension API servers, without braces. */
 export interface MoreV2 {
   readonly paths: string
   readonly definitions: string
@@ -197,7 +197,7 @@ export class DocumentV2 {
     return this.#names.has(name)
   }
 
-  /** The whole text, made as it is read: it is too large to be kept for each cluster. */
+  /** The whole document, generated while it is read, because it is too large to keep per cluster. */
   *body(more: MoreV2 = NOTHING): Generator<Buffer> {
     const all = this.#custom.map(published)
     const parts: CustomParts | undefined = all.length === 0 ? undefined : customParts(typeTable, all, 2)

@@ -5,7 +5,7 @@ import { forbidden } from '../authz/forbidden.ts'
 import { errors } from '../../machinery/status.ts'
 import { groupResource } from './core.ts'
 
-/** Refuses a verb that the resource does not have. @throws StatusError 405 */
+/** Rejects a verb that the resource does not have. @throws StatusError 405 */
 export function requireVerb(served: ServedResource, verb: string, subresource = ''): void {
   const verbs = subresource === '' ? served.info.verbs : served.subresources.get(subresource)?.verbs
   if (verbs === undefined) throw errors.notFoundPath()
@@ -38,7 +38,7 @@ export function authorize(
   if (!decision.allowed) throw forbidden(attributes, decision.reason)
 }
 
-/** Requests about one namespace object carry its name as their namespace, as RequestInfo has it. */
+/** Requests for a Namespace object use its name as their namespace, as in RequestInfo. */
 function namespaceOf(target: Target): string {
   if (target.resource.info.namespaced) return target.namespace
   return target.resource.prefix === 'core/namespaces/' ? target.name : ''

@@ -10,7 +10,7 @@ export interface LiveCatalog extends Catalog {
    * Costs the same however many others there are.
    */
   replace(prefix: string, custom: readonly ServedResource[]): void
-  /** Calls `listener` after each change. Returns the way to stop it. */
+  /** Calls `listener` after each change. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void
   /** The served resource in whose version objects under this prefix are stored. */
   storage(served: ServedResource): ServedResource

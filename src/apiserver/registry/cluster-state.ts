@@ -15,7 +15,7 @@ const SOME: readonly KubeObject[] = [{ metadata: {} }]
 const MAX_LISTS = 128
 const MAX_LENGTH = 32
 
-/** Every write asks for the same few short lists, mostly empty ones: they are made again when their kind has changed. */
+/** Every write reads the same few short, mostly empty lists. They are cached until their kind changes. */
 class Lists {
   readonly #range: Core['range']
   readonly #known = new Map<string, { readonly changed: number; readonly objects: readonly KubeObject[] }>()

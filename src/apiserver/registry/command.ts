@@ -7,7 +7,7 @@ import type { Core } from './core.ts'
 import { checkNamespace } from './write/create.ts'
 
 /**
- * The mutating pass over a posted object, which it may change in place. Answers the validating pass.
+ * The mutating pass over a posted object, which it may change in place. Returns the validating pass.
  *
  * @throws StatusError
  */

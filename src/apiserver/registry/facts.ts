@@ -79,7 +79,7 @@ const GENERATION: ReadonlySet<string> = new Set([
   'scheduling.k8s.io/priorityclasses',
 ])
 
-/** A delete answers with the object, not with a Status. */
+/** A delete returns the object, not with a Status. */
 const ANSWERED: ReadonlySet<string> = new Set([
   '/namespaces',
   '/persistentvolumeclaims',
@@ -112,12 +112,14 @@ export function allowsUnconditionalUpdate(served: ServedResource): boolean {
   return rulesOf(served).unconditionalUpdate ?? !CONDITIONAL.has(nameOf(served))
 }
 
-/** Whether the answer to a finished delete is the object. */
+/** Whether a completed delete returns the object. */
 export function answersDeleted(served: ServedResource): boolean {
   return served.custom === undefined && ANSWERED.has(nameOf(served))
 }
 
-/** What becomes of the dependents of a deleted object when nobody says it; `none`: nobody may own it to begin with. */
+/**
+ * The default propagation policy for the dependents of a deleted object. `none` means that the kind cannot be an owner.
+ */
 export function dependentsOf(served: ServedResource): 'delete' | 'orphan' | 'none' {
   const name = nameOf(served)
   if (name === '/replicationcontrollers' || name === 'batch/jobs') return 'orphan'

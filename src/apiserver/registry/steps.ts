@@ -14,14 +14,14 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Steps } from '../../machinery/schema/index.ts'
 import type { Seat } from '../contract.ts'
 
-/** Milliseconds of one turn. */
+/** Milliseconds of one time slice. */
 const TURN = 8
 /** Milliseconds of work that is done at once. */
 const SHORT = 2
 
 /**
- * The result at once when the work is short, else a promise: others have their turn in between. With a seat the pieces
- * are the tenant's: however many requests it has under way, one of them goes on at a time.
+ * Returns the result synchronously if the work is short, and otherwise a promise, yielding in between. With a seat, the
+ * steps are charged to the tenant, and only one of its in-flight requests runs at a time.
  */
 export function drive<T>(steps: Steps<T>, seat?: Pick<Seat, 'turn'>): T | Promise<T> {
   const end = performance.now() + SHORT
@@ -32,10 +32,10 @@ export function drive<T>(steps: Steps<T>, seat?: Pick<Seat, 'turn'>): T | Promis
   }
 }
 
-/** Milliseconds of a piece of work in a tenant's turn. */
+/** Milliseconds of one step within a tenant's time slice. */
 const PIECE = 0.4
 
-/** As {@link drive}, of a tenant's work: in its turns. */
+/** Like {@link runSteps}, within the tenant's time slices. */
 export async function driveFor<T>(seat: Pick<Seat, 'turn'> | undefined, steps: Steps<T>): Promise<T> {
   if (seat === undefined) return drive(steps)
   for (;;) {

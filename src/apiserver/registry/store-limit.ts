@@ -59,7 +59,7 @@ export class StoreLimiter implements WriteLimiter {
     this.#limits = limits
   }
 
-  /** The check is part of the encoder, so that it sees the exact size in the same turn as the write. */
+  /** The check is part of the encoder, so that it sees the exact size in the same tick as the write. */
   guard(call: Call, target: Target, key: string, previous: Entry | undefined, encode: Encode): Encode {
     const isEvent = key.startsWith(EVENTS_PREFIX)
     if (isEvent && call.dryRun !== true) this.#evictEvents(key)
@@ -92,7 +92,7 @@ export class StoreLimiter implements WriteLimiter {
       : `exceeded the manager's memory budget of ${formatBytes(budgetBytes)}, which all virtual clusters share: ${usage}. Delete objects that you no longer need, or ask the host administrator to raise the manager's memory limit`
   }
 
-  /** Events stop growing when the budget is used up, but a cluster always has room for some. */
+  /** Events stop growing when the budget is used up, but a cluster can always store some. */
   get #maxEventBytes(): number {
     const { eventBytes, memoryBytes } = this.#range.usage
     const { limitBytes, maxMemoryBytes } = this.#limits
@@ -134,8 +134,8 @@ const SUPPORTING: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Returns the units of headroom of a write. The classes are stacked, so that a tenant's status updates cannot use up the
- * room of the syncer, and neither can use up the room that deletions need.
+ * Returns the units of headroom of a write. The classes are stacked, so that a tenant's status updates cannot use up
+ * the headroom of the syncer, and neither can use up the headroom that deletions need.
  */
 function countHeadroom(
   call: Call,

@@ -28,7 +28,7 @@ export function ordered(object: KubeObject, kind: string, apiVersion: string): K
 
 type Texts = Map<string, { readonly of: unknown; readonly text: string }>
 
-/** Texts of members of objects that are about to be written, with the value that each is of. */
+/** The JSON of members of objects that are about to be written, each with the value that it encodes. */
 const made = new WeakMap<KubeObject, Texts>()
 
 /**
@@ -66,7 +66,7 @@ function textOf(object: KubeObject): string {
   return `${text}}`
 }
 
-/** As {@link textOf}, of parts that have texts. */
+/** Like {@link stringifyLarge}, reusing the cached JSON of parts. */
 function joined(object: KubeObject, texts: Texts): string {
   const members = (of: Readonly<Record<string, unknown>>, before: string): string => {
     let out = ''
@@ -86,8 +86,8 @@ function joined(object: KubeObject, texts: Texts): string {
 }
 
 /**
- * An encoder for a write. `object` must be in stored order and nobody else's: the revision is put into it and it is
- * shared from then on.
+ * An encoder for a write. `object` must be in stored order and not shared: the encoder sets its revision, and from then
+ * on it is shared.
  */
 export function encoder(object: KubeObject): (revision: number) => Encoded {
   return (revision) => {
@@ -118,7 +118,7 @@ export function sideWrites(writes: readonly SideWrite[]): Write[] {
   })
 }
 
-/** An answer that is not in the store: a dry run, a Scale, a view in another version. */
+/** A result that is not in the store: a dry run, a Scale, a view in another version. */
 export function synthetic(object: KubeObject, key: string, revision: number, created: number): Stored {
   const bytes = ownBytes(made.has(object) ? textOf(object) : JSON.stringify(object))
   made.delete(object)

@@ -12,12 +12,12 @@ export interface Subresource {
   view?(parent: KubeObject, target: Target): KubeObject
   /** The object as a write of the view leaves it; `parent` is a private copy. @default the view is the object */
   merge?(parent: KubeObject, view: KubeObject, target: Target): KubeObject
-  /** Puts back what this subresource may not change. Storage version. `now` tells the time as objects hold it. */
+  /** Puts back what this subresource may not change. Storage version. `now` returns the current timestamp. */
   restrict?(object: KubeObject, old: KubeObject, target: Target, now: () => string): void
   /** Of custom resources: only the status may change. */
   readonly part?: 'status'
   /**
-   * Everything wrong with the change of a built-in. Storage version. `now` tells the time as objects hold it.
+   * Everything wrong with the change of a built-in. Storage version. `now` returns the current timestamp.
    * @default as an update of the whole object
    */
   validate?(object: KubeObject, old: KubeObject, target: Target, now: () => string): FieldError[]

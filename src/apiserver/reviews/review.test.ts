@@ -35,7 +35,7 @@ function ask(resource: string, object: object, namespace = ''): KubeObject | str
   assert.ok(isReview(group.join('.'), name!))
   try {
     const full = { metadata: {}, ...object } as KubeObject
-    // Only tokens of outsiders are asked of others.
+    // Only external tokens need an outbound call.
     return review(group.join('.'), name!, full, { user, namespace, authorizer, tokens, now }) as KubeObject
   } catch (error) {
     return (error as Error).message

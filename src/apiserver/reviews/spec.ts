@@ -40,14 +40,17 @@ export interface AccessSpec {
   readonly extra?: Readonly<Record<string, readonly string[]>>
 }
 
-/** Kinds lose their name on the way to upstream's validation, so that its texts have none. */
+/** Upstream's validation does not receive the kind, so its messages omit it. */
 export function invalidReview(list: readonly FieldError[]): StatusError {
   const error = errors.invalid({ group: 'authorization.k8s.io', kind: '' }, '', list)
   delete error.status.details?.kind
   return error
 }
 
-/** @param local whether the review belongs to a namespace; @param self whether it is about the asking user */
+/**
+ * @param local whether the review belongs to a namespace
+ * @param self whether it is about the caller
+ */
 export function accessProblems(object: KubeObject, spec: AccessSpec, local: boolean, self: boolean): FieldError[] {
   const problems: FieldError[] = []
   const { resourceAttributes: resource, nonResourceAttributes: path } = spec
@@ -126,7 +129,7 @@ function requirementProblems(requirement: Requirement, path: string, labels: boo
   }
 }
 
-/** What the authorizer is asked. RBAC does not look at selectors; the node authorizer does. */
+/** The attributes for the authorizer. RBAC ignores selectors; the node authorizer uses them. */
 export function attributesOf(spec: AccessSpec, user: UserInfo): Attributes {
   const { resourceAttributes: resource, nonResourceAttributes: path } = spec
   if (resource === undefined) return { user, verb: path?.verb ?? '', path: path?.path ?? '' }
@@ -160,7 +163,7 @@ function fieldSelectorOf(selector: Selector | undefined): { fieldSelector?: stri
 /** Characters of a selector that is read: none is longer in a URL. */
 const MOST_SELECTOR = 64 * 1024
 
-/** What is to be said of selectors that cannot be read: they are left out, which asks for more. */
+/** The evaluation error for invalid selectors. They are dropped, which broadens the request. */
 export function evaluationError(resource: ResourceAttributes | undefined): string {
   const texts: string[] = []
   const check = (

@@ -11,7 +11,10 @@ const GROUP = 'authentication.k8s.io'
 const MIN_SECONDS = 600
 const DEFAULT_SECONDS = 3600
 const MAX_SECONDS = 2 ** 32
-/** What the kubelet asks for pods that know no expiry: such tokens live on for a year, and are stale after an hour. */
+/**
+ * The lifetime that the kubelet requests for pods that may not handle expiry. Such tokens last a year and are stale
+ * after an hour.
+ */
 const EXTENDED_FROM = 3607
 const EXTENDED_TO = 365 * 24 * 3600
 
@@ -25,9 +28,9 @@ export interface TokenRequestContext {
   readonly now: number
   /** A fresh UUID. */
   readonly uuid: string
-  /** Longest life that is given, in seconds; what asks for more gets this. @default no limit */
+  /** Maximum lifetime in seconds; longer requests are shortened to it. @default no limit */
   readonly maxSeconds?: number
-  /** Takes texts for Warning headers. */
+  /** Receives messages for Warning headers. */
   readonly warnings?: string[]
   /** @default nothing is noted */
   readonly audit?: Pick<AuditSink, 'annotate'>

@@ -11,7 +11,7 @@ import type { Created, Subresource } from '../registry/subresource.ts'
 import { withCondition } from './conditions.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
-/** What a finished command answers. */
+/** The response of a successful operation. */
 export const SUCCESS = (): KubeObject => ({
   kind: 'Status',
   apiVersion: 'v1',

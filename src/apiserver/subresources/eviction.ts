@@ -21,7 +21,7 @@ const CAUSE = 'DisruptionBudget'
 const ALLOWED = 'DisruptionAllowed'
 /** Pods that a budget remembers as being disrupted; more means that its controller does not keep up. */
 const MAX_DISRUPTED = 2000
-/** How often a pod that changes meanwhile is looked at again. */
+/** How often to retry when the pod changes concurrently. */
 const ATTEMPTS = 20
 
 export const eviction: Subresource = { create: evictPod }
@@ -97,7 +97,7 @@ function budgetOf(core: Core, target: Target, pod: KubeObject): KubeObject | und
   return matching[0]
 }
 
-/** A pod that is not ready may go when its budget says so, or when enough others are healthy. */
+/** A pod that is not ready may be evicted if its budget's policy allows that, or if enough other pods are healthy. */
 function isUnguarded(pod: KubeObject, budget: KubeObject): boolean {
   if (isTrue(pod['status'], 'Ready')) return false
   if (budget['spec']?.unhealthyPodEvictionPolicy === 'AlwaysAllow') return true
@@ -177,7 +177,7 @@ function denial(name: string, status: KubeObject['status']): string {
   return condition === undefined ? text : `${text} (${condition.reason}): ${condition.message}`
 }
 
-/** Says on the pod why it goes, then deletes it. */
+/** Adds the DisruptionTarget condition to the pod, then deletes it. */
 async function markAndDelete(core: Core, call: Call, target: Target, options: DeleteOptions): Promise<void> {
   const pod: Target = { resource: target.resource, namespace: target.namespace, name: target.name }
   if (call.dryRun === true) {

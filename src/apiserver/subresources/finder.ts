@@ -13,7 +13,7 @@ import { ephemeralContainers, resize } from './pod-parts.ts'
 import { scale } from './scale.ts'
 import { status } from './status.ts'
 
-/** Makes a token for a service account: fills the request's status. @throws StatusError */
+/** Issues a token for a service account: fills the request's status. @throws StatusError */
 export type TokenIssuer = (call: Call, account: KubeObject, request: KubeObject) => Promise<KubeObject> | KubeObject
 
 const BUILT_IN: ReadonlyMap<string, Subresource> = new Map([

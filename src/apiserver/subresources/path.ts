@@ -12,7 +12,7 @@ export function readPath(object: KubeObject, path: string): unknown {
   return value
 }
 
-/** Sets a value in place; objects on the way are made. */
+/** Sets a value in place, creating missing parent objects. */
 export function writePath(object: KubeObject, path: string, value: unknown): void {
   const names = parts(path)
   let at: Record<string, unknown> = object

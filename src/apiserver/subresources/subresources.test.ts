@@ -70,7 +70,7 @@ test('scale shows and sets replicas', async () => {
     await refusalOf(negative),
     /^422 Invalid: Scale.autoscaling "d" is invalid: spec.replicas: Invalid value: -1: must be greater than or equal to 0/,
   )
-  // What a real kube-apiserver 1.37 answered.
+  // Responses of a real kube-apiserver 1.37.
   const elsewhere = { ...structuredClone(shown), metadata: { name: 'd', namespace: 'other' } }
   assert.equal(
     await refusalOf(cluster.api.update(call, target, elsewhere)),

@@ -6,7 +6,7 @@ export interface Authorities {
   readonly proxy: readonly X509Certificate[]
 }
 
-/** Certificates between a client's and its authority. */
+/** Maximum number of intermediate certificates between a client's certificate and its CA. */
 const MAX_CHAIN = 8
 const PEM = /-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g
 
@@ -14,7 +14,7 @@ export function certificatesOf(pem: string): X509Certificate[] {
   return (pem.match(PEM) ?? []).map((text) => new X509Certificate(text))
 }
 
-/** Whether one of the authorities signed the certificate, or one that stands above it in what the client showed. */
+/** Whether one of the CAs signed the certificate, or one above it in the chain that the client presented. */
 export function signedBy(shown: X509Certificate, authorities: readonly X509Certificate[]): boolean {
   let certificate: X509Certificate | undefined = shown
   for (let i = 0; i < MAX_CHAIN && certificate !== undefined; i++) {

@@ -21,7 +21,7 @@ export function bodyTimeout(): StatusError {
 /**
  * Collects what `source` gives, at most `limit` bytes; what comes behind that is not kept.
  *
- * @param isWhole asked at the end: a stream that was cut off also ends
+ * @param isWhole called at the end: a stream that was cut off also ends
  */
 export function readBody(source: Readable, limit: number, isWhole: () => boolean): BodyRead {
   let settle: { resolve(body: Buffer): void; reject(error: StatusError): void }

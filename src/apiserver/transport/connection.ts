@@ -7,7 +7,7 @@ import type { Swept } from './sweep.ts'
 export interface Connection extends Swept {
   /** Takes no new requests; running ones end in their own time. */
   leave(): void
-  /** As `leave`, and tells streams to end. */
+  /** Like `leave`, and also signals streams to end. */
   close(): void
   destroy(): void
 }

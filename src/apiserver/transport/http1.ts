@@ -18,8 +18,8 @@ const { Server, STATUS_CODES } = process.getBuiltinModule('node:http')
 const servers = new WeakMap<Limits, HttpServer>()
 
 /**
- * The parser's home: one server object for all clusters with the same limits. It never listens; TLS sockets are given
- * to it. Its own time-outs need a timer and are off, sweeping stands in for them.
+ * The HTTP server that provides the parser, shared by all clusters with the same limits. It never listens; TLS sockets
+ * are handed to it. Its own timeouts need a timer, so they are disabled and the sweeper replaces them.
  */
 function serverFor(limits: Limits): HttpServer {
   let server = servers.get(limits)
@@ -187,7 +187,7 @@ class Http1Exchange extends OpenExchange {
   }
 }
 
-/** A request that wants the socket. Refusing it is an ordinary answer on the same socket. */
+/** An upgrade request. Rejecting it sends an ordinary response on the same socket. */
 class UpgradeExchange extends OpenExchange {
   readonly #socket: Duplex
   #taken = false
@@ -244,7 +244,7 @@ class UpgradeExchange extends OpenExchange {
   }
 }
 
-/** The body of such an answer ends with the connection. */
+/** The body of such a response ends with the connection. */
 function head(status: number, headers: Record<string, string>): Buffer {
   const lines = [`HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}`, `date: ${new Date().toUTCString()}`]
   for (const [name, value] of Object.entries({ ...headers, connection: 'close' })) {

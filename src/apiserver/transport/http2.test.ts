@@ -59,7 +59,7 @@ interface Frame {
   readonly payload: Buffer
 }
 
-/** What the server answers to these bytes until a frame is the `last`, or until it ends the connection. */
+/** The server's frames in response to these bytes, until one is the `last` or the connection closes. */
 async function answers(bytes: readonly Buffer[], last: (frame: Frame) => boolean): Promise<Frame[]> {
   const socket = connect({ port: listener.port, host: '127.0.0.1', ca: ca.certificate, ALPNProtocols: ['h2'] })
   await once(socket, 'secureConnect')
@@ -178,7 +178,7 @@ test('a client gets no more than it takes', async () => {
   assert.ok(sent(some, 1) <= 150)
   assert.equal(sent(some, 3), 10)
   assert.equal((await answers([...hello, ping], isPong)).at(-1)!.flags, FLAG.ack)
-  // All of one answer, once the connection is widened, too.
+  // One whole response, once the connection window is widened too.
   const wide = frame(TYPE.settings, 0, 0, setting(SETTING.window, 2 * WINDOW))
   const all = await answers([PREFACE, wide, ask[0]!, frame(TYPE.window, 0, 0, numbers(WINDOW))], isEnd)
   assert.equal(sent(all, 1), size)
@@ -196,7 +196,7 @@ test('a client of Node sends what it likes, and gets it back', async () => {
       assert.equal(got, size)
     }),
   )
-  // Bodies that nobody reads keep no other from coming.
+  // Unread bodies do not block other bodies.
   for (let i = 0; i < 5; i++) {
     const stream = client.request({ ':method': 'PUT', ':path': '/' })
     stream.on('error', () => undefined)

@@ -16,11 +16,11 @@ import { peerOf, type Peer } from './request.ts'
 import { keepSwept, monotonic } from './sweep.ts'
 
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
-/** Bytes of a body that a client may send before somebody reads them. */
+/** Bytes of a body that a client may send before the handler reads them. */
 const STREAM_WINDOW = 256 * 1024
 /** The same of all bodies of a connection. */
 const SESSION_WINDOW = 1024 * 1024
-/** Bytes of answers that one connection may have waiting; beyond it, new streams are refused. */
+/** Bytes of responses that one connection may have waiting; beyond it, new streams are refused. */
 const MEMORY = 64 << 20
 
 const NOTHING = Buffer.alloc(0)
@@ -50,7 +50,7 @@ export class Http2Connection implements Connection, Line {
   #head: Head | undefined
   /** The newest stream of the client's. */
   #last = 0
-  /** Bytes of each new answer that the client takes. */
+  /** The client's initial window: bytes that it accepts of each new response. */
   #window = WINDOW
   /** Bytes of bodies that the client may still send, and those that were read and that it does not know of. */
   #open = SESSION_WINDOW
@@ -121,7 +121,7 @@ export class Http2Connection implements Connection, Line {
     this.outbox.frame(TYPE.goaway, 0, 0, payload)
   }
 
-  /** All has been said. What the client still sends is read, or it would lose what it has not read. */
+  /** Everything has been sent. Keep reading, or a reset would discard data that the client has not read yet. */
   #end(): void {
     this.outbox.flush()
     this.#socket.end()
@@ -168,7 +168,7 @@ export class Http2Connection implements Connection, Line {
     if (this.#leaving && this.#exchanges.size === 0) this.#end()
   }
 
-  // What the client says.
+  // Frames from the client.
 
   #receive(bytes: Buffer): void {
     if (this.#over) return
@@ -280,7 +280,7 @@ export class Http2Connection implements Connection, Line {
     if (head === undefined) throw new ConnectionError(CODE.protocol, 'nothing is continued')
     head.pieces.push(Buffer.from(payload))
     head.size += payload.length
-    // Packed it is shorter than what it says, and each frame has something of it.
+    // A compressed block is shorter than its decoded form, and each frame holds part of it.
     if (head.size > this.#around.limits.headerBytes * 2 || head.pieces.length > MAX_PIECES)
       throw new ConnectionError(CODE.calm, 'a head is too long')
     if ((flags & FLAG.endHeaders) === 0) return
@@ -289,12 +289,12 @@ export class Http2Connection implements Connection, Line {
   }
 
   #request(id: number, flags: number, block: Buffer): void {
-    // Those that nobody answers count, too: later ones stand on them.
+    // Decode the headers of unserved streams too, because later blocks depend on the HPACK state.
     const list = this.#reader.read(block)
     const whole = (flags & FLAG.endStream) !== 0
     const known = this.#exchanges.get(id)
     if (known !== undefined) {
-      // What follows a body says nothing here.
+      // Trailers are ignored.
       if (known.whole || !whole) this.#wrong(known, known.whole ? CODE.closed : CODE.protocol)
       else this.#received(known)
       return
@@ -371,7 +371,7 @@ export class Http2Connection implements Connection, Line {
     if (stream !== 0) throw new ConnectionError(CODE.protocol, 'settings have a stream')
     if ((flags & FLAG.ack) !== 0) return sized(payload.length === 0)
     sized(payload.length % 6 === 0)
-    // Clients say it once, and each time all streams are looked at.
+    // Clients send this once, and each time it visits all streams.
     this.#spend()
     let window = this.#window
     for (let at = 0; at < payload.length; at += 6) {
@@ -407,7 +407,7 @@ function sized(right: boolean): void {
   if (!right) throw new ConnectionError(CODE.frameSize, 'a frame has a size that it cannot have')
 }
 
-/** What a frame holds without what only makes it longer. */
+/** The payload of a frame without its padding. */
 function unpadded(flags: number, payload: Buffer): Buffer {
   if ((flags & FLAG.padded) === 0) return payload
   const padding = payload[0] ?? 0

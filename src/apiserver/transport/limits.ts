@@ -16,13 +16,13 @@ export interface Limits {
   readonly handshake: number
   /** Milliseconds for the head of a request. @default 20 000 */
   readonly head: number
-  /** Milliseconds from asking for a body to its end. @default 60 000 */
+  /** Milliseconds from the first read of a body to its end. @default 60 000 */
   readonly body: number
-  /** Milliseconds that a client may take to read a finished answer. @default 300 000 */
+  /** Milliseconds that a client may take to read a finished response. @default 300 000 */
   readonly answer: number
   /** Milliseconds without a request after which a connection is ended. @default 90 000 */
   readonly idle: number
-  /** Milliseconds after which a connection takes no new request (GOAWAY); running ones go on. @default 3 600 000 */
+  /** Milliseconds after which a connection takes no new request (GOAWAY); running ones continue. @default 3 600 000 */
   readonly age: number
   /** Milliseconds that running requests have to end when the listener closes. @default 5 000 */
   readonly close: number

@@ -180,7 +180,7 @@ function testListener(implementation: Http2Implementation): void {
     })
   })
 
-  /** Connects, makes a request, and answers a session that the server offered (TLS 1.2) or its last ticket (1.3). */
+  /** Connects, sends a request, and returns the session that the server offered (TLS 1.2) or its last ticket (1.3). */
   async function connected(
     listener: Listener,
     options: tls.ConnectionOptions,
@@ -384,7 +384,7 @@ function testListener(implementation: Http2Implementation): void {
   })
 
   describe('upgrades', () => {
-    /** Until the answer ends in `last`. */
+    /** Reads until the response ends with `last`. */
     const ask = async (listener: Listener, upgrade: string, last = 'ping'): Promise<string> => {
       const socket = tls.connect({ host: '127.0.0.1', port: listener.port, ca: one.ca.certificate })
       await once(socket, 'secureConnect')

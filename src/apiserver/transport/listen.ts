@@ -25,7 +25,7 @@ import type { OpenExchange } from './request.ts'
 const left = new Set<ClusterListener>()
 const MAX_LEFT = 16
 
-/** PEM texts. */
+/** PEM strings. */
 export interface Credentials {
   readonly key: string | Buffer
   /** The serving certificate, with its intermediates if any. */
@@ -44,7 +44,7 @@ export interface ListenOptions {
   readonly host?: string
   /** 0: a free one. @default 0 */
   readonly port?: number
-  /** @default defaultLimits; give all listeners the same object, they share what is made for it */
+  /** @default defaultLimits; pass the same object to all listeners, so that they share the state derived from it */
   readonly limits?: Limits
   /** @default the process's choice */
   readonly http2?: Http2Implementation
@@ -60,7 +60,7 @@ export interface Listener {
   /** For new connections from now on. */
   setCredentials(credentials: Credentials): void
   /**
-   * Takes no more connections and requests, tells streams to end, waits for running requests (at most `limits.close`
+   * Takes no more connections and requests, signals streams to end, waits for running requests (at most `limits.close`
    * milliseconds), then cuts what is left.
    */
   close(): Promise<void>
@@ -122,7 +122,7 @@ class ClusterListener implements Listener, Surroundings {
     if (proxyCa === undefined) return undefined
     let client: Authorities['client'] | undefined
     return (this.#authorities ??= {
-      // Asked for where a proxy has come.
+      // Read only when a front proxy connects.
       get client() {
         return (client ??= certificatesOf(clientCa.toString()))
       },
@@ -168,7 +168,7 @@ class ClusterListener implements Listener, Surroundings {
     exchange.settled()
   }
 
-  /** The TLS context is a large part of what a cluster costs: one that nobody talks to has none after a while. */
+  /** The TLS context is a large part of a cluster's memory, so an idle cluster drops it after a while. */
   #leave(): void {
     left.add(this)
     if (left.size <= MAX_LEFT) return
@@ -207,7 +207,7 @@ class ClusterListener implements Listener, Surroundings {
       cert,
       ca: proxyCa === undefined ? clientCa : [clientCa, proxyCa],
       requestCert: true,
-      // Who shows no certificate may have a token; who shows a wrong one is told so by authentication.
+      // A client without a certificate may have a token, and authentication rejects an invalid certificate.
       rejectUnauthorized: false,
       ALPNProtocols: ['h2', 'http/1.1'],
       minVersion: 'TLSv1.2',

@@ -3,23 +3,23 @@
  * copy megabytes for all connections between two I/O polls, and small requests would wait for that.
  */
 
-/** What goes on with a body when it is its turn. */
+/** A body transfer that waits to be resumed. */
 interface Waiting {
   resume(): unknown
 }
 
 /** Bytes of a piece that is worth counting: bodies are small mostly, and never wait. */
 const LEAST = 4096
-/** Bytes of bodies between two looks at the sockets. */
+/** Maximum body bytes between two I/O polls. */
 const MOST = 128 * 1024
-/** Bodies that go on at a time: each may have 64 KiB at hand. */
+/** Number of bodies that are resumed at a time. Each may have 64 KiB ready. */
 const AT_ONCE = 2
 
 const waiting = new Set<Waiting>()
 let passed = 0
 let looking = false
 
-/** Counts bytes of a body. Whether they are too many for this turn of the loop. */
+/** Counts bytes of a body, and returns whether they exceed the budget of this event-loop tick. */
 export function isTooMuch(size: number): boolean {
   if (size < LEAST) return false
   passed += size
@@ -27,7 +27,7 @@ export function isTooMuch(size: number): boolean {
   return passed > MOST
 }
 
-/** Resumes it after the next look at the sockets, or a later one. */
+/** Resumes the transfer after the next I/O poll, or a later one. */
 export function resumeLater(one: Waiting): void {
   waiting.add(one)
   if (!looking) look()

@@ -19,7 +19,7 @@ export function peerOf(socket: TLSSocket, authorities: Authorities | undefined):
   const shown = socket.getPeerX509Certificate()
   const verified = socket.authorized ? shown : undefined
   const isProxy = verified !== undefined && authorities !== undefined && signedBy(verified, authorities.proxy)
-  // Both may be one authority, which does not make a proxy's certificate less of a client's.
+  // Both may be the same CA, in which case a proxy's certificate is also a valid client certificate.
   const isClient = !isProxy || signedBy(verified, authorities.client)
   return {
     certificate: isClient ? verified?.raw : undefined,
@@ -46,7 +46,7 @@ export abstract class OpenExchange implements Exchange {
   readonly remoteAddress: string
   protected readonly limits: Limits
   protected answered = false
-  /** Whether the answer is a stream, which only the two ends can finish. */
+  /** Whether the response is a stream, which only the two ends can finish. */
   #streaming = false
   #controller: AbortController | undefined
   #gone = false
@@ -66,7 +66,7 @@ export abstract class OpenExchange implements Exchange {
     this.limits = limits
   }
 
-  /** Made when first asked for: most requests never need it. */
+  /** Created lazily, because most requests never need it. */
   get signal(): AbortSignal {
     this.#controller ??= new AbortController()
     if (this.#gone) this.#controller.abort()
@@ -120,7 +120,7 @@ export abstract class OpenExchange implements Exchange {
     this.#streaming = streaming
   }
 
-  /** All of the answer is on its way; the client has a bounded time to read it. */
+  /** The whole response has been queued. The client has a bounded time to read it. */
   protected finished(): void {
     this.#streaming = false
     this.#answeredAt = monotonic()
@@ -132,7 +132,7 @@ export function sizeOf(body: Buffer | string): number {
   return typeof body === 'string' ? Buffer.byteLength(body) : body.length
 }
 
-/** Whether an answer with this status never has a body. */
+/** Whether a response with this status never has a body. */
 export function bodiless(status: number): boolean {
   return status === 204 || status === 304
 }

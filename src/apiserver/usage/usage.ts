@@ -12,7 +12,7 @@ import type { Named, Used, UsageSource } from './contract.ts'
 
 const GROUP = 'metrics.k8s.io'
 const VERSION = 'v1beta1'
-/** Objects that are looked at before others may have a turn. */
+/** Number of objects to scan before yielding to other requests. */
 const BETWEEN = 64
 
 function served(resource: string, singular: string, kind: string, namespaced: boolean): ServedResource {
@@ -49,7 +49,7 @@ export function withUsage(catalog: Catalog): Catalog {
     hasGroupVersion: (group, version) => catalog.hasGroupVersion(group, version),
     all() {
       const all = catalog.all()
-      // Somebody has a definition of it.
+      // A CRD or APIService already defines it.
       if (catalog.hasGroupVersion(GROUP, VERSION)) return all
       let list = lists.get(all)
       if (list === undefined) lists.set(all, (list = [...all, ...RESOURCES]))

@@ -8,7 +8,7 @@ type Stored = Record<string, readonly KubeObject[]>
 
 const named = (name: string): KubeObject => ({ apiVersion: 'v1', kind: 'K', metadata: { name } })
 
-/** A cluster that stores what `stored` has at the moment, and notes what it is asked for. */
+/** A cluster that serves the current content of `stored` and records its lookups. */
 function cluster(stored: Stored, asked: string[] = []): ClusterState {
   const state: Pick<ClusterState, 'any' | 'list'> = {
     any: (group) => group === GROUP && Object.values(stored).some((list) => list.length > 0),

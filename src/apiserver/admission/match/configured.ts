@@ -15,8 +15,9 @@ interface Known<T> {
 const NONE: readonly never[] = []
 
 /**
- * What is made of the objects of some resources in {@link GROUP}, kept while the same objects are stored. A cluster that
- * has none costs a look-up; one that has some, a comparison of what is stored with what was stored before.
+ * A value derived from the objects of some resources in {@link ADMISSION_GROUP}, cached while those objects are
+ * unchanged. A cluster without such objects costs one lookup; otherwise the stored objects are compared with the
+ * previous ones.
  */
 export class Configured<T> {
   readonly #resources: readonly string[]
@@ -24,8 +25,8 @@ export class Configured<T> {
   readonly #known = new WeakMap<ClusterState, Known<T>>()
 
   /**
-   * `resources`: their names (`validatingadmissionpolicies`), the one first that is missing most often; `make` gets a list
-   * of each, by name, and only when none is empty.
+   * `resources`: their names (`validatingadmissionpolicies`), starting with the one that is most often empty; `make`
+   * gets a list of each, by name, and only when none is empty.
    */
   constructor(resources: readonly string[], make: (...lists: Lists) => readonly T[]) {
     this.#resources = resources

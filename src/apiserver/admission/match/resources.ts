@@ -16,8 +16,8 @@ export interface MatchResources {
 }
 
 /**
- * The resource in whose version the request matches. Without resource rules everything matches, in the version of
- * the URL. @throws Error when a selector cannot be asked although the rules match
+ * The resource in whose version the request matches. Without resource rules everything matches, in the version of the
+ * URL. @throws Error when a selector cannot be evaluated although the rules match
  */
 export function matchResources(match: MatchResources, view: View): ServedResource | undefined {
   let failed: unknown

@@ -35,7 +35,7 @@ function namespaceLabels({ request, requested, namespace, subresource, operation
 export function matchesObject(selector: LabelSelectorObject, { request, operation }: View): boolean {
   const compiled = selectorOf(selector)
   if (isEverything(compiled)) return true
-  // The options of a connection have no metadata: no labels can be asked for, nor be asked to be missing.
+  // Connection options have no metadata, so no selector can require a label or its absence.
   const matches = (object: Partial<KubeObject> | undefined): boolean =>
     object?.metadata !== undefined && matchesLabels(compiled, object.metadata.labels)
   const { object, old } = request

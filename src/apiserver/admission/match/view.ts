@@ -66,9 +66,8 @@ export class View {
   }
 
   /**
-   * Has the objects made in a version into which only a webhook converts them: to be waited for before {@link in}.
-   * Undefined: there is nothing to wait for.
-   *
+   * Converts the objects to a version that needs a conversion webhook. Await the result before calling {@link in}.
+   * Returns undefined if there is nothing to wait for.
    * @throws StatusError 500 (rejects) when the webhook fails
    */
   ready(served: ServedResource): Promise<void> | undefined {
@@ -90,7 +89,7 @@ export class View {
     ;(this.#versions ??= new Map()).set(served, { kind, object: made ?? null, old: before ?? null })
   }
 
-  /** The request's object has been changed: views are made anew. */
+  /** Discards the cached views after the request's object has changed. */
   changed(): void {
     this.#versions = undefined
   }
@@ -118,7 +117,7 @@ function shown(object: KubeObject, served: ServedResource, { name, namespace, su
   return scale.view!(converted, { resource: served, namespace, name, subresource })
 }
 
-/** The kind of what a request to a resource or subresource carries. */
+/** The kind of the object in a request to a resource or subresource. */
 export function kindOf(served: ServedResource, subresource: string): GroupVersionKind {
   const part = subresource === '' ? undefined : served.subresources.get(subresource)
   const { group, version, kind } = part ?? served.info

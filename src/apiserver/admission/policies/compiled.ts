@@ -52,7 +52,7 @@ class Compiler<S extends PolicySpec, C> {
     let compiled = this.#byText.get(text)
     if (compiled === undefined) {
       compiled = yield* this.#compile(spec)
-      // Somebody else may have compiled it meanwhile.
+      // Another request may have compiled it in the meantime.
       if (!this.#byText.has(text)) this.#size += text.length
     }
     this.#byText.delete(text)

@@ -10,7 +10,7 @@ import type { Hook } from './source.ts'
 import type { BindingSpec, PolicySpec } from './spec.ts'
 import { specOf } from './spec.ts'
 
-/** A policy with a binding and the parameters that it is to be asked with, one after the other. */
+/** A policy with a binding and the parameters to evaluate it with, in order. */
 export interface Invocation {
   readonly policy: KubeObject
   readonly binding: KubeObject
@@ -18,14 +18,14 @@ export interface Invocation {
   readonly params: readonly (KubeObject | null)[]
 }
 
-/** Something about a policy, or one of its bindings, makes asking it impossible. `message` says which. */
+/** A policy or binding that cannot be evaluated. `message` gives the reason. */
 export interface Misconfigured {
   readonly policy: KubeObject
   readonly binding?: KubeObject
   readonly message: string
 }
 
-/** Yields where others may have a turn, and calls `each` or `wrong` on the way, in the order of names. */
+/** Calls `each` or `wrong` for each match, in name order, and yields where other requests may run. */
 export function* invocationsOf(
   hooks: readonly Hook[],
   view: View,
@@ -51,7 +51,7 @@ export function* invocationsOf(
   }
 }
 
-/** What is wrong with the configuration is an answer, not a failure. */
+/** A configuration error is a result, not an exception. */
 function attempt<T>(work: () => T): T | ConfigError | StatusError {
   try {
     return work()

@@ -19,8 +19,8 @@ export interface Mutated {
 }
 
 /**
- * Changes the request's object by each mutation in order. Those that fail are told; the others count.
- * @throws StatusError when what came out is no object of the kind
+ * Applies each mutation to the request's object in order. Failed mutations are reported; the others take effect.
+ * @throws StatusError when the result is not a valid object of the kind
  */
 export function* mutateOne(
   policy: CompiledMutating,

@@ -20,9 +20,9 @@ import { kindOf } from '../match/view.ts'
 import { awaited, type Pause } from './slices.ts'
 
 /**
- * Decodes `made`, in the version of `served`, as strictly as a body; gives it defaults, and makes it the object of the
- * request; answers whether that changed anything. What the server keeps for itself stays. @throws StatusError 500 for what is no object of the kind, as
- * upstream has it; 400 for another namespace
+ * Decodes `made` in the version of `served` as strictly as a request body, defaults it, and sets it as the request's
+ * object. Server-owned fields are preserved. Returns whether anything changed.
+ * @throws StatusError 500, as upstream, if it is not an object of the kind; 400 for another namespace
  */
 export function* replaceObject(view: View, served: ServedResource, made: unknown): Generator<Pause, boolean> {
   const { request, subresource } = view

@@ -66,7 +66,7 @@ function checkBinding(request: AdmissionRequest): void {
   refuse(request, 'spec.paramRef', text)
 }
 
-/** What cannot be told is asked for as a whole. */
+/** A part that cannot be determined is authorized as a wildcard. */
 function mayRead(
   { call, state }: AdmissionRequest,
   kind: ParamKind | undefined,

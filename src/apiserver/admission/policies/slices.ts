@@ -6,9 +6,9 @@ import { setImmediate } from 'node:timers/promises'
 import { errors } from '../../../machinery/status.ts'
 import type { Call } from '../../contract.ts'
 
-/** Milliseconds of one turn. A single expression is bounded by its cost. */
+/** Milliseconds of one time slice. A single expression is bounded by its cost. */
 const SLICE = 1
-/** Milliseconds of work that one request may ask for, whatever its deadline is. */
+/** Maximum milliseconds of work per request, regardless of its deadline. */
 const LIMIT = 10_000
 
 /** Where work may be interrupted; a promise: where it has to wait. What rejects ends it. */
@@ -24,8 +24,8 @@ export function* awaited<T>(wait: Promise<T>): Generator<Pause, T> {
 }
 
 /**
- * Runs `work` to its end; it yields where it may be interrupted.
- * @throws StatusError 504 when it takes too long, or nobody waits for it any more
+ * Runs `work` to completion; it yields where it may be interrupted.
+ * @throws StatusError 504 when it takes too long or the request is abandoned
  */
 export function inSlices<T>(work: Generator<Pause, T>, call: Call): T | Promise<T> {
   const start = performance.now()

@@ -48,7 +48,7 @@ class Dispatch {
   readonly #request: AdmissionRequest
   readonly #view: View
   readonly #audit: AuditNotes
-  /** The first is what the request is refused with. */
+  /** The request is rejected with the first of them. */
   #denied: Denied | undefined
 
   constructor(request: AdmissionRequest) {
@@ -57,7 +57,7 @@ class Dispatch {
     this.#audit = new AuditNotes(request.call.audit)
   }
 
-  /** @throws StatusError when a policy refuses */
+  /** @throws StatusError when a policy denies the request */
   *run(hooks: readonly Hook[]): Generator<Pause, void> {
     yield* invocationsOf(
       hooks,

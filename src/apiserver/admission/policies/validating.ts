@@ -10,7 +10,7 @@ import type { View } from '../match/view.ts'
 import { activate } from './activation.ts'
 import type { CompiledValidating } from './compiled.ts'
 
-/** What one validation says. `index`: its place in the policy, or of what failed as a whole 0. */
+/** The result of one validation. `index` is its position in the policy, or 0 if the whole policy failed. */
 export interface Denial {
   readonly index: number
   readonly message: string
@@ -23,7 +23,7 @@ export interface Validated {
   readonly annotations: readonly { readonly key: string; readonly value: string }[]
   /** Validations that failed and do not count, by the failure policy. */
   readonly ignored: readonly string[]
-  /** Annotations that failed: they refuse, whatever the binding's actions are. */
+  /** Audit annotations that failed. They deny the request regardless of the binding's actions. */
   readonly errors: readonly string[]
 }
 

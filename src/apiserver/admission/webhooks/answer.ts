@@ -10,7 +10,7 @@ import { isObject } from '../../../machinery/patch/value.ts'
 import type { Status } from '../../../machinery/status.ts'
 import { typeTable } from '../../../machinery/types/index.ts'
 
-/** What counts of an answer. */
+/** The relevant fields of a webhook's response. */
 export interface Verdict {
   readonly allowed: boolean
   readonly status: Partial<Status> | undefined

@@ -16,7 +16,7 @@ export interface CallerOptions {
   readonly uuid: () => string
 }
 
-/** Bytes of an answer: a patch in base64 that is as large as an object may be, and room for what stands around it. */
+/** Maximum response size in bytes: a base64 patch as large as the largest object, plus the envelope. */
 const MAX_ANSWER = 5 * 1024 * 1024
 
 export class Caller {
@@ -27,9 +27,9 @@ export class Caller {
   }
 
   /**
-   * Asks, and takes warnings and annotations over. What it answers allows the request.
-   *
-   * @throws StatusError when the webhook refuses, or must not be asked in a dry run; CallFailure; the signal's reason
+   * Calls the webhook and copies its warnings and audit annotations. Returns only if it allows the request.
+   * @throws StatusError when the webhook denies the request or does not support dry runs; WebhookCallError; the
+   * signal's reason
    */
   async ask(hook: Hook, view: View, matched: ServedResource, mutating: boolean): Promise<Verdict> {
     const { call } = view.request
@@ -81,7 +81,7 @@ export class Caller {
     }
   }
 
-  /** A webhook may take no longer than the request that it is asked about. */
+  /** A webhook call may not outlast the request that it admits. */
   #timeout(hook: Hook, { request }: View): number {
     const { deadline } = request.call
     return deadline === undefined ? hook.timeout : Math.max(1, Math.min(hook.timeout, deadline - performance.now()))

@@ -30,7 +30,7 @@ function* byText(conditions: readonly MatchCondition[]): Steps<readonly Checked[
   let found = shared.get(text)
   if (found === undefined) {
     found = yield* compileConditions(conditions, { params: false, authorizer: true })
-    // Somebody else may have compiled it meanwhile.
+    // Another request may have compiled it in the meantime.
     if (!shared.has(text)) size += text.length
   }
   shared.delete(text)

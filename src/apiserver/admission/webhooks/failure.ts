@@ -2,9 +2,9 @@
 import type { Status } from '../../../machinery/status.ts'
 import { errors, StatusError } from '../../../machinery/status.ts'
 
-/** It could not be called, or what it answered makes no sense: the failure policy decides. */
+/** The webhook could not be called, or its response is invalid. The failure policy decides what happens. */
 export class CallFailure extends Error {
-  /** The code of its answer, or what stands for it where there is none that counts. */
+  /** The status code of the response, or a substitute if there is no valid response. */
   readonly code: number
 
   constructor(webhook: string, why: string, code = 503) {
@@ -24,7 +24,7 @@ export function dryRunUnsupported(webhook: string): StatusError {
   return errors.badRequest(`admission webhook ${JSON.stringify(webhook)} does not support dry run`)
 }
 
-/** A refusal with the code, reason and details that the webhook gave. */
+/** A denial with the code, reason and details that the webhook returned. */
 export function denial(webhook: string, given: Partial<Status> | undefined): StatusError {
   const { message = '', reason = '', code = 0, status = '' } = given ?? {}
   const by = `admission webhook ${JSON.stringify(webhook)} denied the request`
@@ -33,7 +33,7 @@ export function denial(webhook: string, given: Partial<Status> | undefined): Sta
     kind: 'Status',
     apiVersion: 'v1',
     metadata: given?.metadata ?? {},
-    // Whatever else it says: a refusal is no success.
+    // A denial is never reported as a success, whatever the webhook returned.
     status: status === '' || status === 'Success' ? 'Failure' : (status as 'Failure'),
     message: why === '' ? `${by} without explanation` : `${by}: ${why}`,
     ...(reason === '' ? {} : { reason }),

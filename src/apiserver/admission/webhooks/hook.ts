@@ -40,7 +40,7 @@ export interface Hook {
   readonly timeout: number
   /** The version of AdmissionReview to speak; undefined: it takes none that is known. */
   readonly version: 'v1' | 'v1beta1' | undefined
-  /** Mutating ones: asked again when the object changes after them. */
+  /** For mutating webhooks: whether to reinvoke the webhook when the object changes after it. */
   readonly reinvoked: boolean
 }
 
@@ -122,15 +122,14 @@ export function webhooksOf(resource: string): Configured<Hook> {
   return new Configured([resource], (configurations = []) => configurations.flatMap(hooksOf))
 }
 
-/** The resource in whose version the webhook's rules want the request, whatever its selectors say. */
+/** The resource version in which the webhook's rules match the request, ignoring its selectors. */
 export function ruledIn(hook: Hook, view: View): ServedResource | undefined {
   return matchRules(hook.rules, hook.exact, view)
 }
 
 /**
- * The same with its selectors; undefined: it is not to be called.
- *
- * @throws StatusError 404 when the namespace whose labels are asked about does not exist
+ * Like {@link matchByRules}, but also checks the selectors. Undefined means that the webhook is not called.
+ * @throws StatusError 404 when the namespace whose labels are needed does not exist
  */
 export function selectedIn(hook: Hook, view: View): ServedResource | undefined {
   const matched = ruledIn(hook, view)

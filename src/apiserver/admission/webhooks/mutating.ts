@@ -85,7 +85,7 @@ class Run {
       if (matched === undefined) continue
       await this.#view.ready(matched)
       if (!(await meets(hook, this.#view, matched, 'admit'))) continue
-      // What was not asked in the first run is not asked in the second.
+      // A webhook that was not called in the first run is not called in the second.
       if (again && !repeats.isDue(hook.id)) continue
       await this.#one(hook, matched, `round_${again ? 1 : 0}_index_${index}`)
     }

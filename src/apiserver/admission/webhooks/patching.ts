@@ -42,10 +42,9 @@ export function operationsOf(hook: Hook, patch: Buffer): readonly unknown[] {
 }
 
 /**
- * Applies them to the object in the version that the webhook saw, sets defaults, and changes the request's object in
- * place. Whether anything is different.
- *
- * @throws StatusError 500 when the patch does not fit or makes something that is no object of its kind
+ * Applies the operations to the object in the version that the webhook saw, sets defaults, and changes the request's
+ * object in place. Returns whether anything changed.
+ * @throws StatusError 500 when the patch does not apply or its result is not an object of the kind
  */
 export async function applyOperations(
   view: View,
@@ -102,7 +101,7 @@ function typed(value: unknown, type: string): unknown {
   }
 }
 
-/** Of the object that the request carries; undefined for custom resources. */
+/** The type of the request's object; undefined for custom resources. */
 function typeOf(served: ServedResource, subresource: string): string | undefined {
   const own = subresource === '' ? undefined : served.subresources.get(subresource)
   if (own === undefined || own.kind === served.info.kind) return served.info.type

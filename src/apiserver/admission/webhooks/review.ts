@@ -18,7 +18,7 @@ function objectsText(objects: Versioned): string {
 
 /** `matched`: the resource in whose version the webhook wants the objects. */
 export function reviewText(version: 'v1' | 'v1beta1', uid: string, view: View, matched: ServedResource): string {
-  // The objects' text is made once, and put in.
+  // The objects are serialized once and spliced in.
   const rest = JSON.stringify({ uid, ...requestOf(view, matched, matched) }).slice(1)
   const request = `{${objectsText(view.in(matched))},${rest}`
   return `{"kind":"AdmissionReview","apiVersion":"admission.k8s.io/${version}","request":${request}}`

@@ -34,7 +34,7 @@ export function validatingWebhooks(caller: Caller): AdmissionPlugin {
   }
 }
 
-/** @throws StatusError the first failure that comes in, once all have answered */
+/** @throws StatusError the first failure to arrive, once all webhooks have responded */
 async function validate(caller: Caller, hooks: readonly Hook[], view: View): Promise<void> {
   const meant: Meant[] = []
   for (const hook of hooks) {

@@ -62,9 +62,8 @@ function nodeAuthorizer(range: Range, mixed: boolean): NodeAuthorizer {
 }
 
 /**
- * Both in one, as `--authorization-mode=Node,RBAC`: whoever allows first; refusals tell all reasons.
- *
- * @param mixed whether nodes of the cluster's own are beside those of its host
+ * Combines both, like `--authorization-mode=Node,RBAC`: the first to allow wins, and a denial lists all reasons.
+ * @param mixed whether the cluster has its own nodes as well as the host's
  */
 export function withNodes(roles: RbacAuthorizer, range: Range, mixed = false): RbacAuthorizer {
   const nodes = nodeAuthorizer(range, mixed)

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
-/** Set on pods that a node makes of its own files: they let it read nothing. */
+/** Marks mirror pods, which grant their node no read access. */
 const MIRROR = 'kubernetes.io/config.mirror'
 
 /** Keys of objects: `<resource>/<namespace>/<name>`, the pod itself among them. */

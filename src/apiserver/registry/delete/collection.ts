@@ -8,11 +8,14 @@ import type { Core } from '../core.ts'
 import { deleteObject } from './delete.ts'
 import { listObjects } from '../read/list.ts'
 
-/** Deletes under way at a time, and the bytes of their objects; a commit takes many at once. */
+/** Limits on concurrent deletes and on the bytes of their objects. One commit takes many deletes. */
 const PARALLEL = 64
 const PARALLEL_BYTES = 256 * 1024
 
-/** Answers what was selected. Objects that somebody else deleted meanwhile are fine. @throws StatusError the first failure */
+/**
+ * Returns the selected objects. Objects that were deleted concurrently are ignored.
+ * @throws StatusError the first failure
+ */
 export async function deleteObjects(
   core: Core,
   call: Call,

@@ -133,7 +133,7 @@ test('another uid in the precondition is refused in the words of the kind', asyn
   const event = { involvedObject: { namespace: 'default' }, reason: 'r', type: 'Normal' }
   await cluster.create('v1/events', { metadata: { name: 'e', namespace: 'default' }, ...event })
   const uid = '00000000-0000-0000-0000-000000000009'
-  // What a real kube-apiserver 1.37 answered.
+  // Responses of a real kube-apiserver 1.37.
   assert.match(
     await refusalOf(remove(cluster, 'v1/namespaces', 'n', { preconditions: { uid } }, '')),
     /^409 Conflict: Operation cannot be fulfilled on namespaces "n": Precondition failed: UID in precondition: 0{8}-.*9, UID in object meta: /,

@@ -14,7 +14,7 @@ import { holdsMany, loaded } from '../../large/many.ts'
 import { keyOf } from '../key.ts'
 import { makeTexts, encoder, ordered, orderedMeta, reencoder, synthetic } from '../stored.ts'
 
-/** Deletes without a resourceVersion are tried again when somebody writes in between. */
+/** A delete without a resourceVersion is retried after a concurrent write. */
 const ATTEMPTS = 5
 const ORPHANS =
   'child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning'
@@ -22,7 +22,7 @@ const ORPHANS =
 export interface Deleted {
   /** Still there. */
   readonly pending?: Stored
-  /** Gone. `last` is its last state, of kinds that answer with it. */
+  /** The object was removed. `last` is its last state, for kinds that return it. */
   readonly deleted?: { name: string; uid: string; last?: Stored }
 }
 

@@ -80,7 +80,7 @@ function checkContainer(
   }
 }
 
-/** What a delete does. `keep`: nothing, it is on its way already. */
+/** The effect of a delete. `keep` means none, because the object is already being deleted. */
 export type Deletion =
   | { readonly type: 'keep' }
   | { readonly type: 'mark'; readonly object: KubeObject }
@@ -153,7 +153,7 @@ function finalizersFor(
 
 type Grace = { deletionTimestamp: string; deletionGracePeriodSeconds: number; generation?: number }
 
-/** The grace of a pod; `pending` when a deletion with no longer grace is under way. */
+/** The grace of a pod; `pending` when a deletion with no longer grace is in progress. */
 function decideGrace(pod: KubeObject, options: DeleteOptions, now: number): Grace | 'pending' {
   const { deletionTimestamp, deletionGracePeriodSeconds } = pod.metadata
   const asked =
@@ -165,7 +165,7 @@ function decideGrace(pod: KubeObject, options: DeleteOptions, now: number): Grac
   if (deletionTimestamp !== undefined) {
     if (deletionGracePeriodSeconds === undefined) return { deletionTimestamp, deletionGracePeriodSeconds: 0 }
     if (asked === undefined || asked >= deletionGracePeriodSeconds) {
-      // Somebody waits for a finalizer, or for the kubelet.
+      // The object waits for a finalizer or for the kubelet.
       return 'pending'
     }
     const end = Date.parse(deletionTimestamp) - (deletionGracePeriodSeconds - asked) * 1000

@@ -8,9 +8,9 @@ import { reencoder } from '../stored.ts'
 
 /** Milliseconds. */
 const LIFE = 3_600_000
-/** Milliseconds between sweeps, each of which looks at all events of the cluster. */
+/** Milliseconds between sweeps, each of which scans all events of the cluster. */
 const PAUSE = 300_000
-/** New ones after which there is a look whether a sweep is due. */
+/** Number of new Events after which to check whether a sweep is due. */
 const EVERY = 256
 /** Removed by one sweep. */
 const LIMIT = 4096
@@ -59,7 +59,7 @@ export class EventExpiry {
     try {
       await this.#range.write(writes)
     } catch (error) {
-      // Somebody has written one of them just then: all wait for the next sweep.
+      // One of them was written concurrently, so all wait for the next sweep.
       if (!(error instanceof RevisionMismatch)) throw error
     }
   }

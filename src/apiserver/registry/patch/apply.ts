@@ -31,7 +31,7 @@ import type { Subresource } from '../subresource.ts'
 import { changeOf, viewed } from '../write/update.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
-/** @throws StatusError 409 when somebody else manages what would change, unless forced; 400, 404, 422 */
+/** @throws StatusError 409 when another manager owns a changed field, unless forced; 400, 404, 422 */
 export async function applyObject(
   core: Core,
   call: Call,
@@ -91,7 +91,7 @@ async function create(core: Core, call: Call, target: Target, applier: Applier):
   return createObject(core, own, { ...target, name: '' }, object, list ?? [])
 }
 
-/** What an apply makes of an object, or without `old` of nothing. @throws StatusError */
+/** Computes the result of an apply; without `old`, on an empty object. @throws StatusError */
 export function appliedObject(
   core: Versioned,
   call: Call,
@@ -104,8 +104,8 @@ export function appliedObject(
 }
 
 /**
- * What is sent loses the nulls that its schema does not allow when it is decoded. What an apply makes never is: there
- * they are refused.
+ * Decoding drops nulls that the schema does not allow. The result of an apply is never decoded, so there they are
+ * rejected.
  */
 function shape(target: Target, object: KubeObject): void {
   const { custom } = target.resource
@@ -144,10 +144,10 @@ class Applier {
     this.#force = force
   }
 
-  /** The object as it is after the apply; without `old` it is made. */
+  /** The object after the apply; without `old`, the apply creates it. */
   async toObject(old: KubeObject | undefined): Promise<Made> {
     const { resource } = this.#target
-    // A webhook that converts is asked from here.
+    // A conversion webhook must be called from this thread.
     if (this.#call.many === true && resource.custom?.conversion === undefined) return this.#many(old)
     const empty = typedOf(resource, emptyOf(resource))
     const live = old === undefined ? empty : typedOf(resource, old)

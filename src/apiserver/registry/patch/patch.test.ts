@@ -101,7 +101,7 @@ test('integers that a patch makes too large are cut to 32 bits, except by merge 
   await cluster.create('v1/replicationcontrollers', { metadata: { name: 'a', namespace: 'default' }, spec })
   const target = cluster.target('v1/replicationcontrollers', 'default', 'a')
   const huge = { spec: { replicas: 2_147_483_648 } }
-  // What a real kube-apiserver 1.37 answered.
+  // Responses of a real kube-apiserver 1.37.
   const negative = 'spec.replicas: Invalid value: -2147483648: must be greater than or equal to 0'
   assert.equal(
     await refusalOf(cluster.api.patch(call, target, 'strategic', huge)),
@@ -121,7 +121,7 @@ test('a strategic patch words bad base64 in its own way', async () => {
   const target = cluster.target('v1/secrets', 'default', 's')
   const body = { data: { key: 'not base64!' } }
   const why = 'illegal base64 data at input byte 3'
-  // What a real kube-apiserver 1.37 answered.
+  // Responses of a real kube-apiserver 1.37.
   assert.match(
     await refusalOf(cluster.api.patch(call, target, 'strategic', body)),
     new RegExp(`error decoding from json: ${why}$`),
@@ -134,7 +134,7 @@ test('a patch that takes the version away is refused where an update needs one',
   const strip = { metadata: { $retainKeys: ['name', 'namespace', 'labels'], labels: { a: 'b' } } }
   await cluster.create('coordination.k8s.io/v1/leases', { metadata: { name: 'a', namespace: 'default' }, spec: {} })
   const lease = cluster.target('coordination.k8s.io/v1/leases', 'default', 'a')
-  // What a real kube-apiserver 1.37 answered.
+  // Responses of a real kube-apiserver 1.37.
   assert.equal(
     await refusalOf(cluster.api.patch(call, lease, 'strategic', strip)),
     '422 Invalid: leases.coordination.k8s.io "a" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update',

@@ -81,7 +81,7 @@ interface Patched {
   readonly many?: boolean
 }
 
-/** Copies that a patch may hold before its work is the thread's: each looks at all that it copies. */
+/** Number of copy operations above which a patch runs on the worker thread: each visits everything that it copies. */
 const MAX_COPIES = 8
 
 function copiesMuch(body: unknown): boolean {
@@ -91,7 +91,7 @@ function copiesMuch(body: unknown): boolean {
   return copies > MAX_COPIES
 }
 
-/** What a patch makes of an object. @throws StatusError */
+/** Computes the result of a patch. @throws StatusError */
 export function patchedObject(
   call: Call,
   target: Target,
@@ -102,7 +102,7 @@ export function patchedObject(
   const typeName = typeNameOf(target)
   const after = apply(type, before, body, typeName)
   const { object, emptied } = decodePatched(call, target, after, before, typeName, type, body)
-  // Upstream converts what a strategic patch made into the type that it expects, whatever it calls itself.
+  // Upstream converts the result of a strategic patch to the expected type, whatever kind it declares.
   if (type === 'strategic') Object.assign(object, { kind: before.kind, apiVersion: before.apiVersion })
   return { object, emptied }
 }

@@ -19,9 +19,9 @@ const SPEC: ReadonlySet<string> = new Set(['spec'])
 const METADATA: ReadonlySet<string> = new Set(['metadata'])
 
 /**
- * A private copy of a patched object in canonical form; of a write of the status, a spec that was left alone is shared with
- * `before`, and so is what metadata holds that was left alone. `body`, the decoded patch, is shown in errors.
- * @throws StatusError 422 for values of a wrong type, 400 for unknown fields when the call wants them refused
+ * A private copy of a patched object in canonical form; of a write of the status, a spec that was left alone is shared
+ * with `before`, and so is what metadata holds that was left alone. `body`, the decoded patch, is shown in errors.
+ * @throws StatusError 422 for values of a wrong type, 400 for unknown fields when the call uses strict validation
  */
 export function decodePatched(
   call: Call,
@@ -110,7 +110,7 @@ function builtin(after: KubeObject, typeName: string, type: PatchType, body: unk
   }
 }
 
-/** Upstream has no reason for what apply cannot make an object of. */
+/** Upstream gives no reason when the result of an apply is not a valid object. */
 function inconvertible({ apiVersion = '', kind = '', metadata }: KubeObject, why: string): Error {
   const gvk = `${apiVersion.includes('/') ? '' : '/'}${apiVersion}, Kind=${kind}`
   return errors.unknown(
@@ -118,7 +118,7 @@ function inconvertible({ apiVersion = '', kind = '', metadata }: KubeObject, why
   )
 }
 
-/** @throws StatusError 422 when the patched object says that it is of a kind that there is not */
+/** @throws StatusError 422 when the patched object declares an unknown kind */
 function checkKind({ kind, apiVersion }: KubeObject, shown: () => string): void {
   if (typeof kind !== 'string' || typeof apiVersion !== 'string') return
   const gv = parseApiVersion(apiVersion)

@@ -5,13 +5,13 @@
 
 /** Milliseconds between two bookmarks of a watch. */
 const PERIOD = 59_000
-/** Milliseconds in which watches that begin get their bookmarks together. */
+/** Watches that start within this many milliseconds get their bookmarks together. */
 const TOGETHER = 1000
 
 export interface BookmarkTicker {
   /**
-   * Calls `tick` about every minute, and once two seconds before `deadline` (seconds from now) if there is one.
-   * Returns the way to stop it.
+   * Calls `tick` about every minute, and once two seconds before `deadline` (seconds from now) if there is one. Returns
+   * a function that stops it.
    */
   add(tick: () => void, deadline?: number): () => void
 }

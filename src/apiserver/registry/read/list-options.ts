@@ -48,7 +48,7 @@ export function checkWatchOptions(query: WatchCall): void {
     }
     if (match !== 'NotOlderThan') list.push(notSupported(MATCH, match, ['NotOlderThan']))
   }
-  // Watches that begin with the present state have it by default.
+  // The default for watches that start with the current state.
   const fromNow = (query.resourceVersion ?? '') === '' || query.resourceVersion === '0'
   const matched = match !== '' || (fromNow && query.sendInitialEvents === undefined)
   if (matched && (query.continue ?? '') !== '') {
@@ -58,9 +58,9 @@ export function checkWatchOptions(query: WatchCall): void {
 }
 
 /**
- * A resource version parameter as a number; '' is undefined.
- * @param refuse the answer to what is none: upstream's lists call it a bad request, its reads of one object and its
- *   watches an error without a reason
+ * Parses a resourceVersion parameter; '' yields undefined.
+ * @param refuse builds the error for an invalid value: upstream returns BadRequest for lists, and an error without a
+ * reason for gets and watches
  * @throws StatusError 400, 500
  */
 export function parseResourceVersion(

@@ -142,7 +142,7 @@ test('field selectors', async () => {
   assert.deepEqual(await by('metadata.namespace=kube-system'), ['kube-system/m000', 'kube-system/m003'])
   assert.deepEqual(await by('metadata.namespace=kube-system', 'default'), [])
   assert.deepEqual(await by('metadata.namespace!=default'), ['kube-system/m000', 'kube-system/m003'])
-  // What a real kube-apiserver 1.37 answered.
+  // Responses of a real kube-apiserver 1.37.
   for (const [path, message] of [
     ['v1/namespaces', 'field label not supported: metadata.namespace'],
     ['v1/nodes', 'field label not supported: metadata.namespace'],

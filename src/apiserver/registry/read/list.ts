@@ -18,7 +18,7 @@ import { compileSelection } from './select.ts'
 const FUTURE_WAIT = 3000
 /** Entries of one step. */
 const CHUNK = 512
-/** Entries looked at before others are asked whether they come first. */
+/** Number of entries to scan before yielding to other requests. */
 const BETWEEN = 4
 
 const EXPIRED = 'The resourceVersion for the provided list is too old.'
@@ -65,7 +65,7 @@ export async function listObjects(core: Core, call: Call, target: Target, query:
     if (resource.prefix === 'core/events/') throw errors.tooLargeResourceVersion(asked, core.range.revision)
     await reach(core.range, asked, call.signal)
   }
-  // As upstream: a revision with a limit means that very revision unless NotOlderThan is asked for.
+  // As upstream: a revision with a limit means that very revision unless NotOlderThan is specified.
   const exact =
     query.resourceVersionMatch === 'Exact' ||
     (limit !== undefined && asked !== undefined && asked > 0 && (query.resourceVersionMatch ?? '') === '')

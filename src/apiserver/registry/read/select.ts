@@ -82,7 +82,7 @@ function fieldOf(served: ServedResource, field: string): (object: KubeObject) =>
   )
 }
 
-/** Each kind says it in its own way. */
+/** The message differs by kind. */
 function unsupported({ info: { group, version, kind } }: ServedResource, field: string): string {
   if (group === 'resource.k8s.io') return `field label not supported for ${group}/${version}, Kind=${kind}: ${field}`
   if (kind === 'Job') return `field label ${goQuote(field)} not supported for Job`

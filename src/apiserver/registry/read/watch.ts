@@ -14,7 +14,7 @@ import { compileSelection } from './select.ts'
 import { reencoder } from '../stored.ts'
 
 /**
- * The current state, if asked for, and past events are delivered before this returns.
+ * The current state, if requested, and past events are delivered before this returns.
  * @throws StatusError 400, 410, 422, 504 before any event
  */
 export function watchObjects(
@@ -109,7 +109,7 @@ export function watchObjects(
       core.catalog.onChange(() => {
         const now = stopped ? resource : core.catalog.find(group, version, plural)
         if (now === resource) return
-        // What is shown belongs to the definition of before: clients start again, as upstream makes them.
+        // The events belong to the previous CRD, so clients must restart their watch, as with upstream.
         if (now !== undefined && now.custom?.edition === resource.custom?.edition) return
         stop()
         onEnd()

@@ -66,7 +66,7 @@ test('chosen addresses and ports', async () => {
     /spec.ports\[0\].nodePort: Invalid value: 30100: provided port is already allocated$/,
   )
   assert.match(await port(29_999), /provided port is not in the valid range. The range of valid ports is 30000-32767$/)
-  // What the refused ones took on the way is free.
+  // The allocations of the rejected writes were released.
   assert.equal(await port(30_101), 'no error')
   assert.match(
     await refusalOf(make(cluster, 'd', { ipFamilyPolicy: 'RequireDualStack' })),

@@ -98,7 +98,7 @@ function updateIps(d: Draft, spec: ServiceSpec, before: ServiceSpec, trusted: bo
   const ip = (spec.clusterIP ??= '') === '' ? old[0]! : spec.clusterIP
   spec.clusterIP = ip
   if ((spec.clusterIPs ?? []).length === 0) spec.clusterIPs = ip === old[0] ? old : [ip]
-  // Another address: validation refuses it for everybody but the one that mirrors the host's.
+  // A changed address: validation rejects it for every writer except the syncer.
   if (trusted && ip !== old[0]) {
     spec.clusterIPs = [ip]
     takeIps(d, spec)

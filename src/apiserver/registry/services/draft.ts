@@ -8,7 +8,7 @@ import { TAKEN } from './ip-pool.ts'
 
 /** What was taken for one write. Exactly one of `commit` and `revert` takes effect: the first that is called. */
 export interface Reservation {
-  /** Asks another cluster for the rest, once the object is found right. @throws StatusError */
+  /** Requests the remaining allocations from the host cluster, once the object is valid. @throws StatusError */
   ask?(call: Call): Promise<void>
   /** The write happened, at this revision: what it no longer needs is free. */
   commit(revision: number): void
@@ -22,7 +22,7 @@ export interface Pools {
   readonly ports: PortPool
 }
 
-/** What a dry run answers for a port that would be chosen: the one behind those that were named. */
+/** The port that a dry run returns for an automatic allocation: the next after the specified ones. */
 function dummyPort(named: ReadonlySet<number>): number {
   return (named.size === 0 ? 32_768 : Math.max(0, ...named)) + 1
 }

@@ -5,7 +5,7 @@ import { parseAddress, parsePrefix } from '../../../machinery/ip.ts'
 export interface ServiceIps {
   /** Takes a free address; undefined when all are taken. */
   allocate(): string | undefined
-  /** Takes this address. Answers why not, in upstream's words. */
+  /** Allocates this address. On failure, returns upstream's message. */
   claim(ip: string): string | undefined
   /** Gives an address back; one that is not taken is left alone. */
   release(ip: string): void
@@ -90,7 +90,7 @@ export const TAKEN = 'provided port is already allocated'
 
 /** Node ports. */
 export interface PortPool {
-  /** Whether somebody has the port. */
+  /** Whether the port is allocated. */
   has(port: number): boolean
   allocate(): number | undefined
   claim(port: number): string | undefined

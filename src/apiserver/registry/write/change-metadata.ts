@@ -23,7 +23,7 @@ export function checkIdentity(target: Target, object: KubeObject): void {
   }
 }
 
-/** Another object than the one that is meant: upstream's store says it, by the key in its own database. */
+/** The error for a uid mismatch. Upstream's storage layer reports it, with its own database key. */
 export function otherUid(target: Target, meant: string, found: string): Error {
   return errors.conflict(
     groupResource(target.resource),
@@ -32,7 +32,7 @@ export function otherUid(target: Target, meant: string, found: string): Error {
   )
 }
 
-/** Whether the object says which state it is made from; refuses another state or object. */
+/** Returns whether the object specifies a resourceVersion, and rejects a mismatching version or identity. */
 export function checkVersion(
   target: Target,
   meta: ObjectMeta,
@@ -41,7 +41,7 @@ export function checkVersion(
 ): boolean {
   const gr = groupResource(target.resource)
   const { uid = '' } = objectOf(entry).metadata
-  // What a patch makes of a uid is refused by validation.
+  // Validation rejects a uid that a patch changed.
   if (!fresh && meta.uid !== undefined && meta.uid !== '' && meta.uid !== uid) throw otherUid(target, meta.uid, uid)
   const asked = meta.resourceVersion ?? ''
   if (asked === '' || asked === '0') {
@@ -53,7 +53,7 @@ export function checkVersion(
         message: 'Invalid value: 0: must be specified for an update',
       },
     ]
-    // Of the resource, not of the kind: upstream's store says it.
+    // The error names the resource, not the kind, because upstream's storage layer reports it.
     throw errors.invalid({ ...groupKind(target.resource), kind: target.resource.info.resource }, target.name, list)
   }
   if (!/^\d+$/.test(asked)) throw errors.unknown(`strconv.ParseUint: parsing ${JSON.stringify(asked)}: invalid syntax`)
@@ -63,7 +63,7 @@ export function checkVersion(
   return true
 }
 
-/** What an update can not change, or keeps where it does not say. */
+/** Restores the metadata that an update cannot change or that it omits. */
 export function keepMetadata(meta: ObjectMeta, old: ObjectMeta): void {
   keep(meta, old, 'generation')
   keep(meta, old, 'creationTimestamp')

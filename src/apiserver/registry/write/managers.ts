@@ -53,7 +53,7 @@ export function emptyOf(resource: ServedResource): KubeObject {
   return empty
 }
 
-/** An object that a webhook must convert before the work can go on. */
+/** An object that a webhook must convert before the work can continue. */
 class Unconverted extends Error {
   readonly object: KubeObject
   readonly apiVersion: string
@@ -67,7 +67,7 @@ class Unconverted extends Error {
   }
 }
 
-/** How often a webhook is asked for the managers of one write: each version for a few states of the object. */
+/** Maximum conversion webhook calls for the managers of one write: each version, for a few states of the object. */
 const MAX_CONVERSIONS = 64
 
 /**
@@ -98,7 +98,7 @@ export function inVersions<T>(
     convert({ object }, apiVersion) {
       const to = find(apiVersion)
       if (to === undefined) return undefined
-      // What holds nothing is converted by nobody: a webhook expects whole objects.
+      // An empty object is not converted, because a webhook expects complete objects.
       const bare = Object.keys(object).every((name) => name === 'apiVersion' || name === 'kind')
       if (bare || object.apiVersion === apiVersion) return typedOf(to, convert(object, apiVersion))
       const key = `${apiVersion} ${JSON.stringify(object)}`
@@ -160,7 +160,7 @@ export function trackWrite(
   named: Named,
 ): readonly unknown[] | undefined | Promise<readonly unknown[] | undefined> {
   const { resource, subresource = '' } = target
-  // A webhook that converts is asked from here.
+  // A conversion webhook must be called from this thread.
   if (call.many === true && resource.custom?.conversion === undefined)
     return trackMany(core, call, target, object, old, named)
   const { stored } = named
@@ -168,7 +168,7 @@ export function trackWrite(
   // Most writes bring what they read.
   const written = equalJson(sent, stored) ? undefined : sent
   const managers = managersFor(stored, written, subresource)
-  // An object that nobody managed when it was stored stays so until somebody applies to it.
+  // An object that was stored without managed fields stays so until the first apply.
   if (managers.size === 0 && old !== undefined) return undefined
   const now = typedOf(resource, withEmptied(object, named.emptied, 'written'))
   return inVersions(core, resource, (versions) => {
@@ -211,7 +211,7 @@ async function trackMany(
   return list === undefined ? undefined : list === before ? stored : managersOfText(list, call.seat)
 }
 
-/** A list that the helper thread made. */
+/** A list that the worker thread built. */
 export async function managersOfText(text: string, seat: Seat | undefined): Promise<readonly unknown[]> {
   const list = await parsed<unknown[]>(text, seat)
   rememberText(list, text)
@@ -237,7 +237,7 @@ export function setManagers(meta: ObjectMeta, list: readonly unknown[] | undefin
 export function* sameManagers(a: readonly unknown[] | undefined, b: readonly unknown[] | undefined): Steps<boolean> {
   if (a === b) return true
   if (a === undefined || b === undefined || a.length !== b.length) return false
-  // A new time may put an entry elsewhere.
+  // A new timestamp can change an entry's position.
   const rest = new Set(b as readonly ManagedFieldsEntry[])
   for (const entry of a as readonly ManagedFieldsEntry[]) {
     let same: ManagedFieldsEntry | undefined

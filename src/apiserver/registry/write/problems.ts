@@ -11,10 +11,10 @@ import { warn, writtenRules } from '../core.ts'
 import { makeTexts } from '../stored.ts'
 import { addWarnings, contentErrors, customErrors, metadataRules } from './strategy.ts'
 
-/** More is not told, as of custom resources: a body of a few megabytes can be wrong in a million places. */
+/** Maximum reported errors, as for custom resources: a body of a few megabytes can have a million errors. */
 const MAX_ERRORS = 1000
 
-/** What is looked at. */
+/** The parts of an object to validate. */
 export interface Looked {
   /** Whether more than the metadata. */
   readonly content: boolean

@@ -71,7 +71,7 @@ export function defaulted(storage: ServedResource, object: KubeObject, now: () =
   return converted
 }
 
-/** What somebody outside made of a custom resource is pruned and defaulted again. */
+/** A custom resource that a webhook or policy changed is pruned and defaulted again. */
 export function reshape({ custom }: ServedResource, object: KubeObject): void {
   custom?.prune(object)
   custom?.defaults(object)
@@ -110,7 +110,7 @@ export function contentErrors(
   return served.info.type === undefined ? [] : validateByTable(object, served.info.type)
 }
 
-/** Everything wrong with a custom resource beside its `metadata`. What is let through because it was wrong before becomes a warning. */
+/** Returns the errors of a custom resource outside its `metadata`. Ratcheted errors become warnings. */
 export function customErrors(
   call: Call,
   custom: CustomResource,
@@ -123,10 +123,10 @@ export function customErrors(
   return custom.validate(object, { old, part, metadata, ratcheted, seat: call.seat })
 }
 
-/** Its server, which is a part of kube-apiserver, tells what several checks found as often as they did. */
+/** Upstream's CRD server, a part of kube-apiserver, does not deduplicate errors that several checks found. */
 const VERBOSE = 'apiextensions.k8s.io'
 
-/** @throws StatusError 422 when something is wrong. What several checks found is told once. */
+/** @throws StatusError 422 if there are errors. An error that several checks found is reported once. */
 export function refuse(served: ServedResource, name: string, list: readonly FieldError[]): void {
   if (list.length === 0) return
   if (served.info.group === VERBOSE) throw errors.invalid(groupKind(served), name, list)
@@ -159,7 +159,7 @@ export function dedupeOwners(call: Call, object: KubeObject, afterAdmission = fa
   )
 }
 
-/** Texts for Warning headers of a write. */
+/** Adds the warnings of a write. */
 export function addWarnings(call: Call, served: ServedResource, object: KubeObject, old: KubeObject | undefined): void {
   if (call.warnings === undefined) return
   const deprecation = served.custom?.deprecationWarning

@@ -56,7 +56,7 @@ async function createMissing(core: Core, call: Call, target: Target, object: Kub
   authorize(core.authorizer, call, 'create', target)
   const own = copyJson(object)
   own.metadata.name = target.name
-  // A dry run answers with the version that was sent.
+  // A dry run returns the version that was sent.
   if (call.dryRun !== true) delete own.metadata.resourceVersion
   return createObject(core, call, target, own)
 }
@@ -74,7 +74,7 @@ export function changeOf(target: Target, part: Subresource | undefined, build: C
   }
 }
 
-/** The answer of a write as the subresource shows it. */
+/** The result of a write in the subresource's representation. */
 export function viewed(part: Subresource | undefined, target: Target, written: Written): Written {
   if (part?.view === undefined) return written
   const { key, revision, created } = written.entry

@@ -15,7 +15,7 @@ export interface Line {
   read(exchange: Http2Exchange, size: number): void
   /** Ends the stream at once. */
   reset(exchange: Http2Exchange, code: number): void
-  /** Both sides have said all. */
+  /** Both sides have ended the stream. */
   over(exchange: Http2Exchange): void
 }
 
@@ -31,7 +31,7 @@ interface Reader {
   reject(error: StatusError): void
 }
 
-/** Bytes of pieces of a body that are put together: each piece costs some 200 beside its own. */
+/** Body chunks below this size are coalesced, because each chunk has about 200 bytes of overhead. */
 const GATHERED = 4096
 
 /** Header values are Latin-1 and have no control characters. */
@@ -42,16 +42,16 @@ export class Http2Exchange extends OpenExchange implements Sending {
   readonly id: number
   readonly #line: Line
   readonly #empty: boolean
-  /** The body as far as it has come and nobody has read it. */
+  /** The received part of the body that has not been read. */
   #received: Buffer[] = []
-  /** Where small pieces are put together, and what there is of them: the last piece, if nobody has taken it. */
+  /** The buffer in which small chunks are coalesced, and its used part: the last chunk, unless it was already read. */
   #gathering: Buffer | undefined
   #gathered: Buffer | undefined
   #size = 0
   #all = 0
   /** Bytes that have come and that the client may not send again yet. */
   #owed = 0
-  /** Nobody wants the rest. */
+  /** The rest of the body is discarded. */
   #dropped = false
   /** Whether all of the body has come. */
   whole: boolean
@@ -60,13 +60,13 @@ export class Http2Exchange extends OpenExchange implements Sending {
   taken = 0
   #reader: Reader | undefined
   #source: Readable | undefined
-  /** The answer's body as far as it waits; the first piece without its first `#sent` bytes. */
+  /** The unsent part of the response body. The first `#sent` bytes of the first chunk have been sent. */
   #pieces: Piece[] = []
   #sent = 0
   waiting = 0
   ending = false
   window: number
-  /** Whether the end of the answer is on its way. */
+  /** Whether the end of the response has been queued. */
   #answeredAll = false
   #over = false
   #drained: (() => void)[] = []
@@ -110,7 +110,7 @@ export class Http2Exchange extends OpenExchange implements Sending {
     return !this.#over
   }
 
-  // The answer's body.
+  // The response body.
 
   /** @param done called when the bytes are not needed any more */
   write(bytes: Buffer, done?: () => void): void {
@@ -156,7 +156,7 @@ export class Http2Exchange extends OpenExchange implements Sending {
   ended(): void {
     this.#answeredAll = true
     if (this.whole) this.#line.over(this)
-    // The client need not send the rest of a body that nobody wants any more.
+    // The client need not send the rest of a discarded body.
     else this.#line.reset(this, CODE.none)
   }
 
@@ -187,13 +187,13 @@ export class Http2Exchange extends OpenExchange implements Sending {
     this.#received[this.#received.length - 1] = this.#gathered
   }
 
-  /** Somebody has taken what has come. */
+  /** Called when the reader has consumed the received data. */
   #pay(): void {
     if (this.#owed > 0) this.#line.read(this, this.#owed)
     this.#owed = 0
   }
 
-  /** Whether so much of the body has come as was said. */
+  /** Whether the received body matches the declared length. */
   get isAsLong(): boolean {
     const length = this.headers['content-length']
     return length === undefined || Number(length) === this.#all

@@ -1,6 +1,6 @@
 /** Frames (RFC 9113, section 6): length u24, type u8, flags u8, stream u32. */
 export const HEADER = 9
-/** Bytes of a frame where nobody says anything else; more is not taken here. */
+/** The default maximum frame size in bytes. Larger frames are rejected. */
 export const FRAME = 16_384
 
 export const TYPE = {
@@ -21,7 +21,7 @@ export const FLAG = { endStream: 1, ack: 1, endHeaders: 4, padded: 8, priority: 
 /** Ids of settings. */
 export const SETTING = { table: 1, push: 2, streams: 3, window: 4, frame: 5, heads: 6 } as const
 
-/** Bytes that a side takes before it is told to go on. */
+/** The initial flow-control window in bytes. */
 export const WINDOW = 65_535
 export const MAX_WINDOW = 0x7fffffff
 

@@ -31,7 +31,10 @@ const FOREIGN: ReadonlySet<string> = new Set([
   'upgrade',
 ])
 
-/** The request that names and values in turn say; undefined when it is none. The host that was asked is `host`, as with HTTP/1. */
+/**
+ * Builds a request from alternating names and values; undefined if they are malformed. The requested host becomes
+ * `host`, as in HTTP/1.
+ */
 export function requestOf(list: readonly string[]): RequestHead | undefined {
   const headers = Object.create(null) as Record<string, string>
   let method = ''

@@ -35,7 +35,7 @@ test('the answers of appendix C.6, whose table forgets', () => {
   const location = ['location', 'https://www.example.com']
   assert.deepEqual(read(reader, first), [...list, ...location])
   assert.deepEqual(read(reader, '4883640effc1c0bf'), [':status', '307', ...list.slice(2), ...location])
-  // What was forgotten is asked for.
+  // A reference to an evicted entry.
   assert.throws(() => read(reader, 'c2'), ConnectionError)
 })
 

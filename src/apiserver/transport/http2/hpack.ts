@@ -8,7 +8,7 @@ interface Field {
   readonly size: number
 }
 
-/** What each table begins with: names, with their values behind `=`. */
+/** The static table: names, with their values after `=`. */
 const STATIC: readonly Field[] = (
   ':authority|:method=GET|:method=POST|:path=/|:path=/index.html|:scheme=http|:scheme=https|:status=200|:status=204|' +
   ':status=206|:status=304|:status=400|:status=404|:status=500|accept-charset|accept-encoding=gzip, deflate|' +
@@ -24,9 +24,9 @@ const STATIC: readonly Field[] = (
     return { name, value, size: 0 }
   })
 
-/** Bytes of the table: what holds where nobody says anything else. */
+/** The default size of the dynamic table in bytes. */
 const TABLE = 4096
-/** What a field counts beside its letters. */
+/** The per-entry overhead in bytes. */
 const OVERHEAD = 32
 /** Letters that a name may have; capitals are none of them. */
 const NAME = /^:?[\w!#$%&'*+.^`|~-]+$/
@@ -43,7 +43,7 @@ export class HeadReader {
   readonly #maxCount: number
   #bytes: Uint8Array = new Uint8Array()
   #at = 0
-  /** Where texts are decoded. */
+  /** Scratch buffer for decoding strings. */
   #text = Buffer.allocUnsafeSlow(512)
 
   constructor(limits: { readonly headerBytes: number; readonly headerCount: number }) {
@@ -157,8 +157,8 @@ export function headSize(list: readonly string[]): number {
 }
 
 /**
- * Writes the head of an answer, whose fields are names and values in turn, and gives the offset behind it. No table is
- * needed to read it.
+ * Writes response headers, given as alternating names and values, and returns the end offset. The encoding does not use
+ * the dynamic table.
  */
 export function writeHead(bytes: Buffer, at: number, status: number, list: readonly string[]): number {
   const known = STATUS.indexOf(status)

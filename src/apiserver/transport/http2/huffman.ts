@@ -11,9 +11,9 @@ const LENGTHS =
 const LONGEST = 30
 const END = 256
 
-/** What begins with each byte: `bits << 8 | text`; 0 where a code is longer than that. */
+/** The symbol that each byte starts with, as `bits << 8 | text`; 0 if the code is longer than a byte. */
 const SHORT = new Uint16Array(256)
-/** Of codes of each length: the first one, how many there are, and where their bytes begin in `BYTES`. */
+/** For each code length: the first code, the number of codes, and their offset in `BYTES`. */
 const FIRST = new Int32Array(LONGEST + 1)
 const COUNT = new Int32Array(LONGEST + 1)
 const PLACE = new Int32Array(LONGEST + 1)
@@ -32,7 +32,7 @@ for (let bits = 5, code = 0; bits <= LONGEST; bits++, code <<= 1) {
 }
 
 /**
- * Writes the text that stands in [from, to) into `text`, which must have room for 8/5 of its bytes; gives its length.
+ * Decodes [from, to) into `text`, which must hold 8/5 of the input length, and returns the decoded length.
  * @throws ConnectionError
  */
 export function decodeHuffman(bytes: Uint8Array, from: number, to: number, text: Uint8Array): number {

@@ -9,9 +9,9 @@ import { isTooMuch, resumeLater } from '../pace.ts'
 
 /** Bytes that go to TLS in one step. */
 const CHUNK = 64 * 1024
-/** Bytes on their way to the kernel behind which bodies wait: what waits behind them there goes through TLS unasked. */
+/** In-flight bytes above which bodies wait, because data that is queued there goes through TLS unscheduled. */
 const AHEAD = CHUNK
-/** The same behind which there is no client: it asks, and does not read. */
+/** In-flight bytes above which the client is dropped: it sends requests without reading responses. */
 const MAX_AHEAD = 4 << 20
 /** Chunks that are kept for others. */
 const KEPT = 16
@@ -30,7 +30,7 @@ export interface Sending {
   readonly ending: boolean
   /** Writes the next `size` bytes. */
   take(bytes: Buffer, at: number, size: number): void
-  /** Its end is on its way. */
+  /** Called when the stream's end has been queued. */
   ended(): void
 }
 
@@ -42,22 +42,22 @@ export class Outbox {
   /** Bytes that the kernel has not taken. */
   #ahead = 0
   #scheduled = false
-  /** In the order of their turns. */
+  /** In round-robin order. */
   readonly #sending = new Set<Sending>()
   /** Those that wait until the client takes more of any. */
   readonly #blocked = new Set<Sending>()
   /** Bytes that the client takes, of all streams. */
   window = WINDOW
-  /** The client's table of headers must be told that nobody uses it. */
+  /** Whether the client must still be notified that its HPACK dynamic table is unused. */
   tableless = false
 
-  /** @param fail called when the client does not read what it asks for */
+  /** @param fail called when the client does not read its responses */
   constructor(socket: Writable, fail: () => void) {
     this.#socket = socket
     this.#fail = fail
   }
 
-  /** Sends the head of an answer. */
+  /** Sends the headers of a response. */
   head(stream: number, status: number, list: readonly string[], end: boolean): void {
     const most = headSize(list) + 1
     const flags = end ? FLAG.endStream : 0
@@ -118,7 +118,7 @@ export class Outbox {
     this.#push()
   }
 
-  /** Room for so many bytes behind those that wait. */
+  /** Reserves this many bytes after the queued data. */
   #room(size: number): Buffer {
     if (this.#size + size > CHUNK) this.#push()
     this.#schedule()
@@ -128,7 +128,7 @@ export class Outbox {
   #schedule(): void {
     if (this.#scheduled) return
     this.#scheduled = true
-    // Behind all that goes on in this turn.
+    // Runs after all other work of this tick.
     queueMicrotask(() => process.nextTick(this.#flush))
   }
 
@@ -149,7 +149,7 @@ export class Outbox {
       const end = stream.ending && size === waiting
       this.#sending.delete(stream)
       if (size <= 0 && !end) {
-        // Whoever waits for the client is sent again by its word: for one stream, or for all.
+        // Resumes streams that waited for flow control: one stream, or all.
         if (waiting > 0 && stream.window > 0) this.#blocked.add(stream)
         continue
       }
@@ -177,7 +177,7 @@ export class Outbox {
     if (chunk === undefined) return
     this.#chunk = undefined
     this.#size = 0
-    // Who has said goodbye says no more: an answer to a late ping would be an error, which takes away what is on its way.
+    // Send nothing after the goodbye: a reply to a late ping would be an error that discards in-flight data.
     if (size === 0 || this.#socket.writableEnded) return giveBack(chunk)
     this.#ahead += size
     if (this.#ahead > MAX_AHEAD) return this.#fail()
@@ -193,7 +193,7 @@ export class Outbox {
     })
   }
 
-  /** Goes on with what has come while bytes were on their way. */
+  /** Continues with the data that was queued while a write was in flight. */
   resume(): void {
     if (this.#ahead === 0 && (this.#size > 0 || this.#sending.size > 0)) this.flush()
   }
