@@ -51,7 +51,7 @@ test('keys of all clusters are worked on, one at a time per key, in turn between
   await turns()
   // The second `a` came while the first was being worked on.
   assert.deepEqual(seen, ['one:a', 'two:a', 'one:b', 'one:a'])
-  assert.throws(() => engine.add({ id: 'one', client }, []), /run already/)
+  assert.throws(() => engine.add({ id: 'one', client }, []), /are already running/)
   await engine.close()
 })
 
@@ -91,7 +91,7 @@ test('a failure comes again, and is told once per key and minute; a conflict is 
   assert.equal(timers.length, 0)
   made.context().enqueue('conflict')
   await turns()
-  assert.match(lines.at(-1)!, /^debug reconcile will be repeated conflict/)
+  assert.match(lines.at(-1)!, /^debug reconcile will be retried conflict/)
   await engine.close()
 })
 

@@ -86,7 +86,7 @@ export class ControllerEngine {
    * @throws Error when a cluster with this id runs already
    */
   add(cluster: EngineCluster, factories: readonly ControllerFactory[]): Controlled {
-    if (this.#stops.has(cluster.id)) throw new Error(`controllers of cluster ${cluster.id} run already`)
+    if (this.#stops.has(cluster.id)) throw new Error(`controllers of cluster ${cluster.id} are already running`)
     const stop = new AbortController()
     this.#stops.set(cluster.id, stop)
     if (cluster.weight !== undefined) this.#queue.setWeight(cluster.id, cluster.weight)
@@ -194,7 +194,7 @@ export class ControllerEngine {
       ...(error instanceof Error && !(error instanceof StatusError) ? { stack: error.stack } : {}),
     }
     if (error instanceof StatusError && error.code === 409) {
-      this.#options.log.debug('reconcile will be repeated', fields)
+      this.#options.log.debug('reconcile will be retried', fields)
       return
     }
     const id = `${taken.flow}\n${taken.key}`

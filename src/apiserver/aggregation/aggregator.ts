@@ -278,7 +278,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
         await this.#reconcile(next.remote, next.documents)
       } catch (error) {
         if (!this.#closed) {
-          this.#options.log.error('an APIService', { name: next.remote.name, error: String(error) })
+          this.#options.log.error('failed to check an APIService', { name: next.remote.name, error: String(error) })
           this.#again(next.remote.name, next.documents)
         }
       }

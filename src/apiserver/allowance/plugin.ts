@@ -27,7 +27,7 @@ export function allowance(ledger: Ledger): AdmissionPlugin {
       // Marking a pod as terminated releases its quota, so it cannot be undone.
       if (request.subresource === 'status' && request.resource.prefix === 'core/pods/')
         if (hasEnded(request.old) && !hasEnded(request.object))
-          throw refusal(request, 'it has ended, and no status makes it run again')
+          throw refusal(request, 'the pod has ended, and its status.phase cannot be changed back; create a new pod')
       return ledger.counted(request)
     },
     reserve(request) {

@@ -130,7 +130,7 @@ function through(session: ClientHttp2Session, to: string, signal: AbortSignal): 
     }
     const abort = (): void => fail(signal.reason as Error)
     const broken = (error?: Error): void =>
-      fail(new Error(`the tunnel of the node broke${error ? `: ${error.message}` : ''}`))
+      fail(new Error(`the tunnel to the node was closed${error ? `: ${error.message}` : ''}`))
     signal.addEventListener('abort', abort, { once: true })
     stream.once('error', broken)
     stream.once('close', broken)

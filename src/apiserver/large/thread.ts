@@ -25,7 +25,7 @@ class LargeThread {
     this.#worker.unref()
     this.#worker.on('message', (reply: Reply) => this.#receive(reply))
     this.#worker.on('error', (error) => this.#end(error))
-    this.#worker.on('exit', () => this.#end(new Error('the thread for large objects ended')))
+    this.#worker.on('exit', () => this.#end(new Error('the worker thread for large objects exited')))
   }
 
   run<N extends JobName>(job: N, input: Jobs[N]['input']): Promise<Jobs[N]['output']> {

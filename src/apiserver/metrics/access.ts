@@ -59,7 +59,7 @@ export class AccessMetrics {
       const more = { labels, stability: 'ALPHA' } as const
       return new Pair(
         registry.counter({ name: counter, help: `${what}, by result.`, ...more }),
-        registry.histogram({ name: histogram, help: `Seconds of ${what}.`, buckets: DURATIONS, ...more }),
+        registry.histogram({ name: histogram, help: `${what}: duration in seconds.`, buckets: DURATIONS, ...more }),
       )
     }
     const result = ['result']
@@ -92,7 +92,7 @@ export class AccessMetrics {
     this.#users = registry.counter({
       name: 'authenticated_user_requests',
       stability: 'ALPHA',
-      help: 'Requests whose user is known, by user, where its name is one of few.',
+      help: 'Authenticated requests, by user. Only well-known user names are reported.',
       labels: ['username'],
     })
     this.#others = this.#users.at(['other'])
@@ -100,7 +100,7 @@ export class AccessMetrics {
       .histogram({
         name: 'apiserver_client_certificate_expiration_seconds',
         stability: 'ALPHA',
-        help: 'Seconds until the end of the certificates that requests show.',
+        help: 'Remaining validity in seconds of the client certificates that requests present.',
         buckets: EXPIRATIONS,
       })
       .at()

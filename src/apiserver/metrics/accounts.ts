@@ -13,10 +13,10 @@ export class AccountMetrics {
     this.#uses = {
       valid: counter('valid_tokens', 'BETA', 'Bound tokens'),
       stale: counter('stale_tokens', 'BETA', 'Bound tokens that should have been renewed'),
-      legacy: counter('legacy_tokens', 'BETA', 'Tokens in Secrets'),
-      'legacy-auto': counter('legacy_auto_token_uses', 'ALPHA', 'Tokens in Secrets that were made for an account'),
-      'legacy-manual': counter('legacy_manual_token_uses', 'ALPHA', 'Tokens in Secrets that somebody made'),
-      'invalid-legacy-auto': counter('invalid_legacy_auto_token_uses', 'ALPHA', 'Invalid tokens in Secrets'),
+      legacy: counter('legacy_tokens', 'BETA', 'Legacy Secret-based tokens'),
+      'legacy-auto': counter('legacy_auto_token_uses', 'ALPHA', 'Auto-generated legacy tokens'),
+      'legacy-manual': counter('legacy_manual_token_uses', 'ALPHA', 'Manually created legacy tokens'),
+      'invalid-legacy-auto': counter('invalid_legacy_auto_token_uses', 'ALPHA', 'Invalidated legacy tokens'),
     }
   }
 

@@ -76,21 +76,21 @@ export class AdmissionMetrics {
     this.#steps = registry.histogram({
       name: name('step_admission_duration_seconds'),
       stability: 'STABLE',
-      help: 'Seconds of a pass of admission, by operation.',
+      help: 'Duration in seconds of an admission pass, by operation.',
       labels: ['operation', 'rejected', 'type'],
       buckets: STEPS,
     })
     this.#controllers = registry.histogram({
       name: name('controller_admission_duration_seconds'),
       stability: 'STABLE',
-      help: 'Seconds of an admission plug-in, by operation. Those that a resource does not concern are not asked.',
+      help: 'Duration in seconds of an admission plug-in, by operation. Only plug-ins that handle the resource run.',
       labels: hook,
       buckets: STEPS,
     })
     this.#webhooks = registry.histogram({
       name: name('webhook_admission_duration_seconds'),
       stability: 'STABLE',
-      help: 'Seconds of the call of a webhook.',
+      help: 'Duration in seconds of admission webhook calls.',
       labels: hook,
       buckets: WEBHOOKS,
       series: SERIES,
@@ -98,38 +98,38 @@ export class AdmissionMetrics {
     this.#requests = registry.counter({
       name: name('webhook_request_total'),
       stability: 'ALPHA',
-      help: 'Calls of webhooks, by code.',
+      help: 'Admission webhook calls, by status code.',
       labels: ['code', ...hook],
       series: SERIES,
     })
     this.#rejections = registry.counter({
       name: name('webhook_rejection_count'),
       stability: 'ALPHA',
-      help: 'Requests that webhooks refused, or that were refused because one failed.',
+      help: 'Requests rejected because a webhook denied them or failed.',
       labels: ['error_type', 'name', 'operation', 'rejection_code', 'type'],
       series: SERIES,
     })
     this.#open = registry.counter({
       name: name('webhook_fail_open_count'),
       stability: 'ALPHA',
-      help: 'Webhooks that failed and did not count.',
+      help: 'Webhook failures that were ignored because of the failure policy.',
       labels: ['name', 'type'],
       series: SERIES,
     })
     this.#conditions = registry.histogram({
       name: name('match_condition_evaluation_seconds'),
-      help: 'Seconds of match conditions that were not met.',
+      help: 'Duration in seconds of match condition evaluations that did not match.',
       buckets: CONDITIONS,
       ...condition,
     })
     this.#conditionErrors = registry.counter({
       name: name('match_condition_evaluation_errors_total'),
-      help: 'Match conditions that failed.',
+      help: 'Match condition evaluation errors.',
       ...condition,
     })
     this.#exclusions = registry.counter({
       name: name('match_condition_exclusions_total'),
-      help: 'Requests that match conditions kept from a webhook.',
+      help: 'Requests that match conditions excluded from a webhook.',
       ...condition,
     })
     const checks = (
@@ -142,12 +142,12 @@ export class AdmissionMetrics {
       return [
         registry.counter({
           name: `${base}_total`,
-          help: `Checks of ${kind} policies, by how they ended.`,
+          help: `Checks of ${kind} policies, by result.`,
           ...more,
         }),
         registry.histogram({
           name: `${base}_duration_seconds`,
-          help: `Seconds of checks of ${kind} policies.`,
+          help: `Duration in seconds of checks of ${kind} policies.`,
           buckets: POLICIES,
           ...more,
         }),
@@ -156,14 +156,14 @@ export class AdmissionMetrics {
     this.#evaluations = registry.counter({
       name: 'pod_security_evaluations_total',
       stability: 'ALPHA',
-      help: 'Pods and their templates by what the Pod Security Standards say to them.',
+      help: 'Pod Security evaluations of pods and pod templates, by decision.',
       labels: ['decision', 'mode', 'policy_level', 'policy_version', ...POD],
       series: SERIES,
     })
     this.#evaluationErrors = registry.counter({
       name: 'pod_security_errors_total',
       stability: 'ALPHA',
-      help: 'Pods and their templates whose policy could not be read.',
+      help: 'Pod Security evaluations whose namespace policy could not be parsed.',
       labels: ['fatal', ...POD],
     })
     const policy = ['error_type', 'policy', 'policy_binding']

@@ -39,14 +39,14 @@ export function buildMetrics(info: VersionInfo): readonly Text[] {
     min_compat: `${info.minCompatibilityMajor}.${info.minCompatibilityMinor}`,
   }
   return [
-    constant('kubernetes_build_info', '[BETA] The release whose API this is.', build),
+    constant('kubernetes_build_info', '[BETA] The Kubernetes release that this API server implements.', build),
     gaugeText(
       'kubernetes_feature_enabled',
-      '[BETA] Features of that release, and whether they are on.',
+      '[BETA] Feature gates of the implemented Kubernetes release, and whether they are enabled.',
       ['name', 'stage'],
       FEATURES.map(({ name, stage, enabled }) => [[name, stage], enabled ? 1 : 0]),
     ),
-    constant('version_info', '[ALPHA] The versions that this is compatible with.', version),
+    constant('version_info', '[ALPHA] The Kubernetes versions that this API server is compatible with.', version),
   ]
 }
 

@@ -24,20 +24,20 @@ export class ConversionMetrics {
     this.#calls = registry.counter({
       name: 'apiserver_conversion_webhook_request_total',
       stability: 'ALPHA',
-      help: 'Calls of conversion webhooks, by how they ended.',
+      help: 'Conversion webhook calls, by result.',
       labels,
     })
     this.#durations = registry.histogram({
       name: 'apiserver_conversion_webhook_duration_seconds',
       stability: 'ALPHA',
-      help: 'Seconds of calls of conversion webhooks.',
+      help: 'Duration in seconds of conversion webhook calls.',
       labels,
       buckets: CALLS,
     })
     this.#conversions = registry.histogram({
       name: 'apiserver_crd_conversion_webhook_duration_seconds',
       stability: 'ALPHA',
-      help: 'Seconds of conversions by webhook, by definition.',
+      help: 'Duration in seconds of webhook conversions, by CRD.',
       labels: ['crd_name', 'from_version', 'succeeded', 'to_version'],
       buckets: CONVERSIONS,
       series: SERIES,

@@ -31,13 +31,13 @@ export class FlowMetrics {
     this.dispatched = registry.counter({
       name: name('dispatched_requests_total'),
       stability: 'BETA',
-      help: 'Requests that were let in.',
+      help: 'Requests that flow control admitted.',
       ...more,
     })
     this.rejected = registry.counter({
       name: name('rejected_requests_total'),
       stability: 'BETA',
-      help: 'Requests that were not let in, and why.',
+      help: 'Requests that flow control rejected, by reason.',
       labels: [...FLOW, 'reason'],
       series: SERIES,
     })
@@ -50,12 +50,12 @@ export class FlowMetrics {
         ...more,
       }),
     ]
-    this.waiting = pair('current_inqueue', 'wait for their turn', 'ALPHA')
-    this.executing = pair('current_executing', 'are being answered', 'BETA')
+    this.waiting = pair('current_inqueue', 'are queued', 'ALPHA')
+    this.executing = pair('current_executing', 'are executing', 'BETA')
     this.waits = registry.histogram({
       name: name('request_wait_duration_seconds'),
       stability: 'BETA',
-      help: 'Seconds that requests waited for their turn.',
+      help: 'Time in seconds that requests spent queued.',
       labels: ['execute', ...FLOW],
       buckets: DURATIONS,
       series: SERIES,
@@ -63,7 +63,7 @@ export class FlowMetrics {
     this.executions = registry.histogram({
       name: name('request_execution_seconds'),
       stability: 'ALPHA',
-      help: 'Seconds of requests that were let in; of watches, of their start.',
+      help: 'Execution time in seconds of admitted requests. For a watch, only its start is measured.',
       labels: [...FLOW, 'type'],
       buckets: DURATIONS,
       series: SERIES,
@@ -71,14 +71,14 @@ export class FlowMetrics {
     this.queues = registry.histogram({
       name: name('request_queue_length_after_enqueue'),
       stability: 'ALPHA',
-      help: 'Requests that waited when one came, itself included.',
+      help: 'Queue length after a request was enqueued.',
       buckets: QUEUES,
       ...more,
     })
     this.seats = registry.histogram({
       name: name('work_estimated_seats'),
       stability: 'ALPHA',
-      help: 'Seats that requests take.',
+      help: 'Seats that each request occupies.',
       buckets: SEATS,
       ...more,
     })

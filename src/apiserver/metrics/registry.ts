@@ -9,7 +9,7 @@ export class Registry {
 
   /** @throws TypeError when the name is taken */
   add<M extends Metric>(metric: M): M {
-    if (this.#metrics.has(metric.name)) throw new TypeError(`metric ${metric.name} is there already`)
+    if (this.#metrics.has(metric.name)) throw new TypeError(`metric ${metric.name} is already registered`)
     this.#metrics.set(metric.name, metric)
     return metric
   }

@@ -49,13 +49,13 @@ export class RequestMetrics {
     this.total = registry.counter({
       name: name('request_total'),
       stability: 'STABLE',
-      help: 'Requests answered, by what they were about and how they ended.',
+      help: 'Completed requests, by verb, resource and status code.',
       labels: ['code', ...DETAILED],
     })
     this.#durations = registry.histogram({
       name: name('request_duration_seconds'),
       stability: 'STABLE',
-      help: 'Seconds from the arrival of a request to its answer.',
+      help: 'Request latency in seconds, from arrival to response.',
       labels: DETAILED,
       buckets: DURATIONS,
       series: SERIES,
@@ -63,7 +63,7 @@ export class RequestMetrics {
     this.#sli = registry.histogram({
       name: name('request_sli_duration_seconds'),
       stability: 'ALPHA',
-      help: 'The same without the time that webhooks took and that the request waited for its turn.',
+      help: 'Request latency in seconds, excluding time in webhooks and in the queue.',
       labels: WHERE,
       buckets: SLI,
       series: SERIES,
@@ -71,7 +71,7 @@ export class RequestMetrics {
     this.#sizes = registry.histogram({
       name: name('response_sizes'),
       stability: 'STABLE',
-      help: 'Bytes of the answers to reads.',
+      help: 'Response size in bytes of read requests.',
       labels: WHERE,
       buckets: SIZES,
       series: SERIES,
@@ -79,7 +79,7 @@ export class RequestMetrics {
     this.#bodies = registry.histogram({
       name: name('request_body_size_bytes'),
       stability: 'ALPHA',
-      help: 'Bytes of the bodies of requests.',
+      help: 'Request body size in bytes.',
       labels: ['group', 'resource', 'verb'],
       buckets: BODIES,
       series: SERIES,
@@ -87,41 +87,41 @@ export class RequestMetrics {
     this.#terminations = registry.counter({
       name: name('request_terminations_total'),
       stability: 'ALPHA',
-      help: 'Requests that the server ended to protect itself.',
+      help: 'Requests that the server terminated to protect itself.',
       labels: ['code', ...WHERE],
       series: SERIES,
     })
     this.#aborts = registry.counter({
       name: name('request_aborts_total'),
       stability: 'ALPHA',
-      help: 'Requests that were given up without an answer.',
+      help: 'Requests that were aborted before a response was sent.',
       labels: WHERE.filter((label) => label !== 'component'),
       series: SERIES,
     })
     this.#late = registry.counter({
       name: name('request_post_timeout_total'),
       stability: 'ALPHA',
-      help: 'Requests whose work went on behind their time-out, by how it ended.',
+      help: 'Requests whose handler finished after the request timed out, by result.',
       labels: ['source', 'status'],
     })
     this.#deprecated = registry.gauge({
       name: name('requested_deprecated_apis'),
       stability: 'STABLE',
-      help: 'Deprecated resources that were asked for.',
+      help: 'Deprecated APIs that have been requested.',
       labels: ['group', 'removed_release', 'resource', 'subresource', 'version'],
       series: SERIES,
     })
     this.#validations = registry.histogram({
       name: 'field_validation_request_duration_seconds',
       stability: 'ALPHA',
-      help: 'Seconds of requests by the field validation that they ask for.',
+      help: 'Request latency in seconds, by field validation mode.',
       labels: ['field_validation'],
       buckets: SLI,
     })
     this.#longRunning = registry.gauge({
       name: name('longrunning_requests'),
       stability: 'STABLE',
-      help: 'Watches and other requests without an end that are open.',
+      help: 'Open watches and other long-running requests.',
       labels: WHERE,
       series: SERIES,
     })
@@ -129,8 +129,8 @@ export class RequestMetrics {
       const gauge = registry.gauge({ name: name(rest), help, stability, labels: ['request_kind'] })
       return [gauge.at(['readOnly']), gauge.at(['mutating'])]
     }
-    this.#inFlight = pair('current_inflight_requests', 'Requests that are being answered, by kind.', 'STABLE')
-    this.#inQueue = pair('current_inqueue_requests', 'Requests that wait for their turn, by kind.', 'ALPHA')
+    this.#inFlight = pair('current_inflight_requests', 'Requests in flight, by request kind.', 'STABLE')
+    this.#inQueue = pair('current_inqueue_requests', 'Queued requests, by request kind.', 'ALPHA')
   }
 
   /** Where requests of one kind are counted. `owner` is what the route belongs to and ends with. */

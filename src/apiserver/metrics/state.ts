@@ -34,7 +34,7 @@ export function stateMetrics({ range, catalog, audit, seats }: StateOptions): re
       ['group', 'resource'],
       sorted,
     ),
-    gaugeText('apiserver_storage_objects', 'The same under its older name.', ['resource'], older),
+    gaugeText('apiserver_storage_objects', 'Stored objects, by resource, under the older metric name.', ['resource'], older),
     ...levelMetrics(range, seats),
     availability(range),
     ...auditMetrics(audit),
@@ -77,10 +77,10 @@ function levelMetrics(range: Pick<Range, 'list'>, seats: number): readonly Text[
       limits.map((limit) => [limit.labels, value(limit)] as const),
     )
   return [
-    gauge('nominal_limit', '[BETA] Seats of a level by its shares.', ({ nominal }) => nominal),
-    gauge('current_limit', '[ALPHA] Seats that a level has now.', ({ nominal }) => nominal),
-    gauge('lower_limit', '[ALPHA] Seats of a level that it does not lend.', ({ lower }) => lower),
-    gauge('upper_limit', '[ALPHA] Seats of a level with all that it may borrow.', ({ upper }) => upper),
+    gauge('nominal_limit', '[BETA] Nominal seats of a priority level, according to its shares.', ({ nominal }) => nominal),
+    gauge('current_limit', '[ALPHA] Current seats of a priority level.', ({ nominal }) => nominal),
+    gauge('lower_limit', '[ALPHA] Minimum seats of a priority level, after lending.', ({ lower }) => lower),
+    gauge('upper_limit', '[ALPHA] Maximum seats of a priority level, after borrowing.', ({ upper }) => upper),
   ]
 }
 
@@ -116,9 +116,9 @@ function auditMetrics(audit: Auditor | undefined): readonly Text[] {
   const counter = (name: string, help: string, labels: readonly string[] = []) =>
     registry.counter({ name: `apiserver_audit_${name}_total`, help, stability: 'ALPHA', labels })
   counter('event', 'Audit events that were written.').add([], audit?.counts.events ?? 0)
-  counter('requests_rejected', 'Requests that were refused because the audit log failed: none are.')
+  counter('requests_rejected', 'Requests rejected because audit logging failed. Always zero.')
   if (audit === undefined) return [...registry.texts()]
-  const levels = counter('level', 'Requests by the level that the audit policy gives them.', ['level'])
+  const levels = counter('level', 'Requests by audit level.', ['level'])
   for (const level of LEVELS) levels.add([level], audit.counts[level])
   counter('error', 'Audit events that were dropped.', ['plugin']).add(['log'], audit.dropped)
   return [...registry.texts()]

@@ -27,7 +27,7 @@ export function waitMetrics(registry: Registry): WaitMetrics {
   })
   const refusals = registry.counter({
     name: 'tenantry_fairshare_refused_total',
-    help: 'Requests answered with 429, by cluster and reason.',
+    help: 'Requests rejected with 429, by cluster and reason.',
     labels: ['cluster', 'reason'],
   })
   const reasons = new Map<string, Set<string>>()

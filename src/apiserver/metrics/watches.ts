@@ -35,7 +35,7 @@ export class WatchMetrics {
     })
     this.#lists = registry.histogram({
       name: 'apiserver_watch_list_duration_seconds',
-      help: 'Seconds until a watch that begins with what there is had sent it.',
+      help: 'Time in seconds until a watch has sent its initial events.',
       labels: ['group', 'resource', 'scope', 'version'],
       buckets: LISTS,
       ...more,

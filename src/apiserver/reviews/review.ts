@@ -45,6 +45,6 @@ export function review(
   context: ReviewContext,
 ): KubeObject | Promise<KubeObject> {
   const answer = reviews.get(`${resource}.${group}`)
-  if (answer === undefined) throw new TypeError(`${resource}.${group} is no review`)
+  if (answer === undefined) throw new TypeError(`${resource}.${group} is not a review resource`)
   return answer(object, context)
 }

@@ -215,7 +215,7 @@ class UpgradeExchange extends OpenExchange {
   }
 
   upgrade(): Duplex {
-    if (this.answered) throw new Error('the request has been answered')
+    if (this.answered) throw new Error('the response has already been sent')
     this.began(true)
     this.#taken = true
     return this.#socket

@@ -200,7 +200,7 @@ export class Http2Connection implements Connection, Line {
 
   #greeting(bytes: Buffer): number {
     const size = Math.min(bytes.length, PREFACE.length)
-    if (bytes.compare(PREFACE, 0, size, 0, size) !== 0) throw new ConnectionError(CODE.protocol, 'it is no HTTP/2')
+    if (bytes.compare(PREFACE, 0, size, 0, size) !== 0) throw new ConnectionError(CODE.protocol, 'invalid connection preface')
     if (size < PREFACE.length) return 0
     this.#greeted = true
     return size
@@ -208,7 +208,7 @@ export class Http2Connection implements Connection, Line {
 
   #frame(type: number, flags: number, stream: number, payload: Buffer): void {
     if (this.#head !== undefined && (type !== TYPE.continuation || stream !== this.#head.stream))
-      throw new ConnectionError(CODE.protocol, 'a head is interrupted')
+      throw new ConnectionError(CODE.protocol, 'header block interrupted by another frame')
     switch (type) {
       case TYPE.data:
         return this.#data(flags, stream, payload)
@@ -222,27 +222,27 @@ export class Http2Connection implements Connection, Line {
         return this.#settings(flags, stream, payload)
       case TYPE.ping:
         sized(payload.length === 8)
-        if (stream !== 0) throw new ConnectionError(CODE.protocol, 'a ping has a stream')
+        if (stream !== 0) throw new ConnectionError(CODE.protocol, 'PING frame with a stream ID')
         if ((flags & FLAG.ack) === 0) this.outbox.frame(TYPE.ping, FLAG.ack, 0, payload)
         return
       case TYPE.window:
         return this.#widen(stream, payload)
       case TYPE.priority:
         sized(payload.length === 5)
-        if (stream === 0) throw new ConnectionError(CODE.protocol, 'a priority has no stream')
+        if (stream === 0) throw new ConnectionError(CODE.protocol, 'PRIORITY frame without a stream ID')
         return
       case TYPE.promise:
-        throw new ConnectionError(CODE.protocol, 'clients promise nothing')
+        throw new ConnectionError(CODE.protocol, 'PUSH_PROMISE frame from a client')
       case TYPE.goaway:
-        if (stream !== 0) throw new ConnectionError(CODE.protocol, 'a farewell has a stream')
+        if (stream !== 0) throw new ConnectionError(CODE.protocol, 'GOAWAY frame with a stream ID')
         return this.leave()
     }
   }
 
   #data(flags: number, id: number, payload: Buffer): void {
-    if (id === 0 || id > this.#last) throw new ConnectionError(CODE.protocol, 'a body has no request')
+    if (id === 0 || id > this.#last) throw new ConnectionError(CODE.protocol, 'DATA frame on an idle stream')
     this.#open -= payload.length
-    if (this.#open < 0) throw new ConnectionError(CODE.flowControl, 'more of bodies has come than may')
+    if (this.#open < 0) throw new ConnectionError(CODE.flowControl, 'DATA exceeds the flow-control window')
     const exchange = this.#exchanges.get(id)
     const body = unpadded(flags, payload)
     if (exchange === undefined) return this.#goOn(payload.length)
@@ -265,7 +265,7 @@ export class Http2Connection implements Connection, Line {
   }
 
   #headers(flags: number, stream: number, payload: Buffer): void {
-    if (stream % 2 === 0) throw new ConnectionError(CODE.protocol, 'a request has a number that is none of a client')
+    if (stream % 2 === 0) throw new ConnectionError(CODE.protocol, 'invalid client stream ID')
     let block = unpadded(flags, payload)
     if ((flags & FLAG.priority) !== 0) {
       sized(block.length >= 5)
@@ -277,12 +277,12 @@ export class Http2Connection implements Connection, Line {
 
   #continuation(flags: number, payload: Buffer): void {
     const head = this.#head
-    if (head === undefined) throw new ConnectionError(CODE.protocol, 'nothing is continued')
+    if (head === undefined) throw new ConnectionError(CODE.protocol, 'unexpected CONTINUATION frame')
     head.pieces.push(Buffer.from(payload))
     head.size += payload.length
     // A compressed block is shorter than its decoded form, and each frame holds part of it.
     if (head.size > this.#around.limits.headerBytes * 2 || head.pieces.length > MAX_PIECES)
-      throw new ConnectionError(CODE.calm, 'a head is too long')
+      throw new ConnectionError(CODE.calm, 'header block is too large')
     if ((flags & FLAG.endHeaders) === 0) return
     this.#head = undefined
     this.#request(head.stream, head.flags, Buffer.concat(head.pieces))
@@ -338,12 +338,12 @@ export class Http2Connection implements Connection, Line {
     const now = monotonic()
     this.#resets = Math.min(resetBurst, this.#resets + ((now - this.#resetsAt) / 1000) * resetRate) - 1
     this.#resetsAt = now
-    if (this.#resets < 0) throw new ConnectionError(CODE.calm, 'too many streams end before their time')
+    if (this.#resets < 0) throw new ConnectionError(CODE.calm, 'too many stream resets')
   }
 
   #reset(stream: number, payload: Buffer): void {
     sized(payload.length === 4)
-    if (stream === 0 || stream > this.#last) throw new ConnectionError(CODE.protocol, 'what there is not is ended')
+    if (stream === 0 || stream > this.#last) throw new ConnectionError(CODE.protocol, 'RST_STREAM frame on an idle stream')
     const exchange = this.#exchanges.get(stream)
     if (exchange === undefined) return
     this.over(exchange)
@@ -354,11 +354,11 @@ export class Http2Connection implements Connection, Line {
     sized(payload.length === 4)
     const by = readNumber(payload, 0) & MAX_WINDOW
     if (stream === 0) {
-      if (by === 0) throw new ConnectionError(CODE.protocol, 'nothing more may come')
-      if (this.outbox.window + by > MAX_WINDOW) throw new ConnectionError(CODE.flowControl, 'too much may come')
+      if (by === 0) throw new ConnectionError(CODE.protocol, 'WINDOW_UPDATE with a zero increment')
+      if (this.outbox.window + by > MAX_WINDOW) throw new ConnectionError(CODE.flowControl, 'flow-control window is too large')
       return this.outbox.widen(by)
     }
-    if (stream > this.#last) throw new ConnectionError(CODE.protocol, 'what there is not may go on')
+    if (stream > this.#last) throw new ConnectionError(CODE.protocol, 'WINDOW_UPDATE frame on an idle stream')
     const exchange = this.#exchanges.get(stream)
     if (exchange === undefined) return
     if (by === 0) return this.#wrong(exchange, CODE.protocol)
@@ -368,7 +368,7 @@ export class Http2Connection implements Connection, Line {
   }
 
   #settings(flags: number, stream: number, payload: Buffer): void {
-    if (stream !== 0) throw new ConnectionError(CODE.protocol, 'settings have a stream')
+    if (stream !== 0) throw new ConnectionError(CODE.protocol, 'SETTINGS frame with a stream ID')
     if ((flags & FLAG.ack) !== 0) return sized(payload.length === 0)
     sized(payload.length % 6 === 0)
     // Clients send this once, and each time it visits all streams.
@@ -393,10 +393,10 @@ export class Http2Connection implements Connection, Line {
 
 /** @throws ConnectionError */
 function checkSetting(id: number, value: number): void {
-  if (id === SETTING.push && value > 1) throw new ConnectionError(CODE.protocol, 'a setting is neither on nor off')
+  if (id === SETTING.push && value > 1) throw new ConnectionError(CODE.protocol, 'boolean setting is neither 0 nor 1')
   if (id === SETTING.frame && (value < FRAME || value > 0xffffff))
-    throw new ConnectionError(CODE.protocol, 'frames cannot have this size')
-  if (id === SETTING.window && value > MAX_WINDOW) throw new ConnectionError(CODE.flowControl, 'too much may come')
+    throw new ConnectionError(CODE.protocol, 'invalid SETTINGS_MAX_FRAME_SIZE')
+  if (id === SETTING.window && value > MAX_WINDOW) throw new ConnectionError(CODE.flowControl, 'flow-control window is too large')
 }
 
 /** Frames of one head. */
@@ -404,14 +404,14 @@ const MAX_PIECES = 64
 
 /** @throws ConnectionError */
 function sized(right: boolean): void {
-  if (!right) throw new ConnectionError(CODE.frameSize, 'a frame has a size that it cannot have')
+  if (!right) throw new ConnectionError(CODE.frameSize, 'invalid frame size')
 }
 
 /** The payload of a frame without its padding. */
 function unpadded(flags: number, payload: Buffer): Buffer {
   if ((flags & FLAG.padded) === 0) return payload
   const padding = payload[0] ?? 0
-  if (padding >= payload.length) throw new ConnectionError(CODE.protocol, 'a frame is nothing but padding')
+  if (padding >= payload.length) throw new ConnectionError(CODE.protocol, 'padding exceeds the frame payload')
   return payload.subarray(1, payload.length - padding)
 }
 

@@ -56,7 +56,7 @@ async function podRange({ client, log }: ControllerContext): Promise<string | un
   } catch (error) {
     if (isReason(error, 'NotFound')) return undefined
     // Somebody has written what is no YAML: nodes wait until he mends it.
-    log.warn('the range of pod addresses is not known', { error: String(error) })
+    log.warn('cannot read the pod subnet from the ConfigMap kubeadm-config', { error: String(error) })
     throw error
   }
 }

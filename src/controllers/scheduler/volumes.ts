@@ -135,7 +135,7 @@ export class Volumes {
   /** Has volumes bound or made for a pod that goes to a node. @throws Error when somebody else was faster */
   async ask(pod: Pod, node: Node): Promise<void> {
     const plan = this.#plan(this.#free(pod), node)
-    if (plan === undefined) throw new Error('a volume is not there any more')
+    if (plan === undefined) throw new Error('a selected volume is no longer available')
     for (const [claim, volume] of plan) {
       const { namespace = '', name = '', uid = '' } = claim.metadata
       if (volume === 'new') {

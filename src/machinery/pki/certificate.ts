@@ -295,6 +295,6 @@ function textOf({ tag, content }: Read): string {
   try {
     return strict.decode(content)
   } catch (error) {
-    throw new RangeError('the subject is no UTF-8', { cause: error })
+    throw new RangeError('the subject is not valid UTF-8', { cause: error })
   }
 }

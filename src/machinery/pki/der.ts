@@ -92,11 +92,11 @@ export function read(bytes: Buffer, at: number): Read {
   let start = at + 2
   if (length >= 0x80) {
     const count = length & 0x7f
-    if (count === 0 || count > 4) throw new RangeError('a length that DER does not know')
+    if (count === 0 || count > 4) throw new RangeError('invalid DER length')
     length = bytes.readUIntBE(start, count)
     start += count
   }
-  if (start + length > bytes.length) throw new RangeError('the element is longer than its bytes')
+  if (start + length > bytes.length) throw new RangeError('the DER element is truncated')
   return { tag, content: bytes.subarray(start, start + length), end: start + length }
 }
 

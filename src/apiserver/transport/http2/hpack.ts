@@ -61,7 +61,7 @@ export class HeadReader {
     while (this.#at < bytes.length) {
       const byte = bytes[this.#at]!
       if ((byte & 0xe0) === 0x20) {
-        if (!first) throw new ConnectionError(CODE.compression, 'a table of headers changes within a head')
+        if (!first) throw new ConnectionError(CODE.compression, 'dynamic table size update after a header field')
         this.#resize(this.#number(5))
         continue
       }
@@ -80,7 +80,7 @@ export class HeadReader {
     const index = this.#number(kept ? 6 : 4)
     const name = index === 0 ? this.#string() : this.#field(index).name
     if (index === 0 && (!NAME.test(name) || CAPITAL.test(name)))
-      throw new ConnectionError(CODE.protocol, 'a header has a name that there cannot be')
+      throw new ConnectionError(CODE.protocol, 'invalid header name')
     const value = this.#string()
     if (BROKEN.test(value)) throw new ConnectionError(CODE.protocol, 'a header has a value that there cannot be')
     const field = { name, value, size: name.length + value.length + OVERHEAD }
@@ -96,12 +96,12 @@ export class HeadReader {
 
   #field(index: number): Field {
     const field = index <= STATIC.length ? STATIC[index - 1] : this.#table.at(STATIC.length - index)
-    if (field === undefined) throw new ConnectionError(CODE.compression, 'a header is not in the table')
+    if (field === undefined) throw new ConnectionError(CODE.compression, 'header index out of range')
     return field
   }
 
   #resize(size: number): void {
-    if (size > TABLE) throw new ConnectionError(CODE.compression, 'the table of headers is larger than it may be')
+    if (size > TABLE) throw new ConnectionError(CODE.compression, 'dynamic table size exceeds the limit')
     this.#most = size
     this.#makeRoom(size)
   }
@@ -123,12 +123,12 @@ export class HeadReader {
       number += (byte & 0x7f) << shift
       if (byte < 0x80) return number
     }
-    throw new ConnectionError(CODE.compression, 'a number of a head is too large')
+    throw new ConnectionError(CODE.compression, 'HPACK integer is too large')
   }
 
   #next(): number {
     const byte = this.#bytes[this.#at++]
-    if (byte === undefined) throw new ConnectionError(CODE.compression, 'a head ends within a header')
+    if (byte === undefined) throw new ConnectionError(CODE.compression, 'truncated header block')
     return byte
   }
 
@@ -137,7 +137,7 @@ export class HeadReader {
     const size = this.#number(7)
     const from = this.#at
     const to = from + size
-    if (to > this.#bytes.length) throw new ConnectionError(CODE.compression, 'a head ends within a header')
+    if (to > this.#bytes.length) throw new ConnectionError(CODE.compression, 'truncated header block')
     this.#at = to
     const room = packed ? Math.ceil((size * 8) / 5) : size
     if (room > this.#text.length) this.#text = Buffer.allocUnsafeSlow(2 * room)

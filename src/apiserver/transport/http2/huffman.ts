@@ -55,7 +55,7 @@ export function decodeHuffman(bytes: Uint8Array, from: number, to: number, text:
     at += short >>> 8
     text[length++] = short & 0xff
   }
-  if (at > end) throw new ConnectionError(CODE.compression, 'a header ends within a letter')
+  if (at > end) throw new ConnectionError(CODE.compression, 'truncated Huffman code')
   return length
 }
 
@@ -71,5 +71,5 @@ function lengthAt(bytes: Uint8Array, at: number, end: number): number {
     const place = codeAt(bytes, at, bits) - FIRST[bits]!
     if (place < COUNT[bits]! && BYTES[PLACE[bits]! + place] !== END) return bits
   }
-  throw new ConnectionError(CODE.compression, 'a header has a letter that there is not')
+  throw new ConnectionError(CODE.compression, 'invalid Huffman code')
 }
