@@ -62,7 +62,7 @@ export function clusterRoleAggregationController(context: ControllerContext): Co
   }
 }
 
-/** The same, begun because a role has changed. */
+/** The same controller, started lazily because a role has changed. */
 export function lateClusterRoleAggregation(context: ControllerContext): Controller {
   const controller = clusterRoleAggregationController(context)
   return {

@@ -62,7 +62,7 @@ export async function discover(client: Client, signal?: AbortSignal): Promise<Di
   return { resources: [...found.values()], failures }
 }
 
-/** The versions of one group, the preferred one first; none when nobody serves it. */
+/** The versions of one group, the preferred one first; none if the group is not served. */
 export async function preferredVersions(client: Client, group: string, signal?: AbortSignal): Promise<string[]> {
   let found: ApiGroupList['groups'][number]
   try {

@@ -6,7 +6,7 @@ import { errors } from '../machinery/status.ts'
 import type { ControllerContext, ControllerFactory, Log } from './contract.ts'
 import { ControllerEngine } from './engine.ts'
 
-/** Controllers of these tests talk to nobody. */
+/** The controllers of these tests make no API calls. */
 const client = {} as Client
 
 function recording(): { log: Log; lines: string[] } {

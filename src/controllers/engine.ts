@@ -9,7 +9,7 @@ import type { Controller, ControllerContext, ControllerFactory, Log } from './co
 
 /** What the engine measures. All calls are cheap and synchronous. */
 export interface EngineMetrics {
-  /** A key was worked on: milliseconds it waited for its turn, and that the work took. */
+  /** Records a reconcile: the milliseconds that the key waited in the queue, and that the work took. */
   worked(cluster: string, controller: string, waited: number, took: number, failed: boolean): void
 }
 
@@ -32,9 +32,9 @@ export interface EngineOptions {
 export interface EngineCluster {
   readonly id: string
   readonly client: Client
-  /** Share of turns. @default 1 */
+  /** The cluster's weight in the fair queue. @default 1 */
   readonly weight?: number
-  /** Asks for the event loop before each key. Undefined: it may go on at once. @default it always may */
+  /** Requests event-loop time before each key. Undefined means that work may continue. @default always continue */
   turn?(): Promise<void> | undefined
 }
 
@@ -54,7 +54,7 @@ interface Item {
 /** Failing keys whose last log line is remembered; beyond, the oldest is forgotten. */
 const REMEMBERED_FAILURES = 10_000
 
-/** Milliseconds in one turn of the event loop in which keys are begun: many are done without waiting for anything. */
+/** Milliseconds per event-loop tick in which keys are started, because many reconciles complete synchronously. */
 const TURN = 4
 /** The same for what was there before a start. */
 const OLD_TURN = 1
@@ -105,7 +105,7 @@ export class ControllerEngine {
     }
   }
 
-  /** Changes a running cluster's share of turns. */
+  /** Changes a running cluster's weight in the fair queue. */
   setWeight(id: string, weight: number): void {
     this.#queue.setWeight(id, weight)
   }
@@ -120,7 +120,7 @@ export class ControllerEngine {
     return this.#queue.length(id)
   }
 
-  /** Stops all clusters and waits for the work under way. */
+  /** Stops all clusters and waits for in-flight work. */
   async close(): Promise<void> {
     for (const stop of this.#stops.values()) stop.abort()
     this.#stops.clear()
@@ -183,7 +183,7 @@ export class ControllerEngine {
     }
   }
 
-  /** A conflict is part of the game and only worth a debug line; anything else is told once per key and interval. */
+  /** Conflicts are expected and logged at debug level. Other errors are logged once per key and interval. */
   #report(taken: Taken<Item>, error: unknown): void {
     const fields = {
       cluster: taken.flow,

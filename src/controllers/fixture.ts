@@ -26,7 +26,7 @@ export interface LoopCluster extends AsyncDisposable {
   until<T>(what: string, check: () => Promise<T | undefined | false>): Promise<T>
 }
 
-/** Of a cluster whose authority is never renewed. */
+/** The CA of a cluster that never renews it. */
 export const FACTS = {
   ca: { certificate: 'CA TEXT', key: '', onRenewal: () => {} },
   endpoint: { host: '192.0.2.1', port: 6443 },

@@ -10,7 +10,7 @@ import { controllerOf, controllerReference, keyOf, sameValue } from './meta.ts'
 import type { LabelSelectorObject, PodTemplate } from './objects.ts'
 import { workloads } from './resources.ts'
 
-/** The label of revisions, and of pods made from one. */
+/** The label of revisions, and of pods created from one. */
 export const REVISION_HASH = 'controller-revision-hash'
 const BY_OWNER = 'controller'
 const ORPHANS = 'orphans'

@@ -113,7 +113,7 @@ async function create(make: () => Promise<unknown>): Promise<void> {
   try {
     await make()
   } catch (error) {
-    // An address that servers refuse in endpoints (loopback, on some): the service stays without.
+    // Some servers reject this address in endpoints (loopback). The Service then has no endpoints.
     if (!isReason(error, 'AlreadyExists') && !isReason(error, 'Invalid')) throw error
   }
 }

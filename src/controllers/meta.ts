@@ -29,7 +29,7 @@ export function controllerOf(object: KubeObject): OwnerReference | undefined {
   return object.metadata.ownerReferences?.find((reference) => reference.controller === true)
 }
 
-/** The reference that a controller puts on what it makes. */
+/** The owner reference that a controller sets on the objects that it creates. */
 export function controllerReference(apiVersion: string, kind: string, owner: KubeObject): OwnerReference {
   return {
     apiVersion,

@@ -44,7 +44,7 @@ export function nodeTaintController(context: ControllerContext): Controller {
   }
 }
 
-/** The node's taints as they should be. A node that has not told its conditions yet keeps what it has. */
+/** The desired taints of a node. A node that has not reported its conditions yet keeps its taints. */
 export function taintsOf(node: Node): Taint[] {
   const before = node.spec?.taints ?? []
   const conditions: readonly Condition[] = node.status?.conditions ?? []

@@ -13,7 +13,7 @@ const owner: KubeObject = {
   metadata: { name: 'o', namespace: 'n', uid: 'u' },
 }
 
-/** Creations of which some fail: what is asked for, and what is said about the owner. */
+/** Runs creates of which some fail, and returns the requests and the owner's events. */
 function creation(failure: (nth: number) => unknown): PodOwner & { asked: string[]; said: string[] } {
   const asked: string[] = []
   const said: string[] = []

@@ -21,10 +21,9 @@ export interface PodOwner {
 }
 
 /**
- * Makes `count` pods, few at first (see `slowStart`). All are expected before the first is asked for; those that do not
- * come, or were not tried, are expected no more at the end. Never throws: the first failure is in what it resolves to.
- *
- * @param next the next pod to make
+ * Creates `count` pods with slow start (see `slowStart`). Expectations for all are set before the first create, and
+ * those of failed or skipped creates are removed at the end. Never throws: the result contains the first failure.
+ * @param next returns the next pod to create
  */
 export async function createPods(
   { client, recorder, expectations, owner, key }: PodOwner,

@@ -112,7 +112,7 @@ export function podGarbageCollector({
       }
     }
 
-    /** Whoever watches the pod learns that it did not end by itself. */
+    /** This shows watch clients that the pod did not terminate by itself. */
     async function markLost(pod: Pod): Promise<void> {
       const conditions = withCondition(pod.status?.conditions ?? [], {
         type: 'DisruptionTarget',

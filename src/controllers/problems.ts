@@ -5,7 +5,7 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }
 
-/** Whether nothing can be made in a namespace because it goes: no failure of the object that wants it. */
+/** Whether a create failed because the namespace is terminating, which is not a failure of the owner. */
 export function isTerminating(error: unknown): boolean {
   if (!(error instanceof StatusError)) return false
   return error.status.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating') === true

@@ -25,7 +25,7 @@ export interface RootCaOptions {
   readonly ca: Pick<Authority, 'certificate' | 'onRenewal'>
 }
 
-/** Makes the ConfigMap where it is missing, and takes back what somebody changes in it. Keys are namespaces. */
+/** Creates the ConfigMap where it is missing, and reverts changes to it. Keys are namespaces. */
 export function rootCaController({ ca }: RootCaOptions): ControllerFactory {
   return (context) => {
     const namespaces = context.client.informer<Namespace>(resources.namespaces)

@@ -7,7 +7,7 @@ import type { Namespace } from './objects.ts'
 
 const NAME = 'default'
 
-/** Makes the account where it is missing, and again when somebody deletes it. Keys are namespaces. */
+/** Creates the ServiceAccount where it is missing, and recreates it after deletion. Keys are namespaces. */
 export function serviceAccountController(context: ControllerContext): Controller {
   const namespaces = context.client.informer<Namespace>(resources.namespaces)
   const accounts = context.client.informer(resources.serviceaccounts)

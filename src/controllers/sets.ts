@@ -63,8 +63,8 @@ const kinds = (...all: readonly Resource[]): ReadonlySet<string> =>
   new Set(all.map(({ group, resource }) => prefixOf(group, resource)))
 
 /**
- * The kinds without whose objects a controller has nothing to do, so that it may begin with the first. Who looks after what a
- * deleted object has left on others has those here, too.
+ * The kinds without which a controller has no work, so that it can start with the first such object. A controller that
+ * cleans up after deleted objects also lists the kinds that it cleans.
  */
 const KINDS = {
   namespaces: kinds(resources.namespaces),
@@ -99,7 +99,7 @@ const KINDS = {
   nodes: kinds(resources.nodes),
 } as const
 
-/** Those of controllers that make what every cluster has. */
+/** The kinds of the controllers that create the objects that every cluster has. */
 const RESTORING: ReadonlySet<ReadonlySet<string>> = new Set([KINDS.accounts, KINDS.trust, KINDS.maps, KINDS.kubernetes])
 
 /** What the garbage collector looks for. */
@@ -108,17 +108,17 @@ const OWNED = ['"ownerReferences"', '"deletionTimestamp"'] as const
 /** What controllers must know of the cluster that they run in. */
 export interface ControllerFacts {
   readonly ca: Authority
-  /** Signs tokens that stand in Secrets. @default none: such Secrets stay empty */
+  /** Signs tokens that are stored in Secrets. @default none: such Secrets stay empty */
   accountToken?(account: { namespace: string; name: string; uid: string; secret: string }): string
   /** Where the API server listens. */
   readonly endpoint: { readonly host: string; readonly port: number }
   /** The cluster IP of the service `kubernetes`. */
   readonly serviceIp: string
-  /** What is served beside custom resources, for the garbage collector. @default asked from discovery */
+  /** The resources other than custom resources, for the garbage collector. @default read from discovery */
   readonly builtin?: readonly DiscoveredResource[]
   /** Whether `cluster-info` is signed with bootstrap tokens: off, as kube-controller-manager has it. @default false */
   readonly bootstrapSigner?: boolean
-  /** Whether nodes of a virtual cluster's own are beside those of its host, see apiserver/home.ts. @default false */
+  /** Whether the virtual cluster has its own nodes as well as the host's, see apiserver/home.ts. @default false */
   readonly mixed?: boolean
   /** What other servers serve behind this one, for the garbage collector. @default nothing */
   readonly aggregated?: AggregatedResources
@@ -135,14 +135,14 @@ export type HostLoops = 'all' | 'nodes' | 'none'
 /** Undefined: a cluster with these facts has none. */
 type Of = (facts: ControllerFacts) => ControllerFactory | undefined
 
-/** With the kinds that begin it in a cluster that has it asleep; without: any object that has the words. */
+/** Adds the kinds that start the controller lazily. Without kinds, any object that contains the `words` starts it. */
 type Entry = readonly [Of, ReadonlySet<string>?, (readonly string[])?]
 
 /** What is kube-apiserver's own work. */
 const SERVER: readonly Entry[] = [
   [
     ({ serviceIp, endpoint: { host, port } }) =>
-      // Neither a name nor an address of this machine's own can stand in Endpoints.
+      // Endpoints can contain neither a host name nor a local address.
       kubernetesServiceController({
         clusterIP: serviceIp,
         ...(isIP(host) !== 0 && mayBeEndpoint(host) && { address: host }),
@@ -154,7 +154,7 @@ const SERVER: readonly Entry[] = [
   [() => legacyTokenTracking, KINDS.maps],
 ]
 
-/** What both kinds of clusters have: everything that turns intentions into pods and takes things away again. */
+/** The controllers of both host and virtual clusters: workloads and cleanup. */
 const COMMON: readonly Entry[] = [
   [() => namespaceController, KINDS.namespaces],
   [() => serviceAccountController, KINDS.accounts],
@@ -207,8 +207,8 @@ const factories = (entries: readonly Entry[], facts: ControllerFacts): Controlle
   entries.flatMap(([of]) => of(facts) ?? [])
 
 /**
- * An embedded host cluster: all of them, with scheduler and simulated nodes. With fewer loops,
- * kube-controller-manager and kube-scheduler are expected beside it.
+ * The controllers of an embedded host cluster, including the scheduler and simulated nodes. With a smaller set, an
+ * external kube-controller-manager and kube-scheduler are expected.
  */
 export function hostControllers(facts: ControllerFacts & NodeFacts, loops: HostLoops = 'all'): ControllerFactory[] {
   if (loops === 'none') return factories(SERVER, facts)
@@ -228,9 +228,9 @@ export function hostControllers(facts: ControllerFacts & NodeFacts, loops: HostL
 }
 
 /**
- * A virtual cluster: its pods are scheduled, run and ended on the host, so that nothing here may choose nodes or
- * remove pods for their nodes' sake. Only taints of the tenant's own drive its pods away, and only pods that ask for resources
- * which the tenant has declared itself are placed here.
+ * The controllers of a virtual cluster. Its pods are scheduled, run and terminated on the host, so no controller here
+ * may choose nodes or remove pods because of their nodes. The exceptions: the tenant's own taints evict pods, and pods
+ * that request the tenant's own extended resources are scheduled here.
  */
 const VIRTUAL: readonly Entry[] = [
   ...COMMON.filter(([, kinds]) => kinds !== KINDS.roles),
@@ -250,7 +250,7 @@ export const virtualControllers = VIRTUAL.map(asleep)
 /** In the label of nodes that have joined. */
 const JOINS = [`"${NODES}"`]
 
-/** A virtual cluster that has nodes of its own, too: what keeps these begins with the first of them. */
+/** The controllers of a virtual cluster with mixed nodes. The node controllers start with its first own node. */
 export const mixedControllers = [
   ...VIRTUAL.slice(0, -1),
   [() => scheduler({ besideHost: true, mixed: true }), KINDS.nodes, [...JOINS, `"${OWN_RESOURCES}"`]] as const,

@@ -20,7 +20,7 @@ export type FieldErrorType =
 export interface FieldError {
   type: FieldErrorType
   field: string
-  /** The message without the path, as it stands in a Status cause. */
+  /** The message without the path, as it appears in a Status cause. */
   message: string
 }
 

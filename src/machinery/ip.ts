@@ -60,7 +60,7 @@ function parseV6(text: string): Address | undefined {
   return { bytes: mapped ? bytes.subarray(12) : bytes, mapped, sloppy }
 }
 
-/** Reads an address; leading zeros in octets are taken as decimal, and told. `undefined`: no address. */
+/** Parses an address, or returns undefined. Leading zeros in octets are read as decimal and flagged. */
 export function parseAddress(text: string): Address | undefined {
   if (text.length > MAX_TEXT) return undefined
   if (text.includes(':')) return parseV6(text)
@@ -129,7 +129,7 @@ export function maskAddress(bytes: Uint8Array, bits: number): Uint8Array {
   return bytes.map((byte, i) => byte & (0xff00 >> Math.max(0, Math.min(8, bits - 8 * i))) & 255)
 }
 
-/** Whether an address is in a range. Texts that are neither are in nothing. */
+/** Whether an address is in a range. False if either string is invalid. */
 export function isInRange(text: string, range: string): boolean {
   const [prefix, address] = [parsePrefix(range), parseAddress(text)]
   if (prefix === undefined || address === undefined) return false
@@ -169,7 +169,7 @@ export function isCanonicalCidr(value: string): string[] {
   return canonical === value ? [] : [`must be in canonical form (${JSON.stringify(canonical)})`]
 }
 
-/** Whether a range lies in another one, or is the same. Texts that are no ranges do not. */
+/** Whether a range is contained in or equal to another. False if either string is invalid. */
 export function contains(outer: string, inner: string): boolean {
   const [whole, part] = [parsePrefix(outer), parsePrefix(inner)]
   if (whole === undefined || part === undefined || whole.bits > part.bits) return false

@@ -37,7 +37,7 @@ export interface ObjectMeta {
   selfLink?: string
 }
 
-/** Any Kubernetes object; what lies beside `metadata` depends on the kind. */
+/** Any Kubernetes object. The fields other than `metadata` depend on the kind. */
 export interface KubeObject {
   apiVersion?: string
   kind?: string

@@ -15,9 +15,9 @@ export interface Quantity {
   readonly text?: string
 }
 
-/** Longer texts are refused: no sane quantity is that long, and big numbers cost time. */
+/** Longer strings are rejected: no sane quantity is that long, and big numbers cost time. */
 const MAX_TEXT = 128
-/** Exponents beyond ±this are refused for the same reason. */
+/** Exponents beyond ±this are rejected for the same reason. */
 const MAX_EXPONENT = 1000
 const MAX_BINARY = ((1n << 63n) - 1n) * 1_000_000_000n
 
@@ -43,7 +43,7 @@ function divideUp(value: bigint, by: bigint): bigint {
   return value < 0n ? quotient - 1n : quotient + 1n
 }
 
-/** Short texts that were read, with what they say: pods ask for the same few amounts. */
+/** Cache of parsed short strings, because pods request the same few amounts. */
 const known = new Map<string, Quantity>()
 const MAX_KNOWN = 512
 const MAX_KNOWN_TEXT = 12

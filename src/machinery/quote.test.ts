@@ -13,7 +13,7 @@ test('texts are quoted as Go quotes them', () => {
 })
 
 test('values in field errors are quoted so', () => {
-  // What a real kube-apiserver 1.37 answered to ?fieldManager=a%01b.
+  // What a real kube-apiserver 1.37 returned for ?fieldManager=a%01b.
   const { message } = invalid('fieldManager', 'a\x01b', 'invalid character U+0001 (at position 1)')
   assert.equal(message, 'Invalid value: "a\\x01b": invalid character U+0001 (at position 1)')
   assert.equal(notSupported('f', '\x02', ['a']).message, 'Unsupported value: "\\x02": supported values: "a"')

@@ -32,7 +32,7 @@ export interface Status {
   code: number
 }
 
-/** An error that an API server answers, or a client received. `status` is the wire object. */
+/** An error that an API server returns, or a client received. `status` is the wire object. */
 export class StatusError extends Error {
   readonly status: Status
 
@@ -112,11 +112,11 @@ export const errors = {
   notAcceptable: (supported: readonly string[]) =>
     failure(406, 'NotAcceptable', `only the following media types are accepted: ${supported.join(', ')}`),
 
-  /** What upstream's router refuses before a handler sees it: `415: Unsupported Media Type`. */
+  /** What upstream's router rejects before a handler sees it: `415: Unsupported Media Type`. */
   unroutable: (code: 406 | 415, why: string) =>
     failure(code, code === 406 ? 'NotAcceptable' : 'UnsupportedMediaType', `${code}: ${why}`, {}),
 
-  /** A form that an answer does not have. */
+  /** The response is not available in the requested format. */
   notAcceptableForm: (message: string) => failure(406, 'NotAcceptable', message),
 
   unsupportedMediaType: (supported: readonly string[]) =>
@@ -137,10 +137,10 @@ export const errors = {
       details(gr, name),
     ),
 
-  /** 409 of server-side apply: a cause for each field that somebody else manages. */
+  /** 409 of server-side apply: a cause for each field that another manager owns. */
   applyConflict: (message: string, causes: StatusCause[]) => failure(409, 'Conflict', message, { causes }),
 
-  /** 500 without a reason: what upstream makes of an error that is no API error. */
+  /** 500 without a reason: upstream's response for an error that is not an API error. */
   unknown: (message: string) => {
     const error = failure(500, '', message)
     delete error.status.reason
@@ -149,7 +149,7 @@ export const errors = {
 
   /** 422; `kind` is the Kind, as upstream has it here. */
   invalid: (gk: { group: string; kind: string }, name: string, list: readonly FieldError[]) => {
-    // Each once, whoever found it.
+    // Report each error once, whichever check found it.
     const texts = [...new Set(list.map((e) => `${e.field}: ${e.message}`))]
     const joined = texts.length === 1 ? texts[0]! : `[${texts.join(', ')}]`
     const d: StatusDetails = {
@@ -169,7 +169,7 @@ export const errors = {
     return error
   },
 
-  /** 504: the asked resource version lies in the future. Reflectors match the cause. */
+  /** 504: the requested resource version lies in the future. Reflectors match the cause. */
   tooLargeResourceVersion: (asked: number, current: number, retryAfterSeconds?: number) =>
     failure(504, 'Timeout', `Timeout: Too large resource version: ${asked}, current: ${current}`, {
       causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }],
@@ -195,7 +195,7 @@ export const errors = {
 
 const MODIFIED = 'the object has been modified; please apply your changes to the latest version and try again'
 
-/** The answer to a finished delete. */
+/** The response to a completed delete. */
 export function success(d: StatusDetails): Omit<Status, 'code'> {
   return { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', details: d }
 }

@@ -5,7 +5,7 @@
 let value: object | undefined
 let text = ''
 
-/** `JSON.stringify` of a value that nobody changes before it is encoded. */
+/** `JSON.stringify` of a value that is not mutated before it is encoded. */
 export function jsonText(of: object): string {
   if (of !== value) {
     text = JSON.stringify(of)
@@ -14,20 +14,20 @@ export function jsonText(of: object): string {
   return text
 }
 
-/** The text, if it was made last. */
+/** The cached JSON, if this value was the last one serialized. */
 export function lastText(of: object): string | undefined {
   return of === value ? text : undefined
 }
 
-/** Texts of values that several objects share. */
+/** The JSON of values that several objects share. */
 const shared = new WeakMap<object, string>()
 
-/** Says that several objects have this value, whose text will be asked for again. */
+/** Marks a value as shared by several objects, so that its JSON stays cached. */
 export function shareText(of: object, text: string): void {
   shared.set(of, text)
 }
 
-/** The text, if it is shared or was made last; of the last one it is forgotten then. */
+/** The cached JSON of a shared or last-serialized value. The last-serialized entry is then cleared. */
 export function takeText(of: unknown): string | undefined {
   if (typeof of !== 'object' || of === null) return undefined
   if (of !== value) return shared.get(of)

@@ -1,12 +1,12 @@
 /** Helpers for tests that measure time. */
 
-/** A fixed piece of work, and the milliseconds that it takes where times are told as they are. */
+/** A fixed workload, and the milliseconds that it takes on the reference machine. */
 const WORK = JSON.stringify(
   Array.from({ length: 200 }, (_, i) => ({ name: `name-${i}`, labels: { a: `v${i}`, b: 'c' }, n: [i, i + 1] })),
 )
 const WORK_TIME = 0.08
 
-/** How many times slower this thread is: machines differ, and others take part of the core's speed in processor time, too. */
+/** How many times slower this thread is than the reference. Machines differ, and other load inflates CPU time too. */
 export function slowness(): number {
   let least = Number.POSITIVE_INFINITY
   for (let i = 0; i < 5; i++) {
@@ -17,13 +17,13 @@ export function slowness(): number {
   return Math.min(Math.max(least / WORK_TIME, 1), 4)
 }
 
-/** Processor milliseconds of this thread: other work of a busy machine does not count. */
+/** CPU milliseconds of this thread, excluding other work on a busy machine. */
 export const spent = (): number => {
   const { user, system } = process.threadCpuUsage()
   return (user + system) / 1000
 }
 
-/** The most that this thread did in one turn while something ran: what somebody else would wait, in milliseconds. */
+/** The longest event-loop tick, in milliseconds, while `work` ran: the time that another request would wait. */
 export async function longestTurn<T>(work: () => Promise<T>): Promise<{ result: T; longest: number }> {
   let longest = 0
   let last = spent()
@@ -42,9 +42,8 @@ export async function longestTurn<T>(work: () => Promise<T>): Promise<{ result: 
 }
 
 /**
- * Milliseconds of processor time that a call takes on a machine of the usual speed: the least of some calls, because
- * compilers and collectors of the process work beside it, more so on a busy machine. No more are made once one took less
- * than `enough`.
+ * The CPU milliseconds of a call, scaled to the reference machine. It is the minimum of several calls, because the JIT
+ * compiler and garbage collector add time, especially on a busy machine. Stops once a call takes less than `enough`.
  */
 export function leastTime(enough: number, call: () => void): number {
   let least = Number.POSITIVE_INFINITY

@@ -24,11 +24,11 @@ import { limit, newHistory, rescaled, type History } from './stabilization.ts'
 import type { Tolerance } from './usage.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
-/** Milliseconds between two looks at the metrics. */
+/** Milliseconds between metric queries. */
 const PERIOD = 15_000
 /** Parts of the target that a metric may be off. */
 const TOLERANCE = 0.1
-/** Times that a scale is written again when somebody else wrote it meanwhile. */
+/** How often a scale write is retried after a conflict. */
 const ATTEMPTS = 5
 /** The key of the clock; autoscalers have names. */
 const CLOCK = '/'
@@ -42,7 +42,7 @@ export function horizontalPodAutoscaling(options: AutoscalerOptions = {}): (cont
   return (context) => new AutoscalerController(context, options)
 }
 
-/** What cannot be done now: told already, and tried again with the next turn. */
+/** A failure that has already been reported and is retried in the next reconcile. */
 class Postponed extends Error {}
 
 class AutoscalerController implements Controller {
@@ -184,7 +184,7 @@ class AutoscalerController implements Controller {
     }
   }
 
-  /** The most that any metric proposes. One that fails must not lead to fewer replicas. */
+  /** The highest recommendation of any metric. A failing metric must not cause a scale-down. */
   async #propose(key: string, scale: Scale, turn: Turn): Promise<Proposal> {
     const { autoscaler, now } = turn
     const { behavior } = autoscaler.spec
@@ -317,7 +317,7 @@ class AutoscalerController implements Controller {
   }
 }
 
-/** One look at one autoscaler: what its status becomes. */
+/** One reconcile of one autoscaler, which computes its new status. */
 class Turn {
   readonly autoscaler: Autoscaler
   readonly now: number

@@ -13,7 +13,7 @@ export interface MetricIdentifier {
   readonly selector?: LabelSelectorObject | null
 }
 
-/** Quantities are texts. */
+/** Quantities are strings. */
 export interface MetricTarget {
   readonly type?: string
   readonly value?: string

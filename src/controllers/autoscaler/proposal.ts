@@ -5,7 +5,7 @@ import type { MetricIdentifier, MetricSpec, MetricStatus, MetricTarget, ObjectRe
 import { byAmount, byRequests, milliOf, replicasOfPods, replicasOfShare, replicasOfValue } from './usage.ts'
 import type { PodMetrics, Tolerance } from './usage.ts'
 
-/** Where metrics come from. All reject with an error whose message says what failed. */
+/** The source of metrics. Each method rejects with an error that describes the failure. */
 export interface Readings {
   /** `container`: '' for whole pods. */
   resource(namespace: string, selector: string, resource: string, container: string): Promise<PodMetrics>
@@ -48,7 +48,7 @@ export class MetricError extends Error {
 
 const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
-/** Does `work`; what fails in it is told with `what` before it. */
+/** Runs `work` and prefixes any error message with `what`. */
 async function saying<T>(what: string, work: () => T | Promise<T>): Promise<T> {
   try {
     return await work()

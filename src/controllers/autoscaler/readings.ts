@@ -10,10 +10,10 @@ import { milliOf, type PodMetric } from './usage.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 const CUSTOM = 'custom.metrics.k8s.io'
-/** Milliseconds of a metric that does not say over which time it was measured. */
+/** The window in milliseconds of a metric that does not specify one. */
 const WINDOW = 60_000
 
-/** What a server says by itself when nobody answers a path, and what client-go makes of that. */
+/** The server's message for an unserved path, and client-go's translation of it. */
 const UNSERVED: Readonly<Record<string, string>> = {
   '404 page not found': 'the server could not find the requested resource',
   'service unavailable': 'the server is currently unable to handle the request',

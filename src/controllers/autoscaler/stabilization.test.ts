@@ -9,13 +9,13 @@ const target = { scaleTargetRef: { kind: 'Deployment', name: 'web' } }
 const plain: Spec = { ...target, minReplicas: 2, maxReplicas: 10 }
 const percent = { type: 'Percent', value: 100, periodSeconds: 15 }
 const pods = { type: 'Pods', value: 4, periodSeconds: 15 }
-/** What the API server makes of an empty `behavior`. */
+/** The API server's defaults for an empty `behavior`. */
 const standard = {
   scaleUp: { stabilizationWindowSeconds: 0, selectPolicy: 'Max', policies: [pods, percent] },
   scaleDown: { selectPolicy: 'Max', policies: [percent] },
 }
 
-/** Follows proposals, as `seconds: proposal`, and tells the replicas after each with the reasons. */
+/** Applies recommendations, given as `seconds: proposal`, and returns the replicas and reasons after each. */
 function follow(spec: Spec, first: number, proposals: Record<number, number>): string[] {
   const history = newHistory(first, 0)
   let current = first

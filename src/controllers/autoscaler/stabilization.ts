@@ -29,7 +29,7 @@ interface Reason {
   readonly message: string
 }
 
-/** Seconds for which recommendations to shrink are held back, where the autoscaler does not say it. */
+/** The default scale-down stabilization window in seconds. */
 const SHRINK_WINDOW = 300
 /** Of whose spec changes all the time the oldest samples are forgotten. */
 const MOST_SAMPLES = 1000
@@ -178,7 +178,7 @@ function paced(
   return { replicas: wanted, why: IN_RANGE }
 }
 
-/** How far the policies let the number go in one direction, counted from where each policy's period began. */
+/** The replica limit that the policies allow in one direction, counted from the start of each policy's period. */
 function furthest(
   { selectPolicy, policies = [] }: ScalingRules,
   direction: 1 | -1,

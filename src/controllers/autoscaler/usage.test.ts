@@ -100,7 +100,7 @@ test('one number for all pods, and one that they share', () => {
   assert.deepEqual(replicasOfShare(300n, 100n, { ...at, replicas: 0 }), { replicas: 3, average: 300n })
 })
 
-/** The same rule, said naively: try what each pod that nothing is known of may use, and keep what both ends agree on. */
+/** A naive reference: try the possible usage of each pod without metrics, and keep what both extremes agree on. */
 function twin(states: string, values: readonly (number | '-')[], target: number): number {
   const count = states.length
   const known = states

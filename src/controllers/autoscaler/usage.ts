@@ -22,7 +22,7 @@ export interface Tolerance {
   readonly up: number
 }
 
-/** What of a pod's CPU after its start says nothing of its load. */
+/** The period after a pod's start in which its CPU usage does not reflect its load. */
 const CPU_INITIALIZATION = 5 * 60_000
 const READINESS_DELAY = 30_000
 export const MOST_REPLICAS = 2 ** 31 - 1
@@ -83,8 +83,8 @@ export interface Situation {
 }
 
 /**
- * Pods that are not ready, or whose metric is missing, count so that they hold a change back, never so that they turn it.
- * @throws Error when there is nothing to go by
+ * Unready pods and pods without metrics can dampen a change but never reverse it.
+ * @throws Error when no usable metric exists
  */
 export function replicasOfPods<Usage>(
   { pods, metrics: all, resource, replicas, tolerance, now }: Situation,
@@ -117,7 +117,7 @@ export interface Utilization {
   readonly average: bigint
 }
 
-/** @throws Error when a pod or container does not say what it requests */
+/** @throws Error when a pod or container has no request for the resource */
 export function byRequests(
   pods: readonly Pod[],
   resource: string,
@@ -183,7 +183,7 @@ export function milliOf(text: string | number | undefined): bigint | undefined {
   return quantity === undefined ? undefined : quantityMilli(quantity)
 }
 
-/** For one number that stands for all pods. From none on, no pod is asked how it is. */
+/** For a single value that covers all pods. When scaling from zero, pod readiness is not checked. */
 export function replicasOfValue(
   usage: bigint,
   target: bigint,

@@ -9,7 +9,7 @@ import { timestamp } from '../../machinery/codec/times.ts'
 
 const KUBELET_CLIENT = 'kubernetes.io/kube-apiserver-client-kubelet'
 
-/** Milliseconds after which one who may not is looked at again. */
+/** Milliseconds after which an unauthorized request is checked again. */
 const AGAIN = 60_000
 
 export const certificateApprover: ControllerFactory = (context) => {
@@ -29,7 +29,7 @@ export const certificateApprover: ControllerFactory = (context) => {
       const node = nodeOf(csr)
       if (node === undefined) return
       const right = await rightOf(context, csr, node)
-      // Rights may come later than who needs them.
+      // The RBAC permissions may be granted after the request arrives.
       if (right === undefined) return context.enqueue(name, AGAIN)
       const now = timestamp(context.now())
       const approved = {
@@ -48,13 +48,13 @@ export const certificateApprover: ControllerFactory = (context) => {
   }
 }
 
-/** A kubelet's, and nobody has decided. */
+/** Whether it is a kubelet's request that is neither approved nor denied. */
 function isOpen(csr: SigningRequest): boolean {
   if (csr.spec.signerName !== KUBELET_CLIENT || (csr.status?.certificate ?? '') !== '') return false
   return condition(csr, 'Approved') === undefined && condition(csr, 'Denied') === undefined
 }
 
-/** The right by which the request is granted; undefined: somebody else has to decide. */
+/** The permission under which the request is approved; undefined if another approver must decide. */
 async function rightOf(
   { client }: ControllerContext,
   { spec: { username = '', groups = [], uid, extra } }: SigningRequest,
@@ -79,7 +79,7 @@ async function rightOf(
   return undefined
 }
 
-/** The user that the certificate is for; undefined: the signer would refuse it. */
+/** The user that the certificate is for; undefined if the signer would reject it. */
 function nodeOf(csr: SigningRequest): string | undefined {
   try {
     const request = readRequest(Buffer.from(csr.spec.request, 'base64').toString('latin1'))

@@ -6,7 +6,7 @@ import { parseTime } from '../meta.ts'
 import { workloads } from '../resources.ts'
 import { condition, type SigningRequest } from './signers.ts'
 
-/** Milliseconds that an answered request stays, and one that nobody answers. */
+/** Milliseconds for which a decided request and a pending request are kept. */
 const ANSWERED = 60 * 60_000
 const PENDING = 24 * 60 * 60_000
 
@@ -25,7 +25,7 @@ export function goesIn(csr: SigningRequest, now: number): number {
     if (verdict !== undefined) ends.push(since(verdict.lastUpdateTime) + ANSWERED)
   }
   if ((csr.status?.conditions ?? []).length === 0) ends.push(since(undefined) + PENDING)
-  // Approved and left unsigned, by whoever signs for it: it may take its time.
+  // Approved but not yet signed: its signer may still issue it.
   if (ends.length === 0) ends.push(since(approved?.lastUpdateTime) + PENDING)
   return Math.max(0, Math.min(...ends) - now)
 }
@@ -39,7 +39,7 @@ function hasExpired(certificate: string, now: number): boolean {
   }
 }
 
-/** Each request has one turn waiting; where there are none, nothing waits. */
+/** Each request has one delayed queue entry; a cluster without requests has none. */
 export function certificateCleaner(context: ControllerContext): Controller {
   const { client } = context
   const requests = client.informer<SigningRequest>(workloads.certificatesigningrequests)

@@ -12,13 +12,13 @@ import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface SignerOptions {
   readonly ca: Pick<Authority, 'certificate' | 'key'>
-  /** Seconds that certificates are valid at most, and if the request asks for nothing else. @default a year */
+  /** The maximum and default validity of certificates in seconds. @default a year */
   readonly longest?: number
 }
 
 /** Seconds that a certificate is valid at least. */
 const SHORTEST = 600
-/** Milliseconds that certificates are valid before they are made, for clocks that lag. */
+/** Milliseconds by which certificates are backdated, to tolerate clock skew. */
 const BACKDATE = 5 * 60_000
 
 export function certificateSigner({ ca, longest = 365 * 86_400 }: SignerOptions): ControllerFactory {
@@ -69,7 +69,7 @@ export function certificateSigner({ ca, longest = 365 * 86_400 }: SignerOptions)
   }
 }
 
-/** Approved, for one of these signers, and neither signed nor refused. */
+/** Approved, for one of these signers, and neither signed nor denied. */
 function isReady(csr: SigningRequest): boolean {
   if (condition(csr, 'Approved') === undefined || condition(csr, 'Denied') !== undefined) return false
   if (condition(csr, 'Failed') !== undefined || (csr.status?.certificate ?? '') !== '') return false

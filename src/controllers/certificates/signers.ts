@@ -9,7 +9,7 @@ export interface SigningRequest extends KubeObject {
     signerName: string
     usages?: string[]
     expirationSeconds?: number
-    /** Who asks. */
+    /** The requester. */
     username?: string
     groups?: string[]
     uid?: string
@@ -21,7 +21,7 @@ export interface SigningRequest extends KubeObject {
 /** A request that a signer will never sign. */
 export class Refusal extends Error {}
 
-/** Whether the signer signs such a request. @throws Refusal for one that breaks its rules */
+/** Whether the signer signs such a request. @throws SigningError for one that breaks its rules */
 type Signer = (request: CertificateRequest, usages: readonly string[]) => boolean
 
 const SIGNERS: ReadonlyMap<string, Signer> = new Map([

@@ -23,7 +23,7 @@ import { timestamp } from '../../machinery/codec/times.ts'
 const BY_OWNER = 'controller'
 const SCHEDULED_AT = 'batch.kubernetes.io/cronjob-scheduled-timestamp'
 
-/** Each CronJob has one turn waiting; where there are none, nothing waits. */
+/** Each CronJob has one delayed queue entry; a cluster without CronJobs has none. */
 export function cronJobController(context: ControllerContext): Controller {
   return new CronJobController(context)
 }
@@ -113,7 +113,7 @@ class CronJobController implements Controller {
     }
     for (const one of active) {
       if (jobs.some((job) => job.metadata.uid === one.uid)) continue
-      // The cache may lag behind a job that was just made.
+      // The cache may lag behind a job that was just created.
       if ((await this.#find(cron, one.name)) !== undefined) continue
       this.#recorder.event(cron, 'Normal', 'MissingJob', `Active job went missing: ${one.name}`)
       active = active.filter((other) => other.uid !== one.uid)
@@ -121,7 +121,7 @@ class CronJobController implements Controller {
     return withActive(status, active)
   }
 
-  /** Makes the job that is due. `wait`: milliseconds until the next turn. */
+  /** Creates the Job that is due. `wait` is the delay in milliseconds until the next reconcile. */
   async #schedule(cron: CronJob): Promise<{ status: CronJobStatus; wait?: number }> {
     const status = cron.status ?? {}
     const { spec } = cron
@@ -177,7 +177,7 @@ class CronJobController implements Controller {
     return { status: started, wait: 'next' in later ? later.next : wait }
   }
 
-  /** The job, also when it had been made before; undefined when somebody else's has its name. */
+  /** Returns the Job, even if it already existed; undefined if a Job of another owner has its name. */
   async #create(cron: CronJob, name: string, due: number): Promise<Job | undefined> {
     const { metadata = {}, spec } = cron.spec.jobTemplate
     const annotations = { ...metadata.annotations, [SCHEDULED_AT]: zonedTimestamp(due, cron.spec.timeZone) }

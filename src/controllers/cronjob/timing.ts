@@ -36,9 +36,9 @@ export interface CronJobStatus {
   lastSuccessfulTime?: string
 }
 
-/** Milliseconds after the due time at which a turn comes, so that it does not come before it. */
+/** Milliseconds added to the due time, so that the reconcile never runs early. */
 const AFTER_DUE = 100
-/** Missed times beyond which somebody should look. */
+/** Number of missed schedules above which a warning is recorded. */
 const MANY = 100
 
 export interface Due {
@@ -46,7 +46,7 @@ export interface Due {
   readonly time?: number
   /** More were missed than are worth making up. */
   readonly many: boolean
-  /** Milliseconds until the next turn. */
+  /** Milliseconds until the next reconcile. */
   readonly next: number
 }
 
@@ -116,7 +116,7 @@ export function isTooLate({ spec }: CronJob, due: number, now: number): boolean 
   return spec.startingDeadlineSeconds !== undefined && due + spec.startingDeadlineSeconds * 1000 < now
 }
 
-/** The same due time always gives the same name, so that no job is made twice. */
+/** The same due time always gives the same name, so that no job is created twice. */
 export function jobName(cron: CronJob, due: number): string {
   return `${cron.metadata.name!}-${Math.floor(due / 60_000)}`
 }

@@ -18,7 +18,7 @@ import { rollingUpdate, statusOf, upkeep, type Step } from './decision.ts'
 import type { DaemonSet, DaemonSetStatus } from './objects.ts'
 import { byNode, daemonPod, nodeOf, placementOn } from './pods.ts'
 
-/** Pods created or deleted by one turn at most. */
+/** Maximum pods created or deleted per reconcile. */
 const BURST = 250
 /** Milliseconds until the first failed pod of a node is replaced again; doubled each time. */
 const FIRST_BACKOFF = 1000
@@ -160,7 +160,7 @@ class DaemonSetController implements Controller {
     await this.#apply(key, set, rollingUpdate(set, nodes, placed, hash, now), hash)
   }
 
-  /** Whether a node's failed pod may be replaced now; if not, it will be asked again in time. */
+  /** Whether a node's failed pod may be replaced now. If not, a retry is scheduled. */
   #mayRetry(key: string, node: string, now: number): boolean {
     let nodes = this.#backoffs.get(key)
     if (nodes === undefined) this.#backoffs.set(key, (nodes = new Map()))
@@ -169,7 +169,7 @@ class DaemonSetController implements Controller {
       this.#context.enqueue(key, known.since + known.wait - now)
       return false
     }
-    // A node that was fine for long begins anew.
+    // The backoff of a node resets after a long time without failures.
     const again = known !== undefined && now - known.since < 2 * LONGEST_BACKOFF
     nodes.set(node, { wait: again ? Math.min(known.wait * 2, LONGEST_BACKOFF) : FIRST_BACKOFF, since: now })
     return true

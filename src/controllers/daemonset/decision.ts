@@ -14,7 +14,7 @@ export interface Step {
 }
 
 export interface Upkeep extends Step {
-  /** Pods among those to remove that have ended, to be told of. */
+  /** The terminated pods among those to delete, for which an event is recorded. */
   readonly ended: readonly Pod[]
 }
 
@@ -95,11 +95,11 @@ interface Pair {
   readonly node: string
   readonly fresh: Pod | undefined
   readonly old: Pod | undefined
-  /** Upkeep has to put the node right first. */
+  /** `planPodChanges` has to fix this node first. */
   readonly crowded: boolean
 }
 
-/** Which old pods go, and which nodes get a new one beside the old, within the limits. */
+/** Decides, within the limits, which old pods to delete and which nodes get a surge pod. */
 export function rollingUpdate(set: DaemonSet, nodes: readonly Node[], pods: ByNode, hash: string, now: number): Step {
   const wanted = new Map(nodes.map((node) => [node.metadata.name!, placementOn(node, set).run]))
   const desired = [...wanted.values()].filter(Boolean).length

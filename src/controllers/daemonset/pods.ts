@@ -36,7 +36,7 @@ export function daemonTolerations({ tolerations = [], hostNetwork }: PodSpec): T
 }
 
 export interface Placement {
-  /** A missing pod is to be made. */
+  /** Whether a missing pod should be created. */
   readonly run: boolean
   /** A pod that is there may stay. */
   readonly keep: boolean
@@ -53,7 +53,7 @@ export function placementOn(node: Node, set: DaemonSet): Placement {
   return { run: false, keep: taints.every((taint) => taint.effect !== 'NoExecute' || tolerates(tolerations, taint)) }
 }
 
-/** @param isOwn whether the node is one of a virtual cluster's own, beside those of its host */
+/** @param isOwn whether the node is one of the virtual cluster's own nodes rather than a host node */
 export function daemonPod(set: DaemonSet, node: string, hash: string, isOwn = false): Pod {
   const { metadata = {}, spec } = set.spec.template
   const generation = annotation(set, GENERATION_ANNOTATION)
@@ -86,7 +86,7 @@ export function daemonPod(set: DaemonSet, node: string, hash: string, isOwn = fa
   }
 }
 
-/** Where the pod is, or is to be; '' when it says nothing. */
+/** The node that the pod is bound to or targets; '' if there is none. */
 export function nodeOf({ spec }: Pod): string {
   if ((spec.nodeName ?? '') !== '') return spec.nodeName!
   const terms = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
@@ -120,7 +120,7 @@ function compare(a: Pod, b: Pod): number {
   return age !== 0 ? age : a.metadata.name! < b.metadata.name! ? -1 : 1
 }
 
-/** Whether the pod is made from the set's template as it is now. */
+/** Whether the pod was created from the set's current template. */
 export function isUpdated(pod: Pod, set: DaemonSet, hash: string): boolean {
   const generation = annotation(set, GENERATION_ANNOTATION)
   return label(pod, REVISION_HASH) === hash || (generation !== undefined && label(pod, GENERATION_LABEL) === generation)

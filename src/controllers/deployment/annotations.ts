@@ -37,7 +37,7 @@ export function revisionAnnotations(deployment: Deployment, current: StringMap, 
     changed = true
   }
   const before = out.get(REVISION)
-  // Somebody's own text stands there: leave it alone.
+  // A user wrote another value there, so leave it unchanged.
   const stood = parseRevision(before ?? '0')
   if (stood === undefined) return changed ? asObject(out) : current
   if (stood < revision) {

@@ -161,7 +161,7 @@ class DeploymentController implements Controller {
   }
 }
 
-/** One turn of one Deployment. */
+/** One reconcile of one Deployment. */
 class Rollout {
   readonly #context: ControllerContext
   readonly #recorder: EventRecorder
@@ -302,7 +302,7 @@ class Rollout {
       { type: 'merge', body },
       { namespace: this.#namespace, subresource: 'status' },
     )
-    // Only the metadata: this turn works on the spec that it began with.
+    // Only the metadata: this reconcile keeps the spec that it started with.
     this.#deployment = { ...this.#deployment, metadata: { ...patched.metadata, ...this.#generation() } }
   }
 
@@ -353,7 +353,7 @@ class Rollout {
       apiVersion: 'apps/v1',
       kind: 'ReplicaSet',
       metadata: {
-        // The name says which template it is, so that creating it twice is no harm.
+        // The name identifies the template, so creating it twice is harmless.
         name: `${deployment.metadata.name!.slice(0, NAME_LIMIT - hash.length - 1)}-${hash}`,
         namespace: this.#namespace,
         labels,

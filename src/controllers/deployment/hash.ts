@@ -1,7 +1,7 @@
 /** The `pod-template-hash` of a Deployment's template. */
 import type { PodTemplate } from '../objects.ts'
 
-/** Characters that make no words. */
+/** Characters that cannot form words. */
 const SAFE = 'bcdfghjklmnpqrstvwxz2456789'
 
 /**

@@ -114,7 +114,7 @@ test('whatever the sizes, a growth adds up, a cut goes the right way, none is ne
         const total = scaled.reduce((sum, { replicas }) => sum + replicas, 0)
         const allowed = n === 0 ? 0 : n + surge
         const before = sizes.reduce((sum, { replicas }) => sum + replicas, 0)
-        // Growth is spent to the last pod; of a cut, what one set cannot give waits for the next turn.
+        // Growth is spent to the last pod; of a cut, what one set cannot give waits for the next reconcile.
         if (before <= allowed) assert.equal(total, allowed)
         else assert.ok(total >= allowed && total < before)
       },

@@ -158,8 +158,8 @@ export function isSaturated(deployment: Deployment, set: ReplicaSet | undefined)
 }
 
 /**
- * Spreads a change of size over the active sets in proportion to their sizes, so that a rollout under way neither
- * hurries nor stalls. All active sets are in the answer: their annotations change even where the size does not.
+ * Spreads a change of size over the active sets in proportion to their sizes, so that a rollout in progress neither
+ * speeds up nor stalls. All active sets are in the result: their annotations change even where the size does not.
  */
 export function proportionalScale(deployment: Deployment, active: readonly ReplicaSet[]): Scale[] {
   const desired = desiredReplicas(deployment)
@@ -184,7 +184,7 @@ function proportion(deployment: Deployment, set: ReplicaSet, toAdd: number, adde
   if (replicasOf(set) === 0 || toAdd === added) return 0
   const fraction = fractionOf(deployment, set)
   const left = toAdd - added
-  // Somebody's own numbers in the annotation must not turn the direction.
+  // Numbers that a user wrote into the annotation must not reverse the direction.
   return toAdd > 0 ? Math.max(0, Math.min(fraction, left)) : Math.min(0, Math.max(fraction, left))
 }
 
@@ -202,7 +202,7 @@ function fractionOf(deployment: Deployment, set: ReplicaSet): number {
   return (exact < 0 ? -Math.round(-exact) : Math.round(exact)) - replicasOf(set)
 }
 
-/** The old ReplicaSets that the history has no room for: scaled down, observed, oldest revision first. */
+/** The old ReplicaSets beyond the history limit that are scaled down and observed, oldest revision first. */
 export function expendableSets(deployment: Deployment, old: readonly ReplicaSet[]): ReplicaSet[] {
   const limit = deployment.spec.revisionHistoryLimit
   if (limit === undefined || limit === 2 ** 31 - 1) return []

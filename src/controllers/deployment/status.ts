@@ -65,7 +65,7 @@ export function countStatus(deployment: Deployment, { newSet, old }: Sets, now: 
   return status
 }
 
-/** Unknown as long as a set that has been observed does not say. */
+/** Unknown while any observed ReplicaSet does not report it. */
 function terminatingOf(sets: readonly ReplicaSet[]): number | undefined {
   let count = 0
   for (const { status } of sets) {
@@ -142,7 +142,7 @@ function timedOut(deployment: Deployment, status: DeploymentStatus, now: number)
   return parseTime(progressing.lastUpdateTime) + progressDeadline(deployment)! * 1000 < now
 }
 
-/** The new set's failure is told before an old one's. */
+/** The new ReplicaSet's failure takes precedence over an old one's. */
 function replicaFailure({ newSet, old }: Sets): Condition | undefined {
   const all = newSet === undefined ? old : [newSet, ...old]
   for (const set of all) {

@@ -47,7 +47,7 @@ export function deviceClaims(context: ControllerContext): Controller {
       const known = pod.status?.resourceClaimStatuses ?? []
       const missing = templatedBy(pod).filter((one) => !known.some(({ name: of }) => of === one.name))
       if (missing.length === 0 && !isTerminal(pod)) return
-      // The API itself is asked: a cache that is behind would make a second one.
+      // Read from the API server, because a stale cache would cause a duplicate claim.
       const own = (await client.list(resourceclaims, { namespace })).items.filter(
         (claim) => controllerOf(claim)?.uid === pod.metadata.uid,
       )

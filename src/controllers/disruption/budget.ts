@@ -34,7 +34,7 @@ const STALE_AFTER = 2 * 60_000
 
 export const ALLOWED = 'DisruptionAllowed'
 
-/** Whether the expected number of pods has to be asked from the pods' controllers. */
+/** Whether the expected number of pods has to be read from the pods' controllers. */
 export function needsScale({ spec = {} }: Budget): boolean {
   return spec.maxUnavailable !== undefined || typeof spec.minAvailable === 'string'
 }

@@ -86,7 +86,7 @@ export function endpointOf(
   }
 }
 
-/** What an address says of the pod that has it. */
+/** The fields of an address that describe its pod. */
 export function behind(service: Service, pod: Pod): Pick<Endpoint, 'hostname' | 'nodeName' | 'targetRef'> {
   const { namespace, name, uid } = pod.metadata
   return {
@@ -96,7 +96,7 @@ export function behind(service: Service, pod: Pod): Pick<Endpoint, 'hostname' | 
   }
 }
 
-/** Pods of a headless service that ask for it have a name of their own in DNS. */
+/** Pods of a headless Service get their own DNS name if they request one. */
 function hasHostname(service: Service, pod: Pod): boolean {
   return pod.spec.hostname !== undefined && pod.spec.hostname !== '' && pod.spec.subdomain === service.metadata.name
 }

@@ -26,12 +26,12 @@ export function endpointsController(context: ControllerContext): Controller {
     start() {
       source = watchServices(context)
       endpoints.onEvent((event) => {
-        // One whose service went while nobody looked is found here.
+        // This finds Endpoints whose Service was deleted while the controller was not running.
         if (event.type !== 'add' || label(event.object, MANAGED_BY) === MANAGER) context.enqueue(keyOf(event.object))
       })
     },
     async reconcile(key) {
-      // What waits for nothing is bounded by the engine: it begins no more keys than a turn of the event loop has time for.
+      // The engine bounds synchronous work: it starts no more keys than fit into one event-loop tick.
       const read = [source.services, source.pods, endpoints]
       if (!read.every((one) => one.synced)) await Promise.all(read.map((one) => one.ready()))
       const { namespace, name } = splitKey(key)

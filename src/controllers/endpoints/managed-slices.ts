@@ -29,7 +29,7 @@ export class ManagedSlices<T extends KubeObject> {
     this.#expectations = new Expectations(() => context.steady())
   }
 
-  /** Services whose slices change are looked at. */
+  /** Enqueues Services whose slices change. */
   start(): void {
     this.informer.addIndex(this.#manager, (slice) => this.#serviceOf(slice) ?? [])
     this.informer.onEvent(({ type, object }) => {
@@ -44,7 +44,7 @@ export class ManagedSlices<T extends KubeObject> {
     return this.informer.byIndex(this.#manager, key)
   }
 
-  /** Milliseconds for which slices that were made may still not be seen; 0: they are. */
+  /** Milliseconds for which created slices may still be missing from the cache; 0 if all have been observed. */
   waitsFor(key: string): number {
     return this.#expectations.waitsFor(key)
   }
@@ -53,7 +53,7 @@ export class ManagedSlices<T extends KubeObject> {
     this.#expectations.forget(key)
   }
 
-  /** One that cannot be made keeps no other from being made. */
+  /** One failed create does not block the others. */
   async write(key: string, changes: Changes<T>): Promise<void> {
     const { client } = this.#context
     const { namespace } = splitKey(key)

@@ -35,7 +35,7 @@ export function endpointSliceController(context: ControllerContext, mixed = fals
       })
     },
     async reconcile(key) {
-      // What waits for nothing is bounded by the engine: it begins no more keys than a turn of the event loop has time for.
+      // The engine bounds synchronous work: it starts no more keys than fit into one event-loop tick.
       const read = [source.services, source.pods, slices.informer, nodes]
       if (!read.every((one) => one.synced)) await Promise.all(read.map((one) => one.ready()))
       const { namespace, name } = splitKey(key)

@@ -36,8 +36,8 @@ export interface SliceChanges {
 }
 
 /**
- * Changes from the existing slices to what service and pods ask for. Endpoints stay in the slice in which they are;
- * a service without endpoints keeps one empty slice.
+ * Changes from the existing slices to the desired state of the Service and its pods. Endpoints stay in the slice in
+ * which they are; a service without endpoints keeps one empty slice.
  */
 export function sliceChanges(
   service: Service,
@@ -58,7 +58,7 @@ export function sliceChanges(
 
 interface Group {
   readonly ports: EndpointPort[]
-  /** No kube-proxy of this cluster has a way to them. */
+  /** No kube-proxy of this cluster has a route to them. */
   readonly away: boolean
   readonly endpoints: Map<string, Endpoint>
 }

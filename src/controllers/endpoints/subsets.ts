@@ -19,7 +19,7 @@ export interface Subset {
   ports?: EndpointPort[]
 }
 
-/** The subsets in a stable order, and whether some addresses had no room. Ready addresses are kept first. */
+/** The subsets in a stable order, and whether some addresses were truncated. Ready addresses are kept first. */
 export function subsetsOf(service: Service, pods: readonly Pod[]): { subsets: Subset[]; truncated: boolean } {
   const groups = new Map<string, { ports: EndpointPort[]; ready: EndpointAddress[]; notReady: EndpointAddress[] }>()
   const publishAll = service.spec.publishNotReadyAddresses === true

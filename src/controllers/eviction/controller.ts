@@ -22,7 +22,7 @@ export function taintEvictionController(context: ControllerContext): Controller 
   const pods = client.informer<Pod>(resources.pods)
   const nodes = client.informer<Node>(resources.nodes)
   const recorder = createRecorder(context, 'taint-eviction-controller', { apiVersion: 'v1', kind: 'Pod' })
-  /** Since when pods that will have to go bear their taints, by uid; only those. */
+  /** Since when each pod has tolerated its taints, by uid. Only pods with a time-limited toleration are listed. */
   const since = new Map<string, number>()
 
   return {

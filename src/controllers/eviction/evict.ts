@@ -5,7 +5,7 @@ import { isReason } from '../../machinery/status.ts'
 import type { Pod } from '../objects.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
-/** What the condition `DisruptionTarget` says. */
+/** The content of the `DisruptionTarget` condition. */
 export interface Disruption {
   readonly reason: string
   readonly message: string

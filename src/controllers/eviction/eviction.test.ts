@@ -71,7 +71,7 @@ test('pods go from a tainted node, each in its time; who tolerates it or is spar
   const first = await cluster.until('the one that does not tolerate it', () => going('now'))
   const condition = findCondition(first.status?.conditions, 'DisruptionTarget')
   assert.equal(condition?.reason, 'DeletionByTaintManager')
-  // It has seen the others, too, whose time begins with that.
+  // The controller has seen the other pods too, which starts their toleration time.
   await cluster.engine.settled('test')
   assert.equal(await going('soon'), undefined)
   clock.jump(1_000_000)

@@ -18,7 +18,7 @@ const REFRESH = 'refresh'
 const COMPLETE = 'complete'
 
 export interface GarbageCollectorOptions {
-  /** What the cluster serves beside custom resources. @default asked from its discovery documents */
+  /** The cluster's resources other than custom resources. @default read from discovery */
   readonly builtin?: readonly DiscoveredResource[]
   /** What other servers serve behind the cluster's own. @default nothing */
   readonly aggregated?: AggregatedResources
@@ -35,7 +35,7 @@ class GarbageCollector implements Controller {
   readonly #graph = new OwnerGraph()
   readonly #feed: ObjectFeed
   readonly #absent = new Set<string>()
-  /** Items with owners of a kind that is not served: looked at again when more is served. */
+  /** Items with owners of an unserved kind. They are checked again when more resources are served. */
   readonly #unknown = new Set<string>()
   #complete = false
   #ready = false
@@ -106,7 +106,7 @@ class GarbageCollector implements Controller {
     this.#enqueue(this.#graph.remove(uid))
   }
 
-  /** Whether all owners are in the cache and stay: the usual case, decided without asking the server. */
+  /** Whether all owners are in the cache and not being deleted: the usual case, which needs no API call. */
   #isFine(uid: string): boolean {
     const item = this.#graph.get(uid)
     if (item === undefined) return true
@@ -228,7 +228,7 @@ class GarbageCollector implements Controller {
       const patched = await this.#patch(item, latest, { ownerReferences })
       resourceVersion = patched?.metadata.resourceVersion
     }
-    // The version only where owners matter to the decision: somebody may have adopted the object meanwhile.
+    // Send the resourceVersion only if owners affect the decision: the object may have been adopted in the meantime.
     const preconditions = { uid: item.uid, ...(resourceVersion === undefined ? {} : { resourceVersion }) }
     try {
       const query = { namespace: item.namespace, propagationPolicy, preconditions }

@@ -22,8 +22,8 @@ export type Decision =
     }
 
 /**
- * An object with a solid owner stays, but lets go of the others. Otherwise it goes: in foreground if an owner waits
- * for it and it has dependents of its own, else as its finalizers ask for.
+ * An object with a solid owner is kept, and its references to other owners are removed. Otherwise it is deleted: in the
+ * foreground if an owner waits for it and it has dependents, else according to its finalizers.
  */
 export function decide(
   object: KubeObject,

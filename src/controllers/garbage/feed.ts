@@ -36,7 +36,7 @@ const LATE: ReadonlySet<string> = new Set([
   'flowcontrol.apiserver.k8s.io/prioritylevelconfigurations',
 ])
 
-/** Resources of other servers that are followed: what they hold here is theirs to say. */
+/** The watched resources of extension API servers, which control how much is cached here. */
 const MOST_REMOTE = 8
 
 export class ObjectFeed {
@@ -50,7 +50,7 @@ export class ObjectFeed {
   readonly #builtin: readonly DiscoveredResource[] | undefined
   readonly #aggregated: AggregatedResources | undefined
 
-  /** `builtin`: what the cluster serves without custom resources; absent: discovery is asked. */
+  /** `builtin` lists the cluster's resources other than custom resources. If absent, discovery is used. */
   constructor(
     client: Client,
     handler: FeedHandler,
@@ -93,7 +93,7 @@ export class ObjectFeed {
         this.#subscribe(key, resource, from)
       }
     }
-    // A server behind this one that does not answer keeps nobody from work.
+    // An unresponsive extension API server must not block garbage collection.
     const own = [...this.#sources.values()].filter(({ from }) => from !== 'remote')
     await Promise.all(own.map(({ informer }) => informer.ready()))
   }

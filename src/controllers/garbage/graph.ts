@@ -20,7 +20,7 @@ export interface Item {
 
 /** What a change calls for. */
 export interface Work {
-  /** Items to look at: perhaps their owners are gone, or their dependents are. */
+  /** Items to check, because their owners or dependents may be gone. */
   readonly check: ReadonlySet<string>
   /** Owners whose dependents must be released. */
   readonly orphan: ReadonlySet<string>

@@ -42,7 +42,7 @@ export function jobController(context: ControllerContext): Controller {
   return new JobController(context)
 }
 
-/** How pods changed in one turn. */
+/** The pod changes of one reconcile. */
 interface Moved {
   readonly active: number
   readonly ready: number
@@ -258,7 +258,7 @@ class JobController implements Controller {
     if (failure !== undefined) throw failure
   }
 
-  /** A conflict is left to the next turn: what the cache showed was old. */
+  /** A conflict means that the cache was stale, so the next reconcile handles it. */
   async #write(job: Job, status: JobStatus): Promise<Job | undefined> {
     const where = { namespace: job.metadata.namespace!, subresource: 'status' }
     return ifThere(this.#context.client.update<Job>(workloads.jobs, { ...job, status }, where))
@@ -277,7 +277,7 @@ class JobController implements Controller {
     this.#recorder.event(job, 'Normal', 'Completed', 'Job completed')
   }
 
-  /** `Suspended` as the spec has it; a job that goes on starts anew for its deadline. */
+  /** Sets `Suspended` according to the spec. Resuming a Job restarts its deadline. */
   #suspension(job: Job, status: JobStatus, now: number): JobStatus {
     const suspended = isSuspended(job)
     const current = findCondition(status.conditions, 'Suspended')

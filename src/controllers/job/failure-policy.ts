@@ -26,7 +26,7 @@ export function verdictOn(pod: Pod, job: Job): Verdict {
   return { counts: true }
 }
 
-/** What of the pod the rule is about, as the job's message begins. */
+/** Describes the part of the pod that the rule matches, for the start of the Job's message. */
 function match(rule: FailureRule, pod: Pod): string | undefined {
   const name = `${pod.metadata.namespace!}/${pod.metadata.name!}`
   if (rule.onExitCodes !== undefined && rule.onExitCodes !== null) {

@@ -93,6 +93,6 @@ export function isTracked(pod: Pod): boolean {
 export function isFailed(pod: Pod, job: Job): boolean {
   if (pod.status?.phase === 'Failed') return true
   if (replacesFailedOnly(job)) return false
-  // A pod that is deleted may never come to say that it failed.
+  // A deleted pod may never report that it failed.
   return pod.metadata.deletionTimestamp !== undefined && pod.status?.phase !== 'Succeeded'
 }

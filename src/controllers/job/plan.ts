@@ -7,7 +7,7 @@ import { isIndexed, isSuspended, replacesFailedOnly } from './objects.ts'
 import { indexOf } from './pods.ts'
 import type { View } from './view.ts'
 
-/** Pods made or removed by one turn at most. */
+/** Maximum pods created or deleted per reconcile. */
 const BURST = 500
 
 export type Plan =
@@ -19,7 +19,7 @@ export type Plan =
 
 const NOTHING: Plan = { do: 'nothing' }
 
-/** Removing goes first; one turn does not do both. */
+/** Deletion takes precedence; one reconcile never does both. */
 export function planFor(view: View, now: number): Plan {
   const { job, active } = view
   if (isSuspended(job)) return active.length === 0 ? NOTHING : { do: 'delete', pods: active }
@@ -47,7 +47,7 @@ function wantedPods({ job, active, succeeded }: View): number {
   return Math.max(0, Math.min(completions - succeeded, parallelism))
 }
 
-/** Pods of an indexed job without an index of it, and all but one of each index; then as many more as asked for. */
+/** Pods of an indexed Job that have no valid index, and duplicates of an index; then as many more as requested. */
 function surplusPods({ job, active }: View, least: number, now: number): Pod[] {
   if (!isIndexed(job)) return podsToDelete(active, [], least, now)
   const surplus: Pod[] = []

@@ -9,7 +9,7 @@ import { isFailed, isIndexed, isTracked, type JobStatus } from './objects.ts'
 import { indexOf, validIndexOf } from './pods.ts'
 import { jobCondition, type View } from './view.ts'
 
-/** Pods noted in one turn at most, so that the notes stay small. */
+/** Maximum pods added to `uncountedTerminatedPods` per reconcile, which keeps the status small. */
 const MOST_NOTED = 500
 
 export interface Tracking {
@@ -23,7 +23,10 @@ export interface Tracking {
   readonly finish?: Condition
 }
 
-/** `base`: the status with the counts of this turn. `finish`: why the job ends, all its pods being gone or going. */
+/**
+ * `base` is the status with this reconcile's counts. `finish` is why the Job ends, once all its pods are gone or
+ * terminating.
+ */
 export function track(view: View, base: JobStatus, finish: Condition | undefined, now: number): Tracking {
   const { job, uncounted, released } = view
   const indexed = isIndexed(job)
@@ -104,7 +107,7 @@ function mayRelease({ job, delayed }: View, pod: Pod, failed: boolean, finish: C
   return index === undefined || delayed.get(index)?.metadata.uid !== pod.metadata.uid
 }
 
-/** The condition that says what the job is going to be, unless it is there, and the one that says that it is. */
+/** The interim condition that announces the Job's outcome, unless already present, and the terminal condition. */
 function finalCondition(status: JobStatus, finish: Condition, now: number): { interim?: Condition; final: Condition } {
   const { type, reason = '', message = '' } = finish
   const final = jobCondition(type === 'SuccessCriteriaMet' ? 'Complete' : 'Failed', 'True', reason, message, now)

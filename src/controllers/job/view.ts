@@ -121,7 +121,7 @@ function indexesOf({ job, active }: Pick<View, 'job' | 'active'>, fresh: readonl
   return { previous, succeededIndexes, failedIndexes, delayed }
 }
 
-/** What was decided before stands; then failures are asked for, then success. */
+/** An earlier decision stands. Otherwise failure is checked before success. */
 function ending(
   job: Job,
   pods: readonly Pod[],

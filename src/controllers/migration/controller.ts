@@ -49,7 +49,7 @@ export function storageVersionMigrator(context: ControllerContext): Controller {
   const save = (migration: Migration): Promise<Migration> =>
     client.update(workloads.storageversionmigrations, migration, { subresource: 'status' })
 
-  /** Tells the definition of a custom resource what becomes of its stored versions. */
+  /** Updates the stored versions in the status of the resource's CRD. */
   async function mark(
     migration: Migration,
     say: (definition: Definition) => { running: boolean; reason: string; message: string; storedVersions?: string[] },

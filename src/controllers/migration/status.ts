@@ -51,7 +51,7 @@ export function withStatus(
   return { ...migration, status: { ...migration.status, conditions } }
 }
 
-/** Whose turn it is among migrations of one resource: the older first. */
+/** Orders the migrations of one resource, oldest first. */
 export function byAge(a: Migration, b: Migration): number {
   const [at, bt] = [a.metadata.creationTimestamp ?? '', b.metadata.creationTimestamp ?? '']
   if (at !== bt) return at < bt ? -1 : 1

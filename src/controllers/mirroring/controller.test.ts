@@ -74,7 +74,7 @@ test('Endpoints of services with a selector, and those of the API itself, are no
     return (slice?.endpoints ?? []).length === 1
   })
   await cluster.until('the Endpoints', () => cluster.find(resources.endpoints, 'default', 'x'))
-  // The empty slice of the first moment may still be there beside its successor.
+  // The initial empty slice may still exist next to its successor.
   await cluster.until('one slice', async () => (await slicesOf(cluster, 'x')).length === 1)
   assert.equal((await slicesOf(cluster, 'kubernetes')).length, 1)
 })

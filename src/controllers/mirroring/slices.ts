@@ -47,7 +47,7 @@ export interface MirrorChanges {
   readonly delete: MirrorSlice[]
 }
 
-/** Leader election locks of old, and what says so itself, are not mirrored. */
+/** Legacy leader election locks and Endpoints that opt out are not mirrored. */
 export function isMirrored(endpoints: Endpoints): boolean {
   if (label(endpoints, 'endpointslice.kubernetes.io/skip-mirror') === 'true') return false
   return annotation(endpoints, 'control-plane.alpha.kubernetes.io/leader') === undefined

@@ -6,7 +6,7 @@
 
 /** Milliseconds without a change. */
 const QUIET = 1000
-/** Milliseconds after which nobody is waited for. */
+/** The maximum delay in milliseconds. */
 const LONGEST = 5000
 
 interface Seen {

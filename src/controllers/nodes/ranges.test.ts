@@ -9,7 +9,7 @@ test('a node gets the first range that nobody has', () => {
   const none = new Set<string>()
   assert.equal(freeRange('10.244.0.0/16', none), '10.244.0.0/24')
   assert.equal(freeRange('10.244.0.0/16', new Set(['10.244.0.0/24', '10.244.2.0/24'])), '10.244.1.0/24')
-  // Ranges of another size, which somebody else gave.
+  // CIDRs of another size, assigned by another allocator.
   assert.equal(freeRange('10.244.0.0/16', new Set(['10.244.0.0/23', '10.244.2.128/25'])), '10.244.3.0/24')
   assert.equal(freeRange('10.244.7.0/24', none), '10.244.7.0/24')
   assert.equal(freeRange('10.244.7.0/24', new Set(['10.244.7.0/24'])), undefined)

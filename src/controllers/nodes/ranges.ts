@@ -55,7 +55,7 @@ async function podRange({ client, log }: ControllerContext): Promise<string | un
     return await toldRange(await client.get(resources.configmaps, 'kubeadm-config', { namespace: 'kube-system' }))
   } catch (error) {
     if (isReason(error, 'NotFound')) return undefined
-    // Somebody has written what is no YAML: nodes wait until he mends it.
+    // The configuration is not valid YAML, so nodes wait until it is fixed.
     log.warn('cannot read the pod subnet from the ConfigMap kubeadm-config', { error: String(error) })
     throw error
   }
@@ -70,7 +70,7 @@ export async function toldRange(map: KubeObject): Promise<string | undefined> {
   return typeof range === 'string' && range !== '' ? range : undefined
 }
 
-/** The first part for a node, 256 addresses or 2^64, that nobody has. */
+/** The first unallocated node CIDR, with 256 or 2^64 addresses. */
 export function freeRange(all: string, taken: ReadonlySet<string>): string | undefined {
   const whole = parsePrefix(all)
   if (whole === undefined) return undefined

@@ -87,7 +87,7 @@ test('a node whose kubelet is silent is lost, its pods are not ready, and it com
   await time.renew('quiet')
   await time.pass(40, ['lively'])
   assert.deepEqual(await state('quiet'), ['True'])
-  // Nobody could hear it in that hour.
+  // The controller was not running during that hour.
   await time.sleep(3600)
   assert.deepEqual(await state('quiet'), ['True'])
   await time.pass(30, ['lively'])

@@ -18,11 +18,11 @@ import { timestamp } from '../../machinery/codec/times.ts'
 
 const LEASES = 'kube-node-lease'
 const LOOK = 'look'
-/** Milliseconds between two looks at the leases, which kubelets renew as often. */
+/** Milliseconds between checks of the Leases, which kubelets renew at the same rate. */
 const INTERVAL = 10_000
 /** Milliseconds of silence until a node counts as lost. */
 const PATIENCE = 50_000
-/** What kubelets tell about themselves; whether its network is there is told by others. */
+/** The conditions that kubelets report. Network availability is reported by other components. */
 const TOLD = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure']
 const EXPELLING: Readonly<Record<string, string>> = {
   False: 'node.kubernetes.io/not-ready',
@@ -44,7 +44,7 @@ export function silentNodes(context: ControllerContext): Controller {
   const aboutPods = createRecorder(context, 'node-controller', { apiVersion: 'v1', kind: 'Pod' })
   const heard = new Map<string, Heard>()
   let leases: Informer | undefined
-  /** Time in which this process ran: while it stood still, kubelets could not tell anything. */
+  /** Counts only time in which this process ran, because kubelets could not report while it was suspended. */
   let counted = 0
   let last = context.steady()
 
@@ -126,7 +126,7 @@ const isNeverSilent = (node: Node): boolean => isSimulated(node) && annotation(n
 
 const readiness = (node: Node): string | undefined => findCondition(node.status?.conditions, 'Ready')?.status
 
-/** Where all or most nodes are lost, it is the way to them that is: their pods stay. */
+/** When all or most nodes are unreachable, the network is the likely cause, so their pods are not evicted. */
 export function mayExpel(ready: number, all: number): boolean {
   const lost = all - ready
   return ready > 0 && (lost <= 2 || lost / all < 0.55)

@@ -23,7 +23,7 @@ const named = (...names: readonly (string | undefined)[]): string[] => [
 ]
 const ofVolume = ({ spec }: Volume): string[] => named(spec?.volumeAttributesClassName)
 
-/** The class that is asked for, the one that there is, and the one that it is being changed to. */
+/** The requested class, the current class, and the target class of a modification. */
 const ofClaim = ({ spec, status }: Claim): string[] =>
   named(
     spec?.volumeAttributesClassName,
@@ -55,7 +55,7 @@ export function attributesClassProtection(context: ControllerContext): Controlle
       classes.onEvent(({ type, object }) => {
         if (type !== 'delete' && protection.needsWork(object)) context.enqueue(object.metadata.name!)
       })
-      // Whoever stops to name a class may have been the last one.
+      // The object that stopped using a class may have been its last user.
       claims.onEvent((event) => leave(event, ofClaim))
       volumes.onEvent((event) => leave(event, ofVolume))
     },

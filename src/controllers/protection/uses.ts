@@ -24,8 +24,8 @@ export function claimsOf({ metadata, spec }: Pod): readonly string[] {
 }
 
 /**
- * Whether a pod holds a claim: as long as the pod is there for a claim that it names, until it has run to its end for
- * one that was made for it. A pod that is not placed yet holds nothing: its kubelet will find the claim ending.
+ * Whether a pod keeps a claim in use: while the pod exists for a named claim, and until it terminates for an ephemeral
+ * one. An unscheduled pod holds no claim, because its kubelet will see that the claim is being deleted.
  */
 export function holds({ metadata, spec, status }: Pod, claim: Claim): boolean {
   if ((spec?.nodeName ?? '') === '') return false

@@ -15,7 +15,7 @@ import { createRecorder, type EventRecorder } from '../recorder.ts'
 import { podsToDelete } from './ranking.ts'
 import { replicaSetStatus } from './status.ts'
 
-/** Pods created or deleted by one turn at most. */
+/** Maximum pods created or deleted per reconcile. */
 const BURST = 500
 /** ReplicaSets by the uid of their controller. */
 export const SETS_BY_CONTROLLER = 'controller'
@@ -259,7 +259,7 @@ function asError(error: unknown): Error {
   return error instanceof Error ? error : new Error(String(error))
 }
 
-/** The pod that a set makes; the server gives it its name. Long names of sets are cut, so that there is room. */
+/** Builds a pod for the set. The server generates its name, so long set names are truncated to fit the suffix. */
 function podFromTemplate(set: ReplicaSet, reference: OwnerReference): Pod {
   const { template } = set.spec
   const prefix = `${set.metadata.name!}-`

@@ -58,7 +58,7 @@ export function resourceQuotaController(context: ControllerContext): Controller 
           return
         }
         const { spec, status } = event.object
-        // Somebody else wrote the status: it is put right at once.
+        // Another writer changed the status, so correct it immediately.
         const foreign = !sameValue(status?.hard ?? {}, spec?.hard ?? {})
         const changed = event.type === 'add' || foreign || !sameValue(event.old.spec, spec)
         if (changed) context.enqueue(keyOf(event.object))

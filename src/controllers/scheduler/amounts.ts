@@ -5,7 +5,7 @@ import type { Container, Pod } from '../objects.ts'
 
 export type Amounts = ReadonlyMap<string, number>
 
-/** Texts of quantities repeat: `100m` is read once. */
+/** Quantity strings repeat, so `100m` is parsed once. */
 const cache = new Map<string, number>()
 const CACHED = 4096
 
@@ -36,7 +36,7 @@ function raise(to: Map<string, number>, amounts: Amounts): void {
 }
 
 /**
- * What a pod needs of a node: all containers and sidecars at once, or, if that is more, one init container beside the
+ * What a pod needs of a node: all containers and sidecars at once, or, if that is more, one init container plus the
  * sidecars before it; with the pod's own requests above those, and the overhead.
  */
 export function requestsOf(pod: Pod): Map<string, number> {

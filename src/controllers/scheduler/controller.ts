@@ -25,19 +25,22 @@ import { type Guard, makeRoom, mayPreempt, type Nomination, type Preemption } fr
 export interface SchedulerOptions {
   /** Pods that name another scheduler are left to it. @default default-scheduler */
   readonly name?: string
-  /** Bindings under way at once. @default 256 */
+  /** Maximum in-flight bindings. @default 256 */
   readonly bindings?: number
-  /** Whether a host places all pods but those that ask for what it does not know, and all volumes: see own-resources.ts. @default false */
+  /**
+   * Whether a host schedules all volumes, and all pods except those that request resources unknown to it: see
+   * own-resources.ts. @default false
+   */
   readonly besideHost?: boolean
-  /** Whether nodes of the cluster's own are beside those of the host, for pods that stay at home. @default false */
+  /** Whether the cluster also has its own nodes, for the pods that select them. @default false */
   readonly mixed?: boolean
 }
 
 const SCHEDULE = 'schedule'
 const VOLUMES = 'volumes'
-/** Milliseconds that a pod keeps its place while volumes are bound or made for it. */
+/** Milliseconds for which a pod's node stays reserved while its volumes are bound or provisioned. */
 const VOLUME_TIMEOUT = 600_000
-/** Milliseconds of deciding before others get their turn. */
+/** Milliseconds of scheduling before yielding to other work. */
 const SLICE = 5
 
 export function scheduler(options: SchedulerOptions = {}): ControllerFactory {
@@ -45,8 +48,8 @@ export function scheduler(options: SchedulerOptions = {}): ControllerFactory {
 }
 
 /**
- * Decisions are made one after another, each against what all earlier ones assume; bindings are written meanwhile.
- * Pods that fit nowhere wait until a node or a pod changes.
+ * Pods are scheduled in sequence, each against the assumed results of earlier decisions, while bindings are written in
+ * the background. Unschedulable pods wait until a node or a pod changes.
  */
 class Scheduler implements Controller {
   readonly name = 'scheduler'
@@ -73,10 +76,10 @@ class Scheduler implements Controller {
     string,
     { readonly waiting: Waiting; readonly state: NodeState; readonly until: number }
   >()
-  /** Where room is being made for pods that wait, by their uid. */
+  /** The nominated nodes of waiting pods, by pod uid. */
   readonly #nominations = new Map<string, Nomination>()
   readonly #inFlight = new Set<Promise<void>>()
-  /** For which resources pods ask that are placed here; undefined: all pods are. */
+  /** The resources whose requesters are scheduled here; undefined if all pods are. */
   #own: ReadonlySet<string> | undefined
   readonly #mixed: boolean
 
@@ -158,7 +161,7 @@ class Scheduler implements Controller {
     const old = state.pods.get(uid)
     state.add(factsOf(pod))
     this.#placed.set(uid, state)
-    // A new pod may be the one that another wants to be near; one that is going may be out of the way.
+    // A new pod may satisfy another pod's affinity, and a terminating pod may resolve an anti-affinity.
     if (!this.#line.waitsForChange) return
     if (old === undefined || !sameValue(old.labels, pod.metadata.labels)) this.#somethingChanged()
     else if (old.pod.metadata.deletionTimestamp !== pod.metadata.deletionTimestamp) this.#somethingChanged()
@@ -230,7 +233,7 @@ class Scheduler implements Controller {
         if (this.#context.signal.aborted) return
       }
       if (this.#inFlight.size >= this.#bindings) await Promise.race(this.#inFlight)
-      // As it is now: it may be gone, or have changed, while this turn was away.
+      // Reread the pod: it may have been changed or deleted while this reconcile yielded.
       const waiting = this.#line.ready(uid)
       if (waiting !== undefined) this.#schedule(waiting)
     }
@@ -253,7 +256,7 @@ class Scheduler implements Controller {
         : { fits: false, message: `0/${around.states.length} nodes are available: ${refusal}.` }
     if (!choice.fits) {
       this.#line.park(waiting, this.#context.steady())
-      // Nobody has to go for the sake of a pod whose volumes keep it away.
+      // Do not preempt for a pod that its volumes make unschedulable.
       const states =
         volumes === undefined ? around.states : around.states.filter(({ node }) => reachable(node!) === undefined)
       const isHelped = !isAway && states.length > 0 && mayPreempt(facts, nomination)
@@ -262,7 +265,7 @@ class Scheduler implements Controller {
       else this.#preempt(pod, facts, room, choice.message)
       return
     }
-    // Room that was made elsewhere is free again.
+    // Release a nomination on another node.
     if (this.#forgetNomination(uid) && nomination!.node !== choice.node) this.#somethingChanged()
     choice.node.add(facts)
     this.#placed.set(uid, choice.node)
@@ -339,7 +342,7 @@ class Scheduler implements Controller {
     })
   }
 
-  /** The victims are asked to go; the pod waits for the node, and nobody less important takes its place there. */
+  /** Evict the victims. The pod waits for the node, and no lower-priority pod may take its place there. */
   #preempt(pod: Pod, facts: PodFacts, { node, victims }: Preemption, message: string): void {
     const overtaken = [...node.nominated.values()].filter(({ priority }) => priority < facts.priority)
     for (const { uid } of overtaken) this.#forgetNomination(uid)
@@ -417,7 +420,7 @@ class Scheduler implements Controller {
     } catch (error) {
       this.#unassume(uid!, state)
       if (this.#context.signal.aborted || isReason(error, 'NotFound') || isTerminating(error)) return
-      // Somebody else has bound it, or the server is in trouble: the cache or a later try will tell.
+      // Another scheduler bound the pod, or the server failed. The cache or a retry resolves it.
       const current = this.#pods.get(namespace!, name!)
       if (current?.metadata.uid !== uid || current?.spec.nodeName !== undefined) return
       this.#context.log.warn('binding failed', { pod: keyOf(pod), node: state.name, error: String(error) })
@@ -443,7 +446,7 @@ class Scheduler implements Controller {
     if (pod !== undefined && pod.spec.nodeName === undefined && !isTerminal(pod)) this.#podPending(pod)
   }
 
-  /** @param nominated the node on which room is being made */
+  /** @param nominated the node on which pods are being preempted */
   async #tellUnfit(pod: Pod, message: string, nominated?: string): Promise<void> {
     this.#recorder.event(pod, 'Warning', 'FailedScheduling', message)
     const body = unschedulable(pod, message, this.#context.now(), nominated)
@@ -461,7 +464,7 @@ function sameLabels(a: Pod, b: Pod): boolean {
   return sameValue(a.metadata.labels, b.metadata.labels)
 }
 
-/** Whether a change of a node may make room for a pod. Heartbeats do not. */
+/** Whether a node change may make a pod schedulable. Heartbeats do not. */
 function matters(old: Node, node: Node): boolean {
   return (
     old.spec?.unschedulable !== node.spec?.unschedulable ||

@@ -230,7 +230,7 @@ test('one decision over 20 nodes takes well under a millisecond', () => {
   })
   const around = { states, antiAffinity: false, preferences: false, namespaceLabels: () => undefined, random: () => 0 }
   const count = 2000
-  // Of this process alone: others may keep it from the processor.
+  // CPU time of this process only, because other processes may compete for the CPU.
   const start = process.cpuUsage()
   for (let i = 0; i < count; i++) {
     const facts = factsOf(pod(asking('10m')))

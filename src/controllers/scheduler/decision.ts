@@ -16,7 +16,7 @@ export interface Surroundings {
   readonly antiAffinity: boolean
   readonly preferences: boolean
   readonly namespaceLabels: NamespaceLabels
-  /** The node on which room has been made for the pod: it goes there if it can. */
+  /** The nominated node of the pod, which is preferred if the pod fits. */
   readonly nominated?: NodeState | undefined
   /** Why the pod's volumes keep it from a node. @default it has none */
   readonly volumes?: ((node: Node) => string | undefined) | undefined
@@ -47,7 +47,7 @@ export function chooseNode(facts: PodFacts, around: Surroundings): Choice {
   return { fits: true, node: best(facts, fitting, view, around) }
 }
 
-/** Pods for which room is being made on a node, and which this one may not overtake. */
+/** Pods that are nominated for a node and that this pod may not overtake. */
 export function rivalsOf(facts: PodFacts, { nominated, pods }: NodeState): readonly PodFacts[] {
   if (nominated.size === 0) return NOBODY
   return [...nominated.values()].filter(
@@ -57,7 +57,7 @@ export function rivalsOf(facts: PodFacts, { nominated, pods }: NodeState): reado
 
 const NOBODY: readonly PodFacts[] = []
 
-/** With the pods for which room is being made counted as if they were there. */
+/** Counts the nominated pods as if they were already on the node. */
 function problemsBesideRivals(facts: PodFacts, state: NodeState, view: TopologyView): string[] {
   const rivals = rivalsOf(facts, state)
   for (const rival of rivals) state.add(rival)
@@ -66,7 +66,7 @@ function problemsBesideRivals(facts: PodFacts, state: NodeState, view: TopologyV
   return problems
 }
 
-/** Why a pod cannot go to a node: the first filter that says no, which may have several reasons. */
+/** Why a pod does not fit a node: the reasons of the first failing filter. */
 export function problemsOf(facts: PodFacts, state: NodeState, view: TopologyView): string[] {
   const never = unsuitable(facts, state)
   if (never !== undefined) return [never]

@@ -13,20 +13,20 @@ export interface Waiting {
   notBefore: number
 }
 
-/** Counts a failed attempt. Answers after how many milliseconds there may be another. */
+/** Counts a failed attempt, and returns the backoff in milliseconds. */
 export function failed(waiting: Waiting): number {
   waiting.attempts++
   return Math.min(LAST_RETRY, FIRST_RETRY * 2 ** (waiting.attempts - 1))
 }
 
-/** Invariant: a pod stands in it once, by its uid. */
+/** Invariant: a pod is queued at most once, by its uid. */
 export class Line {
   readonly #ready = new Map<string, Waiting>()
   readonly #unfit = new Map<string, Waiting>()
   /** Whether those that did not fit may fit now. */
   #changed = false
 
-  /** Whether somebody waits for a change. */
+  /** Whether any pod waits for a cluster change. */
   get waitsForChange(): boolean {
     return this.#unfit.size > 0
   }
@@ -35,12 +35,12 @@ export class Line {
     return this.#unfit.get(uid) ?? this.#ready.get(uid)
   }
 
-  /** The same, if its turn may come now. */
+  /** The same, if the pod may be scheduled now. */
   ready(uid: string): Waiting | undefined {
     return this.#ready.get(uid)
   }
 
-  /** A pod is new, or asks for something else: it need not wait for a change. */
+  /** Adds a pod that is new or whose requirements changed. It need not wait for a cluster change. */
   enter(pod: Pod): void {
     const uid = pod.metadata.uid!
     const attempts = this.get(uid)?.attempts ?? 0
@@ -48,7 +48,7 @@ export class Line {
     this.#ready.set(uid, { pod, attempts, notBefore: 0 })
   }
 
-  /** A pod that waits has another state and asks for the same: it keeps its place. */
+  /** Updates a waiting pod whose requirements are unchanged. It keeps its position. */
   renew(pod: Pod): void {
     const uid = pod.metadata.uid!
     const part = this.#unfit.has(uid) ? this.#unfit : this.#ready
@@ -72,8 +72,8 @@ export class Line {
   }
 
   /**
-   * Those that did not fit are ready if something has changed, each not before its time. Answers after how many milliseconds
-   * more of them are.
+   * After a cluster change, makes unschedulable pods ready once their backoff has expired. Returns the milliseconds
+   * until more become ready.
    */
   bringBack(now: number): number | undefined {
     if (!this.#changed) return undefined

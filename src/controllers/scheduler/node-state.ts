@@ -20,7 +20,7 @@ export class NodeState {
   /** Pods that prefer company or solitude. */
   readonly withPreferences = new Map<string, PodFacts>()
   readonly withHostPorts = new Map<string, PodFacts>()
-  /** Pods that wait for room here: pods of a lower priority may not take it meanwhile. */
+  /** Pods that are nominated for this node. Lower-priority pods may not use their resources. */
   readonly nominated = new Map<string, PodFacts>()
   readonly #priorities = new Map<number, number>()
   /** Pods by the uid of their controller. */
@@ -33,7 +33,7 @@ export class NodeState {
   setNode(node: Node | undefined): void {
     this.node = node
     const allocatable = amountsOf(node?.status?.allocatable ?? node?.status?.capacity)
-    // Of some hosts a virtual cluster knows no more of nodes than their names: the host says what fits.
+    // On some hosts a virtual cluster knows only the names of nodes, and the host decides what fits.
     if (node !== undefined && !allocatable.has('pods') && ownResourcesOf(node).length > 0)
       for (const name of UNTOLD) allocatable.set(name, Infinity)
     this.allocatable = allocatable

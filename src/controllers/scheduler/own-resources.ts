@@ -14,7 +14,7 @@ export function ownResourcesOf({ metadata }: KubeObject): readonly string[] {
   return metadata.annotations?.[OWN_RESOURCES]?.split(',') ?? []
 }
 
-/** Those of the resources for which a pod asks. */
+/** The subset of the resources that a pod requests. */
 export function askedOf({ spec }: KubeObject, names: ReadonlySet<string>): string[] {
   if (names.size === 0) return []
   const asked = new Set<string>()

@@ -24,7 +24,7 @@ export interface Guard {
   disrupted(name: string): boolean
 }
 
-/** The node on which room is being made for a pod, and whose pods have been asked to go. */
+/** The node that is nominated for a pod, and on which victims are being evicted. */
 export interface Nomination {
   readonly node: NodeState
   readonly victims: ReadonlySet<string>
@@ -40,7 +40,7 @@ export interface Preemption {
 
 /** Nodes that are compared at most, beginning anywhere. */
 const CANDIDATES = 100
-/** Pods that are looked at for the sake of affinities, for one decision. */
+/** Maximum pods examined for affinities in one decision. */
 const EFFORT = 1_000_000
 
 /** Whether a pod may push others out: not while those that it pushed out are still going. */
@@ -54,7 +54,7 @@ export function mayPreempt(facts: PodFacts, nomination: Nomination | undefined):
   return true
 }
 
-/** On its way out for another pod's sake. */
+/** Whether the pod is terminating because it was preempted. */
 function isGoing({ pod }: PodFacts): boolean {
   if (pod.metadata.deletionTimestamp === undefined) return false
   const condition = findCondition(pod.status?.conditions, 'DisruptionTarget')
@@ -65,7 +65,7 @@ function isGoing({ pod }: PodFacts): boolean {
  * The node on which the least is lost: the fewest broken budgets, then the lowest priority of the most important
  * victim, the lowest sum of priorities, the fewest victims, the youngest ones. `undefined`: no node would do.
  *
- * @param guards asked only when some node has pods of lower priority
+ * @param guards called only when some node has pods of lower priority
  */
 export function makeRoom(
   facts: PodFacts,

@@ -13,7 +13,7 @@ export function domainOf(state: NodeState, key: string): string | undefined {
   return labels !== undefined && Object.hasOwn(labels, key) ? labels[key] : undefined
 }
 
-/** What the pods that are there mean for one incoming pod. Worked out once per pod, asked once per node. */
+/** What the pods that are there mean for one incoming pod. Computed once per pod and queried once per node. */
 export interface TopologyView {
   /** The first rule that a node breaks. */
   problem(state: NodeState): string | undefined
@@ -22,7 +22,7 @@ export interface TopologyView {
   /** Lower is better: matching pods in the node's domains. */
   spreadCost(state: NodeState): number
   readonly scores: boolean
-  /** Whether pods had to be looked at. */
+  /** Whether other pods had to be examined. */
   readonly counts: boolean
 }
 

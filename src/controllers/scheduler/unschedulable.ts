@@ -4,10 +4,9 @@ import type { Pod } from '../objects.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 /**
- * A strategic merge patch of its status; undefined: it says so already.
- *
+ * Returns a strategic merge patch for the pod's status, or undefined if the status is up to date.
  * @param now milliseconds since the epoch
- * @param nominated the node on which room is being made
+ * @param nominated the node on which pods are being preempted
  */
 export function unschedulable(pod: Pod, message: string, now: number, nominated?: string): object | undefined {
   const conditions = pod.status?.conditions ?? []

@@ -101,13 +101,16 @@ export class Volumes {
     )
   }
 
-  /** The volume that each claim gets at a node, or that one is to be made. Undefined: one gets none. */
+  /**
+   * The volume that each claim gets on a node, or that one must be provisioned. Undefined if a claim cannot be
+   * satisfied.
+   */
   #plan(claims: readonly Claim[], node: Node): ReadonlyMap<Claim, Volume | 'new'> | undefined {
     const plan = new Map<Claim, Volume | 'new'>()
     const taken = new Set<string>()
     for (const claim of claims) {
       const selected = annotation(claim, NOTE.node)
-      // It is being made for another node.
+      // It is being provisioned for another node.
       if (selected !== undefined && selected !== node.metadata.name) return undefined
       const volume = findVolume(claim, candidates(this.#volumes, claim), { node, taken })
       if (volume === undefined && !this.#canBeMade(claim, node)) return undefined
@@ -132,7 +135,7 @@ export class Volumes {
     })
   }
 
-  /** Has volumes bound or made for a pod that goes to a node. @throws Error when somebody else was faster */
+  /** Requests binding or provisioning of a pod's volumes on a node. @throws Error when another writer was faster */
   async ask(pod: Pod, node: Node): Promise<void> {
     const plan = this.#plan(this.#free(pod), node)
     if (plan === undefined) throw new Error('a selected volume is no longer available')
@@ -154,7 +157,7 @@ export class Volumes {
     }
   }
 
-  /** How it stands with a pod's volumes at the node for which they were asked; `failed`: it has to go elsewhere. */
+  /** The state of a pod's volumes on the selected node. `failed` means that the pod needs another node. */
   progress(pod: Pod, node: Node | undefined): 'ready' | 'waiting' | 'failed' {
     const free = this.#free(pod)
     if (node === undefined) return 'failed'
@@ -163,7 +166,7 @@ export class Volumes {
     return this.of(pod, () => false)?.problem(node) === undefined ? 'ready' : 'failed'
   }
 
-  /** Whoever makes volumes takes the node away when there can be none. */
+  /** The provisioner removes the selected node when it cannot provision there. */
   #isGivenUp(claim: Claim): boolean {
     const isMeant = ofClaim(this.#volumes, keyOf(claim)).length > 0
     return !isMeant && annotation(claim, NOTE.node) === undefined

@@ -27,8 +27,8 @@ export interface Simulator {
   /** The cluster that has the nodes, or `tenantry nodes`, which has joined it. */
   readonly by: 'cluster' | 'joined'
   /**
-   * Whether its nodes say in `podCIDR` where addresses of their pods come from. A kube-controller-manager that gives nodes
-   * their ranges ends itself when it finds one that is none of its own.
+   * Whether its nodes publish their pod range in `podCIDR`. A kube-controller-manager that allocates node CIDRs exits
+   * when it finds one outside its own range.
    */
   readonly claimsRange: boolean
 }
@@ -38,7 +38,10 @@ export function isSimulated(node: KubeObject): boolean {
   return annotation(node, NODE) === 'true'
 }
 
-/** Whether the node is one of this simulator's. Those of earlier versions do not name theirs, and are told by their range. */
+/**
+ * Whether the node is one of this simulator's. Those of earlier versions do not name theirs, and are recognized by
+ * their range.
+ */
 export function isSimulatedBy({ by, claimsRange }: Simulator, node: Node): boolean {
   if (!isSimulated(node)) return false
   const named = annotation(node, BY)

@@ -16,7 +16,7 @@ export interface SimulatedLogQuery {
   readonly sinceTime?: string | undefined
 }
 
-/** Why there is no way into a pod of such a node. */
+/** Explains why a pod on such a node cannot be connected to. */
 export function nothingRuns(node: KubeObject): string {
   return `node ${node.metadata.name!} is simulated: no program runs in its pods`
 }
@@ -27,7 +27,7 @@ interface Line {
 }
 
 /**
- * The log as text; '' when nothing was logged in the time asked for.
+ * The log as text; '' when nothing was logged in the requested period.
  * @throws StatusError 400 when the container has not started, or has no previous run
  */
 export function simulatedLog(object: KubeObject, query: SimulatedLogQuery, now: number): string {
@@ -50,7 +50,7 @@ export function simulatedLog(object: KubeObject, query: SimulatedLogQuery, now: 
   return Buffer.from(text, 'utf8').subarray(0, query.limitBytes).toString('utf8')
 }
 
-/** The state whose log is asked for. */
+/** The state whose log is requested. */
 function runOf(pod: Pod, container: Container, status: ContainerStatus | undefined, previous: boolean): ContainerState {
   if (previous) {
     if (status?.lastState?.terminated !== undefined) return status.lastState

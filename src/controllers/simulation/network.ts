@@ -8,7 +8,7 @@ import type { Node } from '../objects.ts'
 import { SPACES } from './addresses.ts'
 import { isSimulated, podRangeOf } from './annotations.ts'
 
-/** Whether simulated nodes could have it. Cheap: says for most addresses that no node need be looked at. */
+/** Whether a simulated node could have the address. This cheap check avoids a node lookup for most addresses. */
 export const mayBeSimulated = (address: string): boolean => SPACES.some((space) => isInRange(address, space))
 
 /** Whether it is the address of this node, or of a pod that is or was on it. */

@@ -44,7 +44,10 @@ const HEARTBEAT = 'heartbeat'
 const LEASE_SECONDS = 40
 /** Milliseconds between two renewals of the conditions' heartbeat times. */
 const STATUS_INTERVAL = 5 * 60_000
-/** Milliseconds after a start in which these times stay old: there is other work, and leases say the same. */
+/**
+ * Milliseconds after startup in which heartbeat times are not updated: other work has priority, and the Leases show
+ * liveness.
+ */
 const FIRST = 10_000
 
 /** Keys: node names, and `heartbeat` for all leases. */
@@ -93,7 +96,7 @@ export function simulatedNodes(simulator: Simulator, options: SimulatedNodesOpti
         return
       }
       if (isOwn(node)) await writeStatus(node, index)
-      // One that somebody else simulates is as good.
+      // A node of another simulator counts too.
       else if (!isSimulated(node)) throw new Error(`node ${name} exists and is not simulated`)
     }
 
@@ -119,7 +122,7 @@ export function simulatedNodes(simulator: Simulator, options: SimulatedNodesOpti
         leases.set(name, await renew(node, leases.get(name), renewTime))
       } catch (error) {
         leases.delete(name)
-        // Somebody deleted or changed it: the next beat starts from what is there.
+        // The object was deleted or changed, so the next heartbeat starts from the stored state.
         if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
       }
     }
@@ -200,9 +203,8 @@ const HEALTHY: readonly [type: string, status: string, reason: string, message: 
 ]
 
 /**
- * Heartbeat times move only every few minutes: the leases say that the node lives.
- *
- * @param patience milliseconds for which they stay
+ * Heartbeat times are updated only every few minutes, because the Leases show that the node is alive.
+ * @param patience milliseconds for which they stay unchanged
  */
 function nodeStatus(
   node: Node,
@@ -230,7 +232,7 @@ function nodeStatus(
   })
   return {
     ...node.status,
-    // What others set (extended resources of a test, say) stays.
+    // Keep fields that others set, such as a test's extended resources.
     capacity: { ...capacity, ...node.status?.capacity },
     allocatable: { ...capacity, ...node.status?.allocatable },
     conditions: [...conditions, ...before.filter(({ type }) => !own.has(type))],

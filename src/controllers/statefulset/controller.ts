@@ -183,7 +183,7 @@ class Turn {
     for (const pod of outdated(this.#set, replicas, this.#update.name, now)) await this.#delete(pod)
   }
 
-  /** In order until a step says to stop, or all at once; whether the turn is over. */
+  /** Runs the steps in order until one stops, or all at once. Returns whether this reconcile is finished. */
   async #each(pods: readonly Pod[], step: (pod: Pod, index: number) => Promise<boolean>): Promise<boolean> {
     if (!isParallel(this.#set)) {
       for (const [i, pod] of pods.entries()) if (await step(pod, i)) return true
@@ -211,7 +211,9 @@ class Turn {
     return false
   }
 
-  /** Deletes the highest one first, each after the one before is gone; whether the turn is over. */
+  /**
+   * Deletes the highest ordinal first, each after the previous one is gone. Returns whether this reconcile is finished.
+   */
   async #condemned(pod: Pod, ordered: boolean, firstUnhealthy: Pod | undefined, now: number): Promise<boolean> {
     if (isTerminating(pod)) return ordered
     if (ordered && pod !== firstUnhealthy && isUnavailable(pod, this.#set, now)) return true
@@ -292,7 +294,7 @@ class Turn {
     return false
   }
 
-  /** Sees to it that claims go when the set says so. */
+  /** Sets the owners of claims so that they are deleted according to the retention policy. */
   async #keepClaims(pod: Pod): Promise<void> {
     for (const wanted of this.#claims(pod)) {
       const found = await this.#findClaim(wanted)

@@ -37,7 +37,7 @@ export function isParallel(set: StatefulSet): boolean {
   return set.spec.podManagementPolicy === 'Parallel'
 }
 
-/** A pod that is made up and not on the server yet has no phase. */
+/** A placeholder for a pod that does not exist on the server yet has no phase. */
 export function isCreated(pod: Pod): boolean {
   return (pod.status?.phase ?? '') !== ''
 }
@@ -61,7 +61,7 @@ export interface Version {
 }
 
 export interface Layout {
-  /** By ordinal from the start; what is missing is made up, without a phase. */
+  /** By ordinal from the start. Missing pods are placeholders without a phase. */
   readonly replicas: Pod[]
   /** Beyond the wanted ordinals, highest first. */
   readonly condemned: Pod[]
@@ -83,7 +83,7 @@ export function layoutOf(set: StatefulSet, pods: readonly Pod[], current: Versio
   return { replicas, condemned: beyond.toSorted(([a], [b]) => b - a).map(([, pod]) => pod) }
 }
 
-/** Whether a missing pod is still made from the old template. */
+/** Whether a missing pod is still created from the old template. */
 function isOfCurrent(set: StatefulSet, ordinal: number): boolean {
   const { type, rollingUpdate } = set.spec.updateStrategy ?? {}
   if (rollingUpdate !== undefined) return ordinal < startOf(set) + (rollingUpdate.partition ?? 0)
@@ -113,7 +113,7 @@ export function newPod(set: StatefulSet, ordinal: number, version: Version): Pod
   }
 }
 
-/** What tells a pod's place in the set. */
+/** The labels that identify a pod within the set. */
 export function identityLabels(name: string, ordinal: number): Record<string, string> {
   return { [POD_NAME]: name, [POD_INDEX]: String(ordinal) }
 }

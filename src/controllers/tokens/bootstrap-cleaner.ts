@@ -17,7 +17,7 @@ export function bootstrapTokenCleaner(context: ControllerContext): Controller {
     if (expiration === '') return
     const at = Date.parse(expiration)
     const wait = Number.isNaN(at) ? 0 : at - context.now()
-    // A timer holds no more than 24 days: then it is asked again.
+    // A timer can last at most 24 days, so the token is checked again then.
     context.enqueue(secret.metadata.name!, Math.min(Math.max(1, wait), 24 * 86_400_000))
   }
   return {

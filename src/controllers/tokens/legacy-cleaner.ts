@@ -53,7 +53,7 @@ export function legacyTokenCleaner({
   }
 }
 
-/** One look at all of them. */
+/** One pass over all tokens. */
 class Look {
   readonly #context: ControllerContext
   readonly #period: number
@@ -94,10 +94,10 @@ class Look {
     if (!(Date.parse(creationTimestamp) < this.#now - this.#period)) return false
     if (secret.metadata.deletionTimestamp !== undefined) return false
     const used = labels[LAST_USED]
-    // What is no day says nothing.
+    // An invalid date is ignored.
     if (used !== undefined && (!isDay(used) || used >= this.#since)) return false
     const uid = annotations[UID] ?? ''
-    // Whether it was made for the account, or by somebody.
+    // Whether it was generated for the service account or created manually.
     if (account === undefined || (uid !== '' && uid !== account.metadata.uid) || !isOwnSecret(account, name))
       return false
     let mounted = this.#mounted.get(namespace)

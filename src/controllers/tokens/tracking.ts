@@ -17,7 +17,7 @@ export function isDay(text: unknown): text is string {
   return !Number.isNaN(at) && dayOf(at) === text
 }
 
-/** Makes it, and corrects what is no day in it. There is one key. */
+/** Creates the ConfigMap and corrects an invalid date in it. There is one key. */
 export function legacyTokenTracking(context: ControllerContext): Controller {
   const { client } = context
   const maps = client.informer(resources.configmaps)

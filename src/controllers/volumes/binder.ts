@@ -195,7 +195,7 @@ class Binder implements Controller {
       return
     }
     const { provisioner } = storageClass
-    // Volumes of such classes are made by people.
+    // Volumes of such classes are created manually.
     if (provisioner === 'kubernetes.io/no-provisioner') return
     if (annotation(claim, NOTE.provisioner) !== provisioner)
       await this.#patch(claim, {
@@ -252,12 +252,12 @@ class Binder implements Controller {
     await this.#context.client.update(resources.persistentvolumes, {
       ...volume,
       metadata: { ...volume.metadata, annotations },
-      // Whoever meant it for the claim means it still.
+      // A volume that was pre-bound to the claim stays reserved for it.
       spec: chosen === undefined ? { ...spec, claimRef: meant } : spec,
     })
   }
 
-  /** Its claim has gone. Who made it takes it away, if that is wanted. */
+  /** Its claim is gone. The provisioner deletes the volume if the reclaim policy requires that. */
   async #release(volume: Volume): Promise<void> {
     if (volume.status?.phase === 'Failed') return
     const { persistentVolumeReclaimPolicy: policy } = volume.spec

@@ -62,13 +62,13 @@ export interface StorageClass extends KubeObject {
 export const NOTE = {
   /** A claim whose binding is complete: without its volume it is lost. */
   bound: 'pv.kubernetes.io/bind-completed',
-  /** The binder chose the other side; nobody asked for it by name. */
+  /** The binder chose the other side; it was not requested by name. */
   chosen: 'pv.kubernetes.io/bound-by-controller',
-  /** The node for which a volume is to be made. */
+  /** The node for which a volume is to be provisioned. */
   node: 'volume.kubernetes.io/selected-node',
-  /** Who made a volume. */
+  /** The provisioner that created a volume. */
   maker: 'pv.kubernetes.io/provisioned-by',
-  /** Who is to make one. */
+  /** The provisioner that is to create a volume. */
   provisioner: 'volume.kubernetes.io/storage-provisioner',
   formerProvisioner: 'volume.beta.kubernetes.io/storage-provisioner',
 } as const
@@ -79,11 +79,11 @@ export const IS_DEFAULT = [
   'storageclass.beta.kubernetes.io/is-default-class',
 ] as const
 
-/** The name of the class that a claim asks for, or a volume is of; '' is none. */
+/** The class name of a claim or volume; '' means none. */
 export function classNameOf(object: Claim | Volume): string {
   return annotation(object, 'volume.beta.kubernetes.io/storage-class') ?? object.spec.storageClassName ?? ''
 }
 
-/** Whether nothing is bound or made before a pod that needs it has a node. */
+/** Whether binding and provisioning wait until a consuming pod is scheduled. */
 export const waitsForPod = (storageClass: StorageClass | undefined): boolean =>
   storageClass?.volumeBindingMode === 'WaitForFirstConsumer'

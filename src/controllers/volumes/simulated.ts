@@ -26,7 +26,7 @@ const standard: KubeObject = {
   allowVolumeExpansion: true,
 }
 
-/** Keys are claims, `/name` for volumes, and `class`. @param hasClass whether `standard` is made */
+/** Keys are claims, `/name` for volumes, and `class`. @param hasClass whether `standard` is created */
 export function simulatedVolumes(hasClass: boolean): ControllerFactory {
   return (context) => provisioner(context, hasClass)
 }
@@ -120,7 +120,7 @@ function provisioner(context: ControllerContext, hasClass: boolean): Controller 
     recorder.event(claim, 'Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${name}`)
   }
 
-  /** The claim asks for more room, or for other attributes. */
+  /** The claim requests more capacity or other attributes. */
   async function change(claim: Claim, volume: Volume): Promise<void> {
     if (annotation(volume, NOTE.maker) !== PROVISIONER) return
     const { namespace = '', name = '', uid = '' } = claim.metadata

@@ -107,7 +107,7 @@ test('volumes that are there: the smallest that fits, at the node that has it', 
   await cluster.create(resources.pods, pod('two', 'none'))
   await see.told('two', "0/3 nodes are available: 3 node(s) didn't find available persistent volumes to bind.")
 
-  // Without a class nothing is made.
+  // Without a class nothing is provisioned.
   await cluster.create(persistentvolumeclaims, claim('free', { storageClassName: '' }))
   await see.told('free', 'no persistent volumes available for this claim and no storage class is set')
   await cluster.create(resources.pods, pod('three', 'free'))

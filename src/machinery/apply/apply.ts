@@ -32,9 +32,9 @@ export interface Applied {
 const BEFORE = 'before-first-apply'
 
 /**
- * Applies `config` to `live`. For a create, `live` is the empty object of the kind and `empty` the same.
- * `config` is checked against the schema; both are in the version that was asked for.
- * @throws StatusError 409 with a cause for each field that somebody else manages; 500, as upstream has it, when the
+ * Applies `config` to `live`. For a create, `live` is the empty object of the kind and `empty` the same. `config` is
+ * checked against the schema; both are in the requested version.
+ * @throws StatusError 409 with a cause for each field that another manager owns; 500, as upstream has it, when the
  * configuration does not fit the schema
  * @throws TypedError when the live object does not
  */
@@ -46,7 +46,7 @@ export function applyConfig(
   applying: Applying,
 ): Applied {
   checkConfig(config, live)
-  // Before anybody applied, all that an object had is managed by nobody who can be named.
+  // Before the first apply, the existing fields belong to a placeholder manager.
   const known = managers.size > 0 ? managers : updateManagers(managers, empty, live, { ...applying, manager: BEFORE })
   const kubectl = applying.manager === KUBECTL
   let applied: Applied
@@ -61,7 +61,7 @@ export function applyConfig(
   return kubectl ? { ...applied, object: withLastApplied(applied.object, config) } : applied
 }
 
-/** Upstream answers a configuration that does not fit with a plain error. */
+/** Upstream returns a plain error for a configuration that does not fit the schema. */
 function checkConfig(config: KubeObject, { schema, object, apiVersion }: Typed): void {
   if (config.kind !== object.kind || config.apiVersion !== apiVersion) {
     throw errors.badRequest(`invalid object type: ${kindOf(config)}`)

@@ -192,7 +192,7 @@ function group(values: readonly unknown[], list: ListSchema): Map<string, { elem
   return out
 }
 
-/** Compares lists whose items stand in the same order without repeats, as they do mostly; false for others. */
+/** Compares lists whose items are in the same order without repeats, as they do mostly; false for others. */
 function aligned(below: Level, a: readonly unknown[], b: readonly unknown[], list: ListSchema): boolean {
   if (a.length !== b.length || a.length > MAX_ALIGNED) return false
   const elements: PathElement[] = []

@@ -12,7 +12,7 @@ import type { Tracking } from './update.ts'
 import { nameOf, stripped } from './update.ts'
 import type { Typed } from './versions.ts'
 
-/** Fields of new objects, and the list that was made last of them. */
+/** The fields of new objects, and the manager list that was last built from them. */
 interface Own {
   readonly fields: FieldSet
   last: { readonly name: ManagerName; readonly time: string | undefined; readonly list: Managed } | undefined

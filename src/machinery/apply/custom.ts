@@ -10,7 +10,7 @@ const META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'
 
 const schemas = new WeakMap<object, Schema>()
 
-/** The schema of a custom resource: what its definition says, with the metadata of all objects. */
+/** The schema of a custom resource: that of its CRD, plus the metadata of all objects. */
 export function customSchema(props: SchemaProps): Schema {
   let schema = schemas.get(props)
   if (schema === undefined) schemas.set(props, (schema = { map: objectOf(props, false, true) }))

@@ -7,7 +7,7 @@ import { parseJson } from '../codec/json.ts'
 export type Keys = readonly (readonly [name: string, value: unknown])[]
 
 interface Base {
-  /** How FieldsV1 names it: `f:spec`, `k:{"name":"x"}`, `v:"x"`, `i:0`. Equal texts are equal elements. */
+  /** How FieldsV1 names it: `f:spec`, `k:{"name":"x"}`, `v:"x"`, `i:0`. Equal strings are equal elements. */
   readonly text: string
   /** See {@link keyText}. */
   key: string | undefined
@@ -70,7 +70,7 @@ export function indexElement(index: number): IndexElement {
   return { kind: 'i', text: `i:${index}`, key: undefined, index }
 }
 
-/** How a member of FieldsV1 begins in JSON: `"f:spec":`. Most elements are shared, and keep it. */
+/** How a member of FieldsV1 starts in JSON: `"f:spec":`. Most elements are shared, and keep it. */
 export function keyText(element: PathElement): string {
   return (element.key ??= `${JSON.stringify(element.text)}:`)
 }

@@ -21,7 +21,7 @@ function rank(unit: number): number {
 const ESCAPED = /[<>&\u2028\u2029]/g
 const NEEDS_ESCAPE = /[<>&\u2028\u2029]/
 
-/** JSON text as Go writes it: HTML characters are escaped, members stand in order. */
+/** JSON text as Go writes it: HTML characters are escaped, members are sorted. */
 export function goJson(value: unknown): string {
   const text = stable(value)
   if (!NEEDS_ESCAPE.test(text)) return text

@@ -53,9 +53,9 @@ const decoded = new WeakMap<object, Managers>()
 const entries = new WeakMap<Manager, ManagedFieldsEntry>()
 /** The manager that a set of fields had last. */
 const latest = new WeakMap<FieldSet, Manager>()
-/** The list that was made last of which a manager is the last one. */
+/** The most recently built list that ends with a given manager. */
 const lists = new WeakMap<Manager, readonly ManagedFieldsEntry[]>()
-/** Those whose members stand in the order of Go's JSON, and that nobody changes. */
+/** Immutable entries whose members are in the order of Go's JSON. */
 const encodedLists = new WeakSet<object>()
 
 /**
@@ -98,7 +98,7 @@ function decodeEntry(entry: unknown, index: number): Manager {
   return manager
 }
 
-/** Writes metadata.managedFields in upstream's order; undefined when nobody manages anything. */
+/** Writes metadata.managedFields in upstream's order; undefined when there are no managers. */
 export function encodeManagers(managers: Managers): readonly ManagedFieldsEntry[] | undefined {
   if (managers.size === 0) return undefined
   const sorted = [...managers.values()].map(shared)
@@ -186,8 +186,8 @@ function encodeEntry(manager: Manager): ManagedFieldsEntry {
 const texts = new WeakMap<object, string>()
 
 /**
- * The JSON text of a list that {@link encodeManagers} made; undefined for any other. Its parts are remembered: the sets
- * of fields are the larger half of many objects, and the same from write to write.
+ * The JSON text of a list that {@link encodeManagers} built; undefined for any other. Its parts are remembered: the
+ * sets of fields are the larger half of many objects, and the same from write to write.
  */
 export function managersText(list: readonly unknown[]): string | undefined {
   let text = texts.get(list)
@@ -200,7 +200,7 @@ export function managersText(list: readonly unknown[]): string | undefined {
   return text
 }
 
-/** Says that `text` is the JSON text of a list that nobody changes. */
+/** Records that `text` is the JSON of an immutable list. */
 export function rememberText(list: readonly unknown[], text: string): void {
   texts.set(list, text)
 }
@@ -232,7 +232,7 @@ function compareManagers(a: Manager, b: Manager): number {
 
 /**
  * The managers that a write starts from: those that the written object names, if it names any that can be read, else
- * the live object's. Through a subresource nobody can name managers.
+ * the live object's. A write to a subresource cannot set managers.
  */
 export function managersFor(
   live: readonly unknown[] | undefined,
@@ -256,7 +256,7 @@ function decodeOrNone(list: readonly unknown[] | undefined): Managers {
   }
 }
 
-/** `[]` and `[{}]` ask to forget all managers. */
+/** `[]` and `[{}]` reset all managers. */
 export function isReset(list: readonly unknown[] | undefined): boolean {
   if (list === undefined || list === null) return false
   if (list.length === 0) return true

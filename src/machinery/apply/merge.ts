@@ -80,7 +80,7 @@ function items(a: readonly unknown[], b: readonly unknown[], list: ListSchema): 
         continue
       }
       if (applied.has(text) && next < shared.length && shared[next] !== text) {
-        // It is applied too, but its turn comes later.
+        // It is applied too, but at a later position.
         i++
         continue
       }

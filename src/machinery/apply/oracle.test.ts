@@ -123,7 +123,7 @@ function withManagers(object: KubeObject, managers: Managers): KubeObject {
   return { ...object, metadata: { ...metadata, uid: 'u', ...(list === undefined ? {} : { managedFields: [...list] }) } }
 }
 
-/** The object as the answers have it: times are T, fields are text. */
+/** The object as the recorded results have it: times are T, fields are text. */
 function shown(object: KubeObject, ordered: boolean): unknown {
   const out = JSON.parse(JSON.stringify(object)) as KubeObject
   for (const entry of (out.metadata.managedFields ?? []) as Record<string, unknown>[]) {

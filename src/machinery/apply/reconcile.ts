@@ -26,7 +26,7 @@ function level(set: FieldSet, schema: Schema): FieldSet {
   return changed ? new FieldSet(nodes) : set
 }
 
-/** The type of what a node stands for; undefined when the schema does not say. */
+/** The type of what a node stands for; undefined when the schema does not specify it. */
 function schemaBelow({ element }: FieldNode, schema: Schema): Schema | undefined {
   const form = formOfSchema(schema)
   if (form === 'list') return schema.list!.item

@@ -14,13 +14,13 @@ import type { ListSchema, MapSchema, Schema } from './schema.ts'
 import { UNTYPED, fieldSchema } from './schema.ts'
 import { hasForms, listOf, mapOf, member } from './walk.ts'
 
-/** Of a value that stands beside `old`, the zero value of its kind. */
+/** The shape of a value that is compared with `old`, the zero value of its kind. */
 export type Shape =
   /** Nothing below; `free` when its schema has nothing below for any value. */
   | { readonly kind: 'leaf'; readonly free: boolean; readonly schema: Schema }
-  /** As a leaf, beside something that it may equal. */
+  /** As a leaf, compared with a value that it may equal. */
   | { readonly kind: 'exact'; readonly value: unknown }
-  /** As a leaf, beside something that it does not equal: nothing else counts of it. */
+  /** As a leaf, compared with a value that it does not equal: nothing else about it matters. */
   | { readonly kind: 'unlike'; readonly old: unknown }
   | { readonly kind: 'map'; readonly keys: readonly string[]; readonly members: readonly Shape[] }
   | {
@@ -34,7 +34,7 @@ export type Shape =
 /** Larger values are not worth remembering. */
 const MAX_PARTS = 2000
 
-/** The shape of a value; undefined when it has none that says enough. */
+/** The shape of a value; undefined if a shape would be ambiguous. */
 export function shapeOf(old: unknown, now: unknown, schema: Schema): Shape | undefined {
   const budget = { left: MAX_PARTS }
   return shape(old, now, schema, budget)

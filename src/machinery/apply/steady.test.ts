@@ -39,7 +39,7 @@ const tracking = (manager: string, subresource: string, second: number): Trackin
   now: `2026-01-01T00:00:0${second}Z`,
 })
 
-/** The long way, which looks at every difference. */
+/** The full algorithm, which examines every difference. */
 function naive(managers: Managers, old: Typed, now: Typed, how: Tracking): Managers {
   const { managers: left, difference } = takeAway(managers, '', old, now, ONE_VERSION, how.ignored, true)
   const fields = stripped(difference.modified.union(difference.added))

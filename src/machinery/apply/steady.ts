@@ -25,7 +25,7 @@ const MAX_ITEMS = 16
  * Whether `now` has the same parts as `old`, and differs only in values that `mine` has and none of `others`: `same`
  * when nothing differs at all. Undefined when that is not so, or not clear.
  *
- * @param ignored names of members of metadata that nobody manages
+ * @param ignored names of members of metadata that are not tracked
  */
 export function steadyChange(
   old: Members,
@@ -128,7 +128,7 @@ class Walk {
   }
 }
 
-/** Whether two items of a list have the same texts as keys. Others may have equal ones too. */
+/** Whether two items of a list have the same strings as keys. Others may have equal ones too. */
 function hasSameKeys({ keys }: ListSchema, old: unknown, now: unknown): boolean {
   const a = mapOf(old)
   const b = mapOf(now)

@@ -83,7 +83,7 @@ test('a difference the other way round', () => {
   )
 })
 
-/** The order of sets and map lists is nobody's. */
+/** No manager owns the order of sets and map lists. */
 function sameSets(a: object, b: object): boolean {
   const sorted = (v: object): unknown => {
     const out: Record<string, unknown> = { ...v }

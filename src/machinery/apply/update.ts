@@ -9,7 +9,7 @@ import { reconciled, takeAway } from './ownership.ts'
 import { steadyChange } from './steady.ts'
 import type { Typed, Versions } from './versions.ts'
 
-/** Fields of metadata that the server keeps, and that nobody manages. */
+/** Metadata fields that the server maintains and that have no manager. */
 const STRIPPED_METADATA: ReadonlySet<string> = new Set([
   'name',
   'namespace',
@@ -55,7 +55,7 @@ export function nameOf(tracking: Tracking, operation: 'Apply' | 'Update', apiVer
 }
 
 /**
- * The managers after a write that made `now` of `old`. For a create, `old` is the empty object of the kind. The same
+ * The managers after a write that changed `old` to `now`. For a create, `old` is the empty object of the kind. The same
  * managers come back when the write changed nothing that is tracked.
  * @throws TypedError when an object does not fit its schema
  */
@@ -78,7 +78,7 @@ export function updateManagers(managers: Managers, old: Typed, now: Typed, track
   return capped(out)
 }
 
-/** What comes out when only values changed that their writer manages already, and nobody else; undefined otherwise. */
+/** The result if only values changed that the writer alone already owns; otherwise undefined. */
 function steady(managers: Managers, old: Typed, now: Typed, tracking: Tracking): Managers | undefined {
   const id = managerId(nameOf(tracking, 'Update', now.apiVersion))
   const self = managers.get(id)

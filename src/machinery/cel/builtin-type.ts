@@ -100,7 +100,7 @@ const SPECIALS: Readonly<Record<string, CelType>> = {
 
 const made = new WeakMap<TypeTable, Map<string, CelType>>()
 
-/** The type of a name of the type table (`io.k8s.api.core.v1.Pod`). Fields are looked up when they are asked for. */
+/** The type of a name of the type table (`io.k8s.api.core.v1.Pod`). Fields are looked up on demand. */
 export function typeOfBuiltin(table: TypeTable, name: string): CelType {
   let known = made.get(table)
   if (known === undefined) made.set(table, (known = new Map()))

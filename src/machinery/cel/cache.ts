@@ -3,7 +3,7 @@ import type { CelType, CompileOptions, Compiled } from './contract.ts'
 
 /** Characters of expressions that are kept; a program takes about 70 bytes for each. */
 const MAX_CHARACTERS = 500_000
-/** Longer expressions are compiled anew: they are rare, and tenants could fill the memory with them. */
+/** Longer expressions are not cached: they are rare, and tenants could fill the memory with them. */
 const MAX_KEPT = 20_000
 
 /** Types have no names that tell them apart: they are known by their identity. */
@@ -24,7 +24,7 @@ function keyOf(text: string, { profile, variables }: CompileOptions): string {
 }
 
 function typeKey(type: CelType): string {
-  // `optional` of a type is made anew for every rule.
+  // `optional` of a type is recreated for every rule.
   if (type.kind === 'optional') return `?${typeKey(type.value)}`
   return simpleKind(type) ?? String(idOf(type))
 }
@@ -55,7 +55,7 @@ export function known(text: string, options: CompileOptions): Compiled | undefin
 export function remember(text: string, options: CompileOptions, made: Compiled): void {
   if (text.length > MAX_KEPT) return
   const key = keyOf(text, options)
-  // Somebody else may have compiled it meanwhile.
+  // Another request may have compiled it in the meantime.
   if (kept.delete(key)) characters -= key.length
   kept.set(key, made)
   characters += key.length

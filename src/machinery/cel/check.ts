@@ -31,7 +31,7 @@ export interface Scope {
   field(type: Type, name: string): Type | undefined
 }
 
-/** Annotates the tree with types and overloads; answers with what is wrong. */
+/** Annotates the tree with types and overloads; returns the issues. */
 export function* checkInSteps(
   expr: Expr,
   scope: Scope,
@@ -67,7 +67,7 @@ class Checker {
   readonly #typed: Expr[] = []
   readonly #bindings = new Bindings()
   #free = 0
-  /** Nodes after which others may have their turn. */
+  /** Number of nodes after which the checker yields. */
   #pause = STEP
 
   constructor(scope: Scope) {
@@ -273,7 +273,7 @@ class Checker {
 
   #join(before: Type | undefined, type: Type): Type {
     if (before === undefined) return type
-    // Mixed types are refused later, but for the arguments of `format`.
+    // Mixed types are rejected later, except for the arguments of `format`.
     return this.#fits(before, type) ? mostGeneral(before, type) : DYN
   }
 

@@ -29,8 +29,8 @@ const NO_LIMITS: ReadonlyMap<string, CelType> = new Map()
 const LIMIT_TEXT = 'operation cancelled: actual cost limit exceeded'
 
 /**
- * Compiles an expression once for all who ask with the same profile and the same types (the same objects, so keep them).
- * Never throws.
+ * Compiles an expression once for all callers with the same profile and types. Types are compared by identity, so reuse
+ * them. Never throws.
  */
 export function compile(expression: string, options: CompileOptions): Compiled {
   return known(expression, options) ?? finish(compileInSteps(expression, options))

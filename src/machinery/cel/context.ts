@@ -18,7 +18,7 @@ export class Context {
   readonly slots: unknown[]
   readonly #load: (context: Context, slot: number) => unknown
 
-  /** @param load makes the value of a variable that is read for the first time */
+  /** @param load computes the value of a variable that is read for the first time */
   constructor(limit: number, slots: unknown[], load: (context: Context, slot: number) => unknown) {
     this.limit = limit
     this.slots = slots

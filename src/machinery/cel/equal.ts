@@ -50,7 +50,7 @@ function equalsBoxed(c: Context, a: unknown, b: unknown): boolean | Failure {
   return false
 }
 
-/** Declared lists tell an error in their items; others take it as equal, as upstream does. */
+/** Declared lists report an error in their items; others take it as equal, as upstream does. */
 function isStrict(list: List): list is JsonList {
   return list instanceof JsonList && list.declared !== undefined
 }

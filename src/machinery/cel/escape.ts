@@ -32,7 +32,7 @@ export function unescapeField(name: string): string {
   })
 }
 
-/** Whether a rule may say a property so: escaped, or a keyword as it is. */
+/** Whether a rule may refer to a property by this name: escaped, or as a plain keyword. */
 export function isNameOf(name: string, property: string): boolean {
   const escaped = escapeField(property)
   return escaped !== undefined && (name === escaped || (name === property && KEYWORDS.has(name)))

@@ -7,7 +7,7 @@ import { ArrayList, CelMap, Failure, List } from './values.ts'
 
 type Eval = (c: Context) => unknown
 
-/** Goes through a list or a map until `visit` says no. */
+/** Iterates over a list or map until `visit` returns false. */
 export function iterate(
   c: Context,
   over: unknown,
@@ -111,14 +111,14 @@ export function quickLoop(kind: Shape, over: Eval, slot: number, body: Eval): Ev
   }
 }
 
-/** @param decides the value that ends the loop; `turn`: what a turn costs besides the body */
+/** @param decides the value that ends the loop; `turn`: what an iteration costs besides the body */
 function quantifier(over: Eval, slot: number, body: Eval, decides: boolean, turn: number): Eval {
   return (c) => {
     const items = over(c)
     if (items instanceof Failure) return items
     let result: unknown = !decides
     const failure = iterate(c, items, false, (item) => {
-      // The condition is looked at before each turn, also before the one that is not made.
+      // The condition is evaluated before each iteration, including the one that does not run.
       if (result === decides) {
         c.charge(turn - 1)
         return false
@@ -160,7 +160,7 @@ function counter(over: Eval, slot: number, body: Eval): Eval {
   }
 }
 
-/** A failed element does not end the loop: upstream goes on, and the first failure is the result. */
+/** A failed element does not end the loop: upstream continues, and the first failure is the result. */
 function collector(
   over: Eval,
   slot: number,

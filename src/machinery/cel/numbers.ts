@@ -74,7 +74,7 @@ export function doubleToUint(value: number): Uint | Failure {
   return new Uint(BigInt(Math.trunc(value)))
 }
 
-/** An integer beside a double is compared as a double, unless the double is beyond all integers of that kind. */
+/** An integer is compared with a double as a double, unless the double is beyond all integers of that kind. */
 function beside(value: Int | Uint | Double, other: Int | Uint | Double): Int {
   const plain = value instanceof Uint || value instanceof Double ? value.value : value
   return typeof plain === 'bigint' && other instanceof Double && Math.abs(other.value) < 2 ** 64 ? Number(plain) : plain

@@ -4,7 +4,7 @@ import { libraryType, listOf, mapOf, optionalOf, param, simpleType, typeOf } fro
 import { Bytes, CelMap, Double, Duration, List, Opaque, Optional, Timestamp, TypeValue, Uint, isInt } from './values.ts'
 import type { Context } from './context.ts'
 
-/** Answers with a value or a Failure. Arguments have the declared types; the receiver is the first. */
+/** Returns a value or a Failure. Arguments have the declared types; the receiver is the first. */
 // oxlint-disable-next-line typescript/no-explicit-any -- arguments are checked against the signature before
 export type Implementation = (context: Context, ...args: any[]) => unknown
 
@@ -154,7 +154,7 @@ export function accepts(type: Type, value: unknown): boolean {
   }
 }
 
-/** What `type()` says of a value. */
+/** The result of `type()` for a value. */
 export function typeName(value: unknown): string {
   switch (typeof value) {
     case 'string':

@@ -17,7 +17,7 @@ const METADATA: SchemaProps = {
   properties: { name: STRING_PROPERTY, generateName: STRING_PROPERTY },
 }
 
-/** Properties that every resource has for rules, whatever its schema says of them. */
+/** Properties that every resource has for rules, regardless of its schema. */
 const RESOURCE: Readonly<Record<string, SchemaProps>> = {
   kind: STRING_PROPERTY,
   apiVersion: STRING_PROPERTY,

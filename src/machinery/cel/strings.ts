@@ -19,7 +19,7 @@ export function runes(c: Context, text: string): number {
   return pointsIn(text)
 }
 
-/** Whether every code point is one unit: most texts. */
+/** Whether every code point is one unit: true for most strings. */
 export function isFlat(text: string): boolean {
   for (let i = 0; i < text.length; i++) if ((text.charCodeAt(i) & 0xf800) === 0xd800) return false
   return true

@@ -5,7 +5,7 @@ const MIN_SECONDS = -62135596800
 const MAX_SECONDS = 253402300799
 const SECOND = 1_000_000_000n
 const LIMIT = 2n ** 63n
-/** Longer texts are no duration that anybody means; Go would read them, slowly. */
+/** Longer strings are not plausible durations; Go would parse them, slowly. */
 const MAX_TEXT = 1024
 
 const UNITS: Readonly<Record<string, bigint>> = {

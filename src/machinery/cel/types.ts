@@ -22,7 +22,7 @@ export type TypeKind =
 
 export interface Type {
   readonly kind: TypeKind
-  /** As `type()` tells it. */
+  /** As `type()` reports it. */
   readonly name: string
   readonly params: readonly Type[]
   /** The declaration, where there is one: limits and fields. */
@@ -155,7 +155,7 @@ function declaration(type: Type): CelType {
   }
 }
 
-/** A type as results tell it: `must evaluate to bool but got list(int)`. */
+/** A type as messages print it: `must evaluate to bool but got list(int)`. */
 export function typeText(declared: CelType): string {
   const text = ({ name, params }: Type): string =>
     params.length === 0 ? name : `${name}(${params.map(text).join(', ')})`

@@ -36,7 +36,7 @@ function isDynOrError(t: Type): boolean {
   return t.kind === 'dyn' || t.kind === 'error'
 }
 
-/** Whether `a` says no more than `b`. */
+/** Whether `a` is no more specific than `b`. */
 function lessSpecific(a: Type, b: Type): boolean {
   if (a.kind === 'dyn' || a.kind === 'param') return true
   if (b.kind === 'dyn' || b.kind === 'param') return false
@@ -63,7 +63,7 @@ function isNullable(t: Type): boolean {
   return ['opaque', 'struct', 'duration', 'timestamp', 'null'].includes(t.kind)
 }
 
-/** Whether the parameter `t` does not stand in `within`. */
+/** Whether the parameter `t` does not occur in `within`. */
 function absent(bindings: Bindings, t: Type, within: Type): boolean {
   if (sameType(t, within)) return false
   if (within.kind === 'param') {

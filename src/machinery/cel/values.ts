@@ -51,7 +51,7 @@ export class Duration {
 export class Timestamp {
   readonly seconds: number
   readonly nanos: number
-  /** Seconds east of UTC in which it was written; only texts show it. */
+  /** Seconds east of UTC in which it was written; only its string form shows it. */
   readonly offset: number
   constructor(seconds: number, nanos: number, offset = 0) {
     this.seconds = seconds
@@ -165,7 +165,7 @@ function keyOf(key: unknown): unknown {
   return typeof key === 'string' ? `s${key}` : key
 }
 
-/** A map that an expression makes. */
+/** A map that an expression builds. */
 export class ValueMap extends CelMap {
   readonly #entries = new Map<unknown, { readonly key: unknown; value: unknown }>()
   get size(): number {

@@ -7,7 +7,7 @@ import { WireType } from './wire.ts'
 const START = 1 << 16
 /** Bytes of memory that a writer keeps for what it writes next. */
 const KEPT = 1 << 20
-/** Characters of texts that are copied one by one: a call into Node costs as much as these. */
+/** Strings up to this length are copied character by character, because a call into Node costs as much. */
 const SHORT = 24
 
 export class BackWriter {
@@ -26,7 +26,7 @@ export class BackWriter {
     return copy
   }
 
-  /** Begins anew. */
+  /** Resets the writer. */
   clear(): void {
     if (this.#bytes.length > KEPT) this.#bytes = Buffer.allocUnsafeSlow(START)
     this.#at = this.#bytes.length
@@ -107,7 +107,7 @@ export class BackWriter {
     for (const [i, byte] of out.entries()) this.#bytes[at + i] = byte
   }
 
-  /** Makes room in front; where it begins. The bytes may be others afterwards. */
+  /** Reserves space at the front and returns its offset. This may replace the buffer. */
   #room(length: number): number {
     if (this.#at < length) {
       const { size } = this

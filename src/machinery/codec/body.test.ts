@@ -29,7 +29,7 @@ const META =
 const CANNOT = '400 BadRequest: Pod in version "v1" cannot be handled as a Pod: '
 const FIELD = `${CANNOT}json: cannot unmarshal `
 
-/** Body of a POST to pods → what kube-apiserver 1.37 answered. */
+/** Body of a POST to pods → what kube-apiserver 1.37 returned. */
 const REFUSED: readonly (readonly [string, string])[] = [
   [
     '{"kind":"Pod","metadata":{"name":1}}',

@@ -17,22 +17,22 @@ import { decodeYaml } from './yaml/read.ts'
 export interface ExpectedKind {
   readonly apiVersion: string
   readonly kind: string
-  /** Whether another version's group holds the same type too: that of options stands in every group. @default no */
+  /** Whether another version's group holds the same type too: option types exist in every group. @default no */
   also?(group: string, version: string): boolean
-  /** Options, for which a verb knows no other kind; errors do not say what was decoded. @default no */
+  /** Options, for which a verb knows no other kind; errors do not name what was decoded. @default no */
   readonly options?: true
 }
 
 /** A decoded body. */
 export interface DecodedBody {
-  /** With `apiVersion` and `kind`; nobody else has it. */
+  /** With `apiVersion` and `kind`. Not shared. */
   readonly object: KubeObject
   /**
-   * What strict decoding says, in upstream's order: keys that stood more than once, fields that a built-in kind does
-   * not have. The latter are not in `object`.
+   * Strict decoding errors in upstream's order: duplicate keys, and unknown fields of a built-in kind. Unknown fields
+   * are not in `object`.
    */
   readonly problems: readonly string[]
-  /** Of a custom resource: paths of fields that `metadata` does not have; upstream tells them last. */
+  /** For a custom resource: paths of unknown fields in `metadata`, which upstream reports last. */
   readonly unknownMetadata: readonly string[]
   /** See {@link Normalized}. */
   readonly emptied?: readonly Emptied[]
@@ -68,7 +68,7 @@ class BodyDecoder {
   private readonly format: BodyFormat
   private readonly type: TypeInfo | undefined
   private readonly expected: ExpectedKind
-  /** The kind that the body says, once known; errors name it. */
+  /** The kind that the body declares, once known; errors name it. */
   private actual: ExpectedKind | undefined
 
   constructor(bytes: Buffer, format: BodyFormat, type: TypeInfo | undefined, expected: ExpectedKind) {
@@ -98,7 +98,7 @@ class BodyDecoder {
   private builtin(value: unknown, said: ExpectedKind, problems: readonly string[], type: TypeInfo): DecodedBody {
     this.accept(said)
     const input = (value ?? {}) as JsonObject
-    // Set before, so that they stand in the order of the type.
+    // Set first, so that they are in the order of the type.
     input['apiVersion'] = this.expected.apiVersion
     input['kind'] = this.expected.kind
     const { object, unknown, emptied } = normalize(input, type)
@@ -119,7 +119,7 @@ class BodyDecoder {
     )
   }
 
-  /** The object of a text without its spec; undefined when anything is wrong, which all of the text tells better. */
+  /** Decodes an object without its spec. Returns undefined on any error, which a full decode reports better. */
   private rest(text: string, type: TypeInfo): DecodedBody | undefined {
     try {
       const { value, problems } = decodeJson(text)
@@ -150,7 +150,7 @@ class BodyDecoder {
     const spec = raw.length > MOST_KNOWN ? undefined : specOf(raw, type)
     return withKnownSpec(
       type,
-      // No text of JSON begins like this.
+      // No JSON document starts like this.
       spec && `.${raw.toString('latin1', spec.from, spec.to)}`,
       () => decoded(withoutSpec(raw, spec!)),
       () => decoded(raw),
@@ -169,7 +169,7 @@ class BodyDecoder {
     }
   }
 
-  /** apiVersion and kind as the body says them; empty where it does not. */
+  /** apiVersion and kind as the body declares them; empty where it does not. */
   private typeMeta(value: unknown): { apiVersion: string; kind: string } {
     if (value === null) return { apiVersion: '', kind: '' }
     if (typeof value !== 'object' || Array.isArray(value) || JSON.isRawJSON(value)) {
@@ -207,7 +207,7 @@ class BodyDecoder {
     )
   }
 
-  /** A custom resource: upstream knows no type but that of `metadata`, and wants it to say what it is. */
+  /** For a custom resource, upstream knows only the type of `metadata` and requires the kind to be declared. */
   private custom(value: unknown, said: ExpectedKind, problems: readonly string[]): DecodedBody {
     if (said.kind === '') throw new DecodeError(`Object 'Kind' is missing in '${this.bytes.toString('utf8')}'`)
     this.actual = said

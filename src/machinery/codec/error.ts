@@ -11,8 +11,8 @@ export function childPath(parent: string, name: string): string {
   return parent === '' ? name : `${parent}.${name}`
 }
 
-/** What strict decoding says of a field that the kind does not have. */
+/** The strict decoding error for an unknown field. */
 export const unknownField = (path: string): string => `unknown field ${JSON.stringify(path)}`
 
-/** What strict decoding says of a key that stood before in the same object. */
+/** The strict decoding error for a duplicate key. */
 export const duplicateField = (path: string): string => `duplicate field ${JSON.stringify(path)}`

@@ -32,8 +32,8 @@ export class ExactParser {
   private depth = 0
 
   /**
-   * @param unknown paths of fields to tell as unknown
-   * @param bytes each character of the text stands for a byte
+   * @param unknown paths of fields to report as unknown
+   * @param bytes whether each character of the text represents a byte
    */
   constructor(text: string, maxDepth: number, unknown: ReadonlySet<string> = new Set(), bytes = false) {
     this.bytes = bytes
@@ -195,7 +195,7 @@ export class ExactParser {
     return BigInt.asIntN(64, exact) === exact ? JSON.rawJSON(source) : value
   }
 
-  /** A number that goes on wrongly: `1.x`, `1e`. A leading zero ends the number, as in Go. */
+  /** A number with an invalid continuation: `1.x`, `1e`. A leading zero ends the number, as in Go. */
   private checkTail(source: string): void {
     const next = this.text[this.at]
     if (next === '.' && !/[.eE]/.test(source)) {

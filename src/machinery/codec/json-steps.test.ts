@@ -5,7 +5,7 @@ import { finish } from '../schema/steps.ts'
 import { parseInSteps, stringifyInSteps } from './json-steps.ts'
 import { decodeJson } from './json.ts'
 
-/** JSON with keys and texts of all sorts, and numbers that no double holds. */
+/** JSON with keys and strings of all sorts, and numbers that no double holds. */
 const json = fc.letrec((tie) => ({
   value: fc.oneof(
     { depthSize: 'medium' },

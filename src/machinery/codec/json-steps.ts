@@ -9,7 +9,7 @@ import { WIDE, close, keysOf } from './wide.ts'
 
 /** Values or members of one step: a twentieth of a millisecond. */
 const STRIDE = 128
-/** Longer texts are cut out of the document's memory, which would live as long as they do. */
+/** Longer strings are copied, because a slice would keep the whole document in memory. */
 const SLICED = 12
 /** A number with fewer characters is held exactly by a double. */
 const EXACT_CHARACTERS = 16
@@ -54,7 +54,7 @@ export function* parseInSteps(text: string): Steps<unknown> {
   let value: unknown
 
   const unexpected = (): SyntaxError => new SyntaxError(`not what JSON.stringify writes, at ${at}`)
-  /** The text that begins at `at`. */
+  /** Reads the string that starts at `at`. */
   const string = (): string => {
     let end = at + 1
     let plain = true

@@ -100,7 +100,7 @@ test('errors name bytes, as in Go', () => {
     }
     return 'none'
   }
-  // What a real kube-apiserver 1.37 said of ?continue=nope.
+  // The response of a real kube-apiserver 1.37 to ?continue=nope.
   assert.equal(message('\x9e\x8a\x5e'), "invalid character '\\u009e' looking for beginning of value")
   assert.equal(message('{"a":\xc3\xa9}'), "invalid character 'Ã' looking for beginning of value")
   assert.equal(message('"\xff" \x01'), "invalid character '\\x01' after top-level value")
@@ -133,7 +133,7 @@ test('both refuse the same broken documents', () => {
         const broken = text.slice(0, at % (text.length + 1)) + by + text.slice((at % (text.length + 1)) + 1)
         let fine = true
         try {
-          // A number that no double holds is refused here, as by Go, where JSON.parse makes it infinite.
+          // A number that overflows a double is rejected, as in Go, whereas JSON.parse returns Infinity.
           fine = !isInfinite(JSON.parse(broken))
         } catch {
           fine = false

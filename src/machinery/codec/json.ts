@@ -8,7 +8,7 @@ import { ExactParser } from './exact.ts'
 /** A decoded document. */
 export interface Decoded {
   readonly value: unknown
-  /** What strict decoding says of keys that stand more than once in one object. The last value counts. */
+  /** Strict decoding errors for duplicate keys in an object. The last value wins. */
   readonly problems: readonly string[]
 }
 
@@ -42,8 +42,8 @@ export function decodeJson(text: string): Decoded {
 }
 
 /**
- * The value of a text that is JSON, whoever wrote it. All code reads JSON with this or {@link decodeJson}: V8 takes some keys for
- * others ({@link hasBackslashKey}), and `JSON.parse` rounds long integers, which come as raw JSON here.
+ * Parses JSON from any source. All code reads JSON with this or {@link decodeJson}: V8 takes some keys for others
+ * ({@link hasBackslashKey}), and `JSON.parse` rounds long integers, which come as raw JSON here.
  *
  * @throws SyntaxError
  */
@@ -54,8 +54,8 @@ export function parseJson(text: string): unknown {
 }
 
 /**
- * What strict decoding says of a document that is known to be JSON, in the order of the document: keys that stand more
- * than once, and the fields of `unknown` (paths), whose values are not looked into.
+ * Returns the strict decoding errors of a valid JSON document, in document order: duplicate keys, and the fields at the
+ * `unknown` paths, whose values are not examined.
  */
 export function strictProblems(text: string, unknown: readonly string[]): readonly string[] {
   return new ExactParser(text, MAX_DEPTH, new Set(unknown)).parse().problems
@@ -99,7 +99,7 @@ export function jsonTypeOf(value: unknown): string {
 const NEEDS_CARE = -(2 ** 30)
 /** A number with fewer characters is held exactly by a double. */
 const EXACT_CHARACTERS = 15
-/** Characters of a text that are looked at one by one; the rest of a longer one is passed at the speed of memory. */
+/** Number of characters of a string that are scanned one by one. The rest is skipped at memory speed. */
 const NEAR = 64
 
 /**
@@ -172,7 +172,7 @@ function countKeys(value: unknown): number {
     }
     return keys
   }
-  // What JSON.parse made has no enumerable keys but its own.
+  // A result of JSON.parse has no inherited enumerable keys.
   for (const key in value) {
     keys++
     const item = (value as Record<string, unknown>)[key]
@@ -199,7 +199,7 @@ function hasEscapedKey(text: string): boolean {
  */
 function hasBackslashKey(value: unknown, depth: number): boolean {
   if (typeof value !== 'object' || value === null) return false
-  // The exact parser says that it is too deep.
+  // The exact parser reports the excessive depth.
   if (depth < 0) return true
   if (Array.isArray(value)) {
     for (let i = 0; i < value.length; i++) {

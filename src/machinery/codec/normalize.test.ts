@@ -23,7 +23,7 @@ test('what Go always writes is there, and what it leaves out is not', () => {
     text({}, core('Event')),
     '{"metadata":{},"involvedObject":{},"source":{},"firstTimestamp":null,"lastTimestamp":null,"eventTime":null,"reportingComponent":"","reportingInstance":""}',
   )
-  // What a real kube-apiserver 1.37 made of the same.
+  // The results of a real kube-apiserver 1.37 for the same input.
   assert.equal(text({ rules: [] }, typeTable.type('io.k8s.api.rbac.v1.ClusterRole')), '{"metadata":{},"rules":null}')
   assert.equal(
     text({ metadata: { labels: {}, annotations: { a: null } }, data: {}, binaryData: { a: '' } }, core('ConfigMap')),
@@ -215,7 +215,7 @@ for (const resource of typeTable.resources) {
         assert.equal(JSON.stringify(normalize(decodeJson(json).value, type).object), json)
         const { apiVersion, kind, raw } = decodeEnvelope(encodeBody(once.object, type))
         const back = { kind, apiVersion, ...decodeMessage(raw, type) }
-        // Empty lists in types that upstream stores as JSON are the one thing that protobuf does not tell.
+        // Empty lists in types that upstream stores as JSON are the one thing that protobuf does not preserve.
         assert.equal(
           JSON.stringify(normalize(back, type).object).replaceAll('[]', 'null'),
           json.replaceAll('[]', 'null'),

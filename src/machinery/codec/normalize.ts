@@ -21,8 +21,8 @@ export interface Normalized {
   /** Paths of fields that the type does not have, such as `spec.containers[0].foo`. */
   readonly unknown: readonly string[]
   /**
-   * Where a field was an empty list or map, and is null now, or absent; `metadata.managedFields` among them, where it
-   * was an empty list, which asks for a reset. Absent when nowhere.
+   * The paths of fields that were an empty list or map and are now null or absent. This includes an empty
+   * `metadata.managedFields`, which requests a reset. Absent if there are none.
    */
   readonly emptied?: readonly Emptied[]
 }
@@ -35,7 +35,7 @@ export interface Emptied {
   readonly omitted?: boolean
 }
 
-/** Members of the document that are normal already, and are taken as they are: nobody may change them. */
+/** Members of the document that are already normalized and are reused as they are. They must not be mutated. */
 export interface Kept {
   /** Where they are known from: only a member that is the very same value is kept. */
   readonly from: Readonly<Record<string, unknown>>
@@ -54,8 +54,8 @@ const OBJECT_META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'
  * Normalises a decoded document. The result shares nothing with other results; free-form values (RawExtension,
  * FieldsV1, JSON) are shared with the input, and so are members that are `kept`.
  *
- * @param wraps whether an integer that is too large for its field is cut to the field's bits, as upstream does with
- *   what a strategic patch or an apply made
+ * @param wraps whether an integer that is too large for its field is cut to the field's bits, as upstream does with the
+ * result of a strategic patch or an apply
  * @throws DecodeError when a value has a wrong type, in the words of Go's decoder.
  */
 export function normalize(value: unknown, type: TypeInfo, kept?: Kept, wraps = false): Normalized {
@@ -70,15 +70,15 @@ export function normalize(value: unknown, type: TypeInfo, kept?: Kept, wraps = f
     : { object, unknown: run.unknown, emptied: run.emptied }
 }
 
-/** Whether a body asks for managers to be forgotten by an empty `metadata.managedFields`. */
+/** Whether a body resets the managers with an empty `metadata.managedFields`. */
 export function resetsManagers(emptied: readonly Emptied[] | undefined): boolean {
   return emptied?.some(({ path }) => path.length === 2 && path[1] === 'managedFields') === true
 }
 
 /**
- * An object as it was before its empty lists and maps went; where something else stands by now, it stays. The result
- * shares all the rest with `object`, which does not change. Who manages fields is told apart by what Go always writes;
- * what a refusal shows also by what it omits.
+ * Restores the empty lists and maps of an object, except where another value has replaced them. The result shares
+ * everything else with `object`, which is not changed. Managed fields need those that Go always writes; error messages
+ * also need those that Go omits.
  */
 export function withEmptied<T extends object>(
   object: T,

@@ -14,7 +14,7 @@ import { formatMicroTime, formatTime } from './times.ts'
 import { WireReader, WireType } from './wire.ts'
 import { type WirePlan, wirePlanOf } from './wire-plan.ts'
 
-/** What every protobuf body begins with: `k8s` and a zero byte. */
+/** The prefix of every protobuf body: `k8s` and a zero byte. */
 export const MAGIC = Buffer.from([0x6b, 0x38, 0x73, 0x00])
 
 /** runtime.Unknown. */
@@ -275,7 +275,7 @@ function readTime(reader: WireReader, micro: boolean): string | null {
   return micro ? formatMicroTime({ seconds, nanos }) : formatTime(seconds)
 }
 
-/** Years 0 to 9999; year 1 begins Go's time. */
+/** Years 0 to 9999. Go's zero time is in year 1. */
 const MIN_SECONDS = -62_167_219_200
 const ZERO_SECONDS = -62_135_596_800
 const MAX_SECONDS = 253_402_300_799
@@ -307,7 +307,10 @@ function readBytesField(reader: WireReader): Buffer | undefined {
 
 const SCHEMA = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps'
 
-/** A schema, or a bool (field 1), or a list (field 2) of schemas or strings; the schema is field 2 beside a bool, else 1. */
+/**
+ * A schema, or a bool (field 1), or a list (field 2) of schemas or strings; the schema is field 2 when the alternative
+ * is a bool, else 1.
+ */
 function readUnion(
   reader: WireReader,
   choose: (schema: JsonObject | undefined, flag: boolean, list: unknown[]) => unknown,

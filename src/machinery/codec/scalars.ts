@@ -45,7 +45,7 @@ function firstIllegal(text: string): number {
 
 const NO_QUANTITY = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
 
-/** Canonical texts of short quantities, which repeat all the time. */
+/** Canonical forms of short quantities, which repeat all the time. */
 const known = new Map<string, string>()
 const MAX_KNOWN = 4096
 const MAX_KNOWN_LENGTH = 16

@@ -5,12 +5,12 @@
 import type { TypeInfo } from '../types/table.ts'
 import type { JsonObject } from './normalize.ts'
 
-/** A spec, by the text or the message that it was sent as. Nobody changes what is kept here. */
+/** A spec, keyed by the JSON or protobuf in which it was sent. Entries are immutable. */
 interface Known {
   readonly type: TypeInfo
   /** As it is decoded; undefined until it comes a second time. */
   sent: JsonObject | undefined
-  /** The same with defaults, once they were asked for. */
+  /** The same with defaults, once they have been requested. */
   defaulted: JsonObject | undefined
 }
 
@@ -59,7 +59,7 @@ export function specIn(text: string): Span | undefined {
  * @param source what is sent of the spec, in a form that no other encoding has; undefined where there is none
  * @param rest decodes the object as if its spec were empty; undefined when it is not right
  * @param whole decodes all of it
- * @param isPlain whether `whole` found nothing to say of the spec
+ * @param isPlain whether `whole` reported no problem in the spec
  */
 export function withKnownSpec<T extends { readonly object: JsonObject }>(
   type: TypeInfo,

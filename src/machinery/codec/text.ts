@@ -2,8 +2,8 @@
 import { DecodeError } from './error.ts'
 
 /**
- * UTF-8, or UTF-16 that begins with its mark, as PowerShell and Notepad write it; the mark is no part of the text.
- * @throws DecodeError for anything else: its letters would be kept as others
+ * Decodes UTF-8, or UTF-16 with a byte order mark as PowerShell and Notepad write it. The mark is removed.
+ * @throws DecodeError for any other encoding, whose characters would be corrupted
  */
 export function textOf(bytes: Uint8Array): string {
   const [first, second] = bytes

@@ -6,7 +6,7 @@ export const WireType = { varint: 0, fixed64: 1, bytes: 2, startGroup: 3, endGro
 
 const EOF = 'unexpected EOF'
 const MAX_VARINT_BYTES = 10
-/** Deeper groups and messages are refused. */
+/** Deeper groups and messages are rejected. */
 const MAX_DEPTH = 1000
 
 /** Reads one message; nested messages are read in place, up to an end that is kept by the caller. */

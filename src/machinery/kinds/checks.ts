@@ -48,7 +48,7 @@ export function immutable(now: Json, old: Json, path: string, out: Errors, shown
   if (!same(now, old)) out.push(invalid(path, shown ?? null, 'field is immutable'))
 }
 
-/** A required value out of a closed set. `values` stand in the message in this order. */
+/** A required value out of a closed set. `values` appear in the message in this order. */
 export function oneOf(value: Json, values: readonly string[], path: string, out: Errors): void {
   if (!values.includes(String(value ?? ''))) out.push(notSupported(path, value ?? '', values))
 }

@@ -26,7 +26,7 @@ export function labels(map: Json, path: string, out: Errors): void {
   }
 }
 
-/** A metav1.LabelSelector; an absent one is fine (the caller says whether it is required). */
+/** A metav1.LabelSelector; an absent one is fine (the caller decides whether it is required). */
 export function validateLabelSelector(selector: Json, path: string, rules: SelectorRules = {}): FieldError[] {
   const out: Errors = []
   if (!isSet(selector)) return out

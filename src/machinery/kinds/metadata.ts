@@ -21,14 +21,14 @@ import { entriesOf, listOf } from './json.ts'
 import type { Json } from './json.ts'
 import { labels } from './labels.ts'
 
-/** What is asked of an object's metadata. */
+/** The rules for an object's metadata. */
 export interface MetadataRules {
   readonly namespaced: boolean
   /** @default 'dns1123subdomain' */
   readonly nameRule?: NameRule | ((name: string) => string[])
   /**
    * Whether finalizers without a domain must be one of Kubernetes' own: true for the core, apps and rbac groups and
-   * others whose upstream strategies ask for it. Custom resources and CustomResourceDefinitions do not.
+   * others whose upstream strategies require it. Custom resources and CustomResourceDefinitions do not.
    * @default true
    */
   readonly legacyFinalizers?: boolean
@@ -51,7 +51,7 @@ function maskTrailingDash(name: string): string {
   return name.length > 1 && name.endsWith('-') ? `${name.slice(0, -2)}a` : name
 }
 
-/** Everything wrong with the metadata of a new object; the name has been generated already where it was asked for. */
+/** Validates the metadata of a new object. A requested name has already been generated. */
 export function validateMetadata(meta: ObjectMeta, rules: MetadataRules): FieldError[] {
   const out: Errors = []
   const rule = rules.nameRule ?? 'dns1123subdomain'
@@ -216,7 +216,7 @@ export function kubeFinalizer(finalizer: string, path: string, out: Errors): voi
   out.push(invalid(path, finalizer, 'name is neither a standard finalizer name nor is it fully qualified'))
 }
 
-/** What is told of new finalizers of custom resources, sorted. */
+/** Warnings about new finalizers of custom resources, sorted. */
 export function finalizerWarnings(
   list: readonly string[] | undefined,
   old: readonly string[] | undefined,

@@ -21,7 +21,7 @@ const OLD_LABELS: ReadonlyMap<string, Old> = new Map<string, Old>([
   ['scheduler.alpha.kubernetes.io/preferAvoidPods', { since: 'v1.22', instead: 'Taints and Tolerations' }],
 ])
 
-/** What is to be said of a label, if anything. */
+/** The deprecation warning for a label, if any. */
 export function deprecatedNodeLabel(name: Json): string | undefined {
   const old = OLD_LABELS.get(String(name ?? ''))
   if (old === undefined) return undefined
@@ -30,8 +30,8 @@ export function deprecatedNodeLabel(name: Json): string | undefined {
 }
 
 /**
- * Whether two node selectors are equal, but for labels that gave way to their stable ones. A label that has none may give
- * way to no label: what is wrong with that is told elsewhere.
+ * Whether two node selectors are equal apart from labels that were replaced by their stable versions. A label without a
+ * stable version may be removed; other validation reports that.
  */
 export function sameButStableLabels(now: Json, old: Json): boolean {
   const terms: readonly Json[] = listOf(now?.nodeSelectorTerms)

@@ -144,7 +144,7 @@ function comparable(value: Json, service: boolean): Json {
   return out
 }
 
-/** The texts of a recorded failure; pod updates' diffs differ in form. */
+/** The messages of a recorded failure; pod updates' diffs differ in form. */
 function expected(answer: Json): string[] {
   return (answer.details?.causes ?? []).map((cause: Json) => line(cause.field ?? '', cause.reason, cause.message))
 }

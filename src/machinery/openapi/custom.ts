@@ -16,7 +16,7 @@ export function definitionName({ group, version, kind }: GroupVersionKind): stri
 export function customSchema(schema: SchemaProps | undefined, gvk: GroupVersionKind, dialect: Dialect): Schema {
   const kinds = { 'x-kubernetes-group-version-kind': [gvk] }
   const open = dialect.version === 2 && schema?.[PRESERVE] === true
-  // With any property, not even those of every object, kubectl would refuse all others.
+  // With any property listed, even the common ones, kubectl would reject all others.
   if (schema === undefined || open) return { type: 'object', ...kinds }
   const own = published(schema, dialect)
   return { ...own, type: 'object', properties: { ...(own['properties'] as Schema), ...typeMeta(dialect) }, ...kinds }
@@ -57,7 +57,7 @@ const DROPPED: ReadonlySet<string> = new Set(['nullable', 'oneOf', 'anyOf', 'all
 const CLOSED: ReadonlySet<string> = new Set([...DROPPED, 'items', 'properties'])
 const NONE: ReadonlySet<string> = new Set()
 
-/** A schema in a dialect: what version 2 cannot say becomes open; embedded objects get what every object has. */
+/** A schema in a dialect: what version 2 cannot express becomes open; embedded objects get what every object has. */
 function published(schema: SchemaProps, dialect: Dialect): Schema {
   const old = dialect.version === 2
   const open = schema[PRESERVE] === true
@@ -81,7 +81,7 @@ function published(schema: SchemaProps, dialect: Dialect): Schema {
   return out
 }
 
-/** Changes of version 2 beside the fields that go. */
+/** Changes for version 2 other than dropped fields. */
 function lower(schema: SchemaProps, out: Schema): void {
   const untyped = schema.nullable === true || schema['x-kubernetes-int-or-string'] === true
   const typeless = (schema.type === 'object' && schema[PRESERVE] === true) || (schema.type === 'array' && !out['items'])

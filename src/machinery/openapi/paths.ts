@@ -61,7 +61,7 @@ interface Operation {
   /** Name of the schema of the body. */
   readonly body?: string | undefined
   readonly types?: readonly string[]
-  /** Name of the schema of the answer. */
+  /** Name of the schema of the response. */
   readonly answer?: string | undefined
 }
 

@@ -6,7 +6,7 @@
  */
 type Json = Readonly<Record<string, unknown>>
 
-/** A part of a version 3 document whose members come one by one. All but `paths` stand in `components`. */
+/** A part of a version 3 document whose members come one by one. All but `paths` are in `components`. */
 export type Section = 'paths' | 'schemas' | 'responses' | 'parameters' | 'securitySchemes'
 
 export interface MemberV3 {
@@ -25,7 +25,7 @@ export function headV3(document: Json): Json {
 }
 
 /**
- * All members of the version 3 document, section by section. Members that are not what the format says are left out.
+ * All members of the version 3 document, section by section. Malformed members are left out.
  * @param most characters that schemas may come to that are repeated for each media type
  * @throws RangeError when they come to more, or when something is nested too deeply
  */
@@ -165,7 +165,7 @@ function schemaV3(schema: Json): Json {
     const at = ref.indexOf('#/definitions/')
     const led = at < 0 ? ref : `#/components/schemas/${ref.slice(at + '#/definitions/'.length)}`
     out.delete('$ref')
-    // A reference has nothing beside it in version 3.
+    // In version 3 a reference has no sibling fields.
     if (out.size === 0) return { $ref: led }
     out.set('allOf', [{ $ref: led }])
   }
@@ -176,7 +176,7 @@ function externalDocs(docs: unknown): Json | undefined {
   return isRecord(docs) ? Object.fromEntries(some(docs, ['description', 'url'])) : undefined
 }
 
-/** Of these members, those that say something. */
+/** The non-empty ones among these members. */
 function some(from: Json, names: readonly string[]): [string, unknown][] {
   return names.flatMap((name): [string, unknown][] => {
     const value = Object.hasOwn(from, name) ? from[name] : undefined
@@ -184,7 +184,7 @@ function some(from: Json, names: readonly string[]): [string, unknown][] {
   })
 }
 
-/** These members, and the extensions of what they were made from. */
+/** These members, plus the extensions of their source. */
 function made(members: ReadonlyMap<string, unknown>, from: unknown): Json {
   const extensions = isRecord(from) ? Object.entries(from).filter(([name]) => name.startsWith('x-')) : []
   return Object.fromEntries([...members, ...extensions])

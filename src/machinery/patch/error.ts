@@ -3,11 +3,11 @@ import { errors, StatusError } from '../status.ts'
 
 /**
  * `BadRequest`: the patch itself is malformed (400). `Invalid`: it does not fit the object (422).
- * `RequestEntityTooLarge`: more than the allowed work (413). `Unknown`: what upstream answers with 500 and the text.
+ * `RequestEntityTooLarge`: more than the allowed work (413). `Unknown`: what upstream returns as 500 with the message.
  */
 export type PatchReason = 'BadRequest' | 'Invalid' | 'RequestEntityTooLarge' | 'Unknown'
 
-/** `message` says what is wrong. {@link patchStatus} is what goes to the client. */
+/** `message` describes the problem. The client receives {@link patchStatus}. */
 export class PatchError extends Error {
   readonly reason: PatchReason
 
@@ -18,7 +18,7 @@ export class PatchError extends Error {
   }
 }
 
-/** The answer of an API server to a patch error, worded as upstream's (a 422 hides the cause there). */
+/** The response of an API server to a patch error, worded as upstream's (a 422 hides the cause there). */
 export function patchStatus({ reason, message }: PatchError): StatusError {
   if (reason === 'BadRequest') return errors.badRequest(message)
   if (reason === 'RequestEntityTooLarge') return errors.requestEntityTooLarge(`Request entity too large: ${message}`)

@@ -92,7 +92,7 @@ class Draft {
     return { container, key: decodeToken(tokens.at(-1)!) }
   }
 
-  /** Counts a value that will stand in two places, and forgets that its containers were copied here. */
+  /** Counts a value that will appear in two places, and forgets that its containers were copied here. */
   share(value: unknown): void {
     this.#copied += Buffer.byteLength(JSON.stringify(value ?? null))
     if (this.#copied > MAX_COPIED) {

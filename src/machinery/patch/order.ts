@@ -25,8 +25,8 @@ function sortBy(list: unknown[], order: ReadonlyMap<unknown, number>, mergeKey: 
 }
 
 /**
- * Orders a merged list. Elements of `patchOrder` stand in its order, the others in the order of `live`; an element
- * that only the server has goes before the first patched one that comes after it in `live`.
+ * Orders a merged list. Elements of `patchOrder` keep its order, the others in the order of `live`; an element that
+ * only the server has goes before the first patched one that comes after it in `live`.
  */
 export function ordered(
   merged: readonly unknown[],

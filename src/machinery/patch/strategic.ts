@@ -193,7 +193,7 @@ function retain(out: JsonObject, list: unknown, members: ReadonlyMap<string, unk
   for (const key of Object.keys(out)) if (!keys.has(key)) delete out[key]
 }
 
-/** The patched elements must stand in the order list, in its order. */
+/** The patched elements must appear in the order list, in its order. */
 function checkOrder(patch: readonly unknown[], order: readonly unknown[], mergeKey: string): void {
   if (patch.length === 0 || order.length === 0) return
   const kept = patch.filter((item) => !(isObject(item) && Object.hasOwn(item, PATCH)))
@@ -212,7 +212,7 @@ function checkOrder(patch: readonly unknown[], order: readonly unknown[], mergeK
 /**
  * Applies a strategic merge patch to a document of a built-in type (`io.k8s.api.core.v1.Pod`).
  *
- * @throws PatchError BadRequest, Invalid, or Unknown (upstream: 500) with upstream's texts
+ * @throws PatchError BadRequest, Invalid, or Unknown (upstream: 500) with upstream's messages
  */
 export function applyStrategicPatch(document: unknown, patch: unknown, typeName: string, table: TypeTable): unknown {
   if (!isObject(patch)) {

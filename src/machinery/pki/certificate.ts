@@ -48,7 +48,7 @@ export interface Issued {
   readonly key: string
 }
 
-/** A certificate authority: what it is, and the means to sign. */
+/** A CA: its certificate and its signing key. */
 export interface Ca extends Issued {
   readonly name: Buffer
   readonly keyId: Buffer
@@ -77,12 +77,15 @@ export interface Leaf extends Subject, Validity {
   readonly ips?: readonly string[]
 }
 
-/** Makes a new certificate authority. */
+/** Creates a CA. */
 export function createCa(subject: Subject & Validity): Ca {
   return authority(nameOf(subject), newKeyPair(), subject)
 }
 
-/** The same authority for a new time: what it has signed stays good, and who knows the old certificate believes the new one. */
+/**
+ * Renews a CA's certificate with the same key. Issued certificates stay valid, and clients that trust the old
+ * certificate accept the new one.
+ */
 export function renewCa(texts: Issued, validity: Validity): Ca {
   const { name, signer } = loadCa(texts)
   const spki = createPublicKey(signer).export({ type: 'spki', format: 'der' })
@@ -107,14 +110,14 @@ function authority(name: Buffer, { privateKey, spki, key }: KeyPair, validity: V
   return { certificate: pem(der), key, name, keyId, signer: privateKey }
 }
 
-/** A CA from its PEM texts. @throws Error when they are none */
+/** Loads a CA from PEM. @throws Error if the PEM is invalid */
 export function loadCa(texts: Issued): Ca {
   const signer = createPrivateKey(texts.key)
   const { subject, spki } = tbsOf(derOf(texts.certificate))
   return { ...texts, name: subject, keyId: keyIdOf(spki), signer }
 }
 
-/** Makes a key and a certificate for it. */
+/** Generates a key and issues a certificate for it. */
 export function issueCertificate(ca: Ca, leaf: Leaf): Issued {
   const { spki, key } = newKeyPair()
   return { certificate: pem(signLeaf(ca, leaf, spki)), key }
@@ -153,12 +156,12 @@ export interface Tbs {
   readonly extensions: readonly Buffer[]
 }
 
-/** Begins a day ago: a machine's clock that is set back must lock nobody out who got a certificate before. */
+/** Backdated by a day, so that setting a clock back does not invalidate issued certificates. */
 function periodOf({ now, days = 3650 }: Validity): Pick<Tbs, 'notBefore' | 'notAfter'> {
   return { notBefore: now - DAY, notAfter: now + days * DAY }
 }
 
-/** The last one that was asked for: certificates that are made in one second have the same. */
+/** The most recently computed value, which certificates issued in the same second share. */
 let validity: { readonly from: number; readonly to: number; readonly der: Buffer } | undefined
 
 /** In whole seconds, as certificates count. */
@@ -218,7 +221,7 @@ function addressBytes(ip: string): Buffer {
   return Buffer.from(address.bytes)
 }
 
-/** @throws RangeError when the text cannot stand in a certificate */
+/** @throws RangeError when the text cannot be encoded in a certificate */
 function dnsBytes(name: string): Buffer {
   if (!/^[!-~]+$/.test(name)) throw new RangeError(`not a DNS name: ${JSON.stringify(name)}`)
   return Buffer.from(name, 'ascii')
@@ -232,7 +235,10 @@ function tbsOf(der: Buffer): { readonly subject: Buffer; readonly spki: Buffer }
   return { subject: again(fields[skip + 4]!), spki: again(fields[skip + 5]!) }
 }
 
-/** When a certificate begins and ends, in milliseconds since the epoch: OpenSSL takes a hundred times as long to say so. */
+/**
+ * A certificate's validity period in milliseconds since the epoch. Reading it through OpenSSL takes a hundred times as
+ * long.
+ */
 export function periodIn(der: Buffer): Pick<Tbs, 'notBefore' | 'notAfter'> {
   const fields = children(read(read(der, 0).content, 0).content)
   const skip = fields[0]!.tag === 0xa0 ? 1 : 0

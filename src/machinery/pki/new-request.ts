@@ -50,7 +50,7 @@ export function newKey(type: string): Promise<KeyObject> {
   })
 }
 
-/** A request that says nothing but who has the key, as DER. */
+/** A minimal request in DER that only proves possession of the key. */
 export function stubRequest(key: KeyObject): Buffer {
   return signedRequest(key, sequence(), [])
 }

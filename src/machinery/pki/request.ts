@@ -43,18 +43,14 @@ function hex(dotted: string): string {
   return oid(dotted).toString('hex')
 }
 
-/**
- * Reads a request and checks that who asks has the key.
- *
- * @throws RangeError saying what is wrong with it
- */
+/** Parses a request and verifies that the requester holds the key. @throws RangeError that describes the problem */
 export function readRequest(text: string): CertificateRequest {
   const block = /-----BEGIN ([^-\n]*)-----\r?\n[\s\S]*?-----END \1-----/.exec(text)
   if (block?.[1] !== 'CERTIFICATE REQUEST') throw new RangeError('PEM block type must be CERTIFICATE REQUEST')
   return readRequestDer(derOf(block[0]))
 }
 
-/** The signature is not made with the key of the request. */
+/** The signature does not match the request's key. */
 export class WrongSignature extends RangeError {}
 
 /**
@@ -180,7 +176,7 @@ const EXTENDED_USAGES: ReadonlyMap<string, string> = new Map([
 
 export const CERTIFICATE_USAGES: readonly string[] = [...KEY_USAGES.keys(), ...EXTENDED_USAGES.keys()]
 
-/** The certificate that a request asks for, as PEM. Times are milliseconds since the epoch. */
+/** Issues the certificate for a request, as PEM. Times are milliseconds since the epoch. */
 export function signRequest(
   ca: Ca,
   request: CertificateRequest,
@@ -192,7 +188,7 @@ export function signRequest(
   const extensions = [
     ...(bits.length === 0 ? [] : [extension('2.5.29.15', true, keyUsage(bits))]),
     ...(extended.length === 0 ? [] : [extension('2.5.29.37', false, sequence(...extended.map(oid)))]),
-    // Not an authority.
+    // Not a CA.
     extension('2.5.29.19', true, sequence()),
     extension('2.5.29.14', false, octetString(keyIdOf(request.spki))),
     extension('2.5.29.35', false, sequence(implicit(0, ca.keyId))),

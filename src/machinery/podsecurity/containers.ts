@@ -53,7 +53,7 @@ export function setters(pod: boolean, containers: readonly KubeObject['container
   return parts.length === 0 ? undefined : parts.join(' and ')
 }
 
-/** Pod and containers whose security context is `bad`, as a sentence begins. */
+/** Names the pod and containers whose security context is `bad`, for the start of a message. */
 export function offenders(
   { spec, containers }: PodFacts,
   bad: (context: KubeObject['securityContext']) => boolean,

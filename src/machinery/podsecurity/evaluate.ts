@@ -31,7 +31,7 @@ interface Entry {
   readonly id: string
   /** By the minor version since when. */
   readonly versions: readonly (readonly [since: number, check: Check])[]
-  /** Restricted checks that say more than one of baseline: that one is left out then. */
+  /** Restricted checks that supersede a baseline check, which is then skipped. */
   readonly replaces?: string
 }
 

@@ -23,12 +23,12 @@ export function standardText({ level, minor }: Standard): string {
   return `${level}:${minor === Infinity ? 'latest' : `v1.${minor}`}`
 }
 
-/** Below 0 when the first asks for less. */
+/** Negative if the first level is less strict. */
 export function compareLevels(a: Level, b: Level): number {
   return LEVELS.indexOf(a) - LEVELS.indexOf(b)
 }
 
-/** Of a namespace that says nothing. */
+/** The policy of a namespace without labels. */
 const SILENT: Asked = { policy: { enforce: OPEN, audit: OPEN, warn: OPEN }, errors: [] }
 
 interface Asked {

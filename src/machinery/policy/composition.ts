@@ -32,10 +32,10 @@ export function* compose(list: readonly Variable[], scope: Scope): Steps<Compose
   return { types, variables }
 }
 
-/** The values with `variables` among them. To be made for each group of expressions: what is read is remembered. */
+/** Adds `variables` to the values. Call it once per group of expressions, because evaluated variables are cached. */
 export function withVariables({ variables }: Composed, values: Values): Values {
   if (variables.size === 0) return values
-  // Each is a variable of its own, under its qualified name; the whole only says which there are.
+  // Each is a separate variable under its qualified name; the container only lists which exist.
   const whole: Record<string, unknown> = {}
   const out: Record<string, unknown> = { ...values, variables: whole }
   for (const [name, expression] of variables) {

@@ -27,7 +27,7 @@ export type Matched =
 
 const FAILED = { matches: false, failed: true } as const
 
-/** Yields where others may have a turn. `ignore`: the failure policy. */
+/** Yields where other requests may run. `ignore` is the failure policy. */
 export function* meetsConditions(
   conditions: readonly Checked[],
   values: Values,
@@ -51,7 +51,7 @@ export function* meetsConditions(
   return ignore ? FAILED : { ...FAILED, error: together(failed) }
 }
 
-/** Several errors as one text; each is said once. */
+/** Joins several errors into one message, without duplicates. */
 function together(errors: readonly string[]): string {
   const once = [...new Set(errors)]
   return once.length === 1 ? once[0]! : `[${once.join(', ')}]`

@@ -4,7 +4,7 @@ import type { CelType } from '../cel/contract.ts'
 
 const DYN: CelType = { kind: 'dyn' }
 
-/** What an expression sees beside the request and its objects. */
+/** What an expression sees in addition to the request and its objects. */
 export interface Scope {
   /** `params`: the policy names a kind of parameters. */
   readonly params: boolean
@@ -17,7 +17,7 @@ export interface Scope {
   readonly paramsType?: CelType
 }
 
-/** What names of composed variables begin with. */
+/** The name prefix of composed variables. */
 export const VARIABLES = 'variables.'
 
 /** The declared variables of a scope. */

@@ -27,7 +27,7 @@ export function operationsOf(value: unknown): readonly JsonPatchOperation[] {
   return toJson(value) as readonly JsonPatchOperation[]
 }
 
-/** A mutation cannot be done; the policy's failure policy says what that means. */
+/** A mutation failed. The policy's failure policy decides what happens. */
 export class MutationError extends Error {}
 
 function checkNames(value: unknown): void {

@@ -8,7 +8,7 @@ import { setOwn } from '../codec/exact.ts'
 import { negatives, type Evaluator } from './usage.ts'
 
 export type Charge =
-  /** Why not, as messages say it. */
+  /** The reason for the rejection, as a message. */
   | { readonly refused: string }
   /** Quotas with new `status.used`; those that the write does not touch are left out. */
   | { readonly quotas: readonly KubeObject[] }

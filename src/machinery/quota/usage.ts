@@ -10,12 +10,12 @@ export interface Evaluator {
   /** The names, of those given, that this resource has to do with. */
   covers(name: string): boolean
   usage(object: KubeObject, now: number): Quantities
-  /** Whether each object uses the same: nobody has to look at it. @default false */
+  /** Whether every object has the same usage, so that objects need not be decoded. @default false */
   readonly alike?: true
   fits(scope: Scope, object: KubeObject): boolean
   /** Whether a write can change the usage. `old` is absent for creates. */
   charges(subresource: string, object: KubeObject, old: KubeObject | undefined): boolean
-  /** What a new object must say and does not, given the names that a quota limits. */
+  /** The values that a new object must specify but lacks, given the resource names that a quota limits. */
   missing?(names: ReadonlySet<string>, object: KubeObject): string | undefined
 }
 
@@ -82,7 +82,7 @@ const POD_NAMES = new Set([
   ...COMPUTE,
   ...COMPUTE.flatMap((name) => [`requests.${name}`, `limits.${name}`]),
 ])
-/** Limited by a quota, these must be said by every container. */
+/** If a quota limits one of these, every container must specify it. */
 const DEMANDED = ['cpu', 'memory', 'requests.cpu', 'requests.memory', 'limits.cpu', 'limits.memory']
 
 const isHugePages = (name: string): boolean => name.startsWith('hugepages-')
@@ -222,7 +222,7 @@ const CLAIMS: Evaluator = {
   },
 }
 
-/** What is asked for, or what is allocated if that is more; in whole bytes. */
+/** The requested size, or the allocated size if that is larger, in whole bytes. */
 function claimStorage(claim: KubeObject): Quantity | undefined {
   const asked = parseQuantity(String(claim['spec']?.resources?.requests?.storage ?? ''))
   if (asked === undefined) return undefined
@@ -242,7 +242,7 @@ interface DeviceRequest {
   count?: number
 }
 
-/** Claims of devices, per class. What they make of extended resources is not charged. */
+/** Device claims, per class. The extended resources that they map to are not charged. */
 const DEVICES: Evaluator = {
   covers: (name) => name === DEVICE_CLAIMS || name.endsWith(DEVICE_SUFFIX),
   usage(claim) {

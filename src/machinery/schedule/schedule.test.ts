@@ -59,7 +59,7 @@ test('zones', () => {
   assert.equal(offsetAt('America/New_York', Date.parse('2026-07-01T00:00:00Z')), -4 * 3_600_000)
 })
 
-/** Texts of a field whose numbers are the set given, so that the twin needs no parser. */
+/** Generates field strings for a given set of numbers, so that the reference implementation needs no parser. */
 function fieldOf(min: number, max: number): fc.Arbitrary<{ text: string; has: (n: number) => boolean; any: boolean }> {
   return fc.oneof(
     fc.constant({ text: '*', has: () => true, any: true }),

@@ -186,7 +186,7 @@ export function nextTime(schedule: Schedule, after: number, zone = 'UTC'): numbe
     const local = new Date(time + offset)
     const wait = untilAllowed(fields, local)
     if (wait === 0) return time
-    // A change of clocks on the way: in smaller steps, so that nothing is jumped over.
+    // The UTC offset changes in this interval, so take smaller steps to skip nothing.
     const steps = [wait, untilHour(local), MINUTES]
     time += wait > DAYS ? wait : (steps.find((step) => offsetAt(where, time + step) === offset) ?? MINUTES)
   }

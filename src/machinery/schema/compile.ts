@@ -48,7 +48,7 @@ const gone = new FinalizationRegistry<string>((hash) => {
   if (cache.get(hash)?.deref() === undefined) cache.delete(hash)
 })
 
-/** Compiles a schema, or finds it compiled. Its parts are made when the first object needs them. */
+/** Compiles a schema, or finds it compiled. Its parts are built when the first object needs them. */
 export function compileSchema(schema: SchemaProps): CompiledSchema {
   const hash = createHash('sha256').update(JSON.stringify(schema)).digest('base64')
   const known = cache.get(hash)?.deref()
@@ -70,7 +70,7 @@ const BLOCKING: ReadonlySet<FieldErrorType> = new Set<FieldErrorType>([
 const NOT_CHECKED =
   'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation'
 
-/** Made once by the first that needs it. */
+/** Built once, on first use. */
 function lazy<T>(make: () => T): () => T {
   let made: { readonly value: T } | undefined
   return () => (made ??= { value: make() }).value
@@ -131,7 +131,7 @@ function compile(schema: SchemaProps): CompiledSchema {
   }
 }
 
-/** Fields of a check that began at the status. */
+/** Fields of a check that started at the status. */
 function statusField(field: string): string {
   if (field === '' || field === '<nil>') return 'status'
   return field.startsWith('[') ? `status${field}` : child('status', field)

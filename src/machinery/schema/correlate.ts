@@ -6,10 +6,10 @@ import { equalJson } from '../equality.ts'
 import { isObject, own } from './props.ts'
 import type { SchemaProps } from './props.ts'
 
-/** Finds what an item was; undefined when it cannot be said. */
+/** Finds an item's previous value; undefined if it cannot be correlated. */
 export type FindOld = (item: unknown) => unknown
 
-/** How items of a list find what they were; undefined when the type of the list does not say it. */
+/** How the items of a list are correlated with their previous values; undefined if the list type does not define it. */
 export function correlation(schema: SchemaProps): ((old: readonly unknown[]) => FindOld) | undefined {
   const keys = schema['x-kubernetes-list-map-keys']
   if (schema['x-kubernetes-list-type'] !== 'map' || keys === undefined || keys.length === 0) return undefined

@@ -117,7 +117,7 @@ const CHECKS: ReadonlyMap<string, (text: string) => boolean> = new Map([
   ['k8slongname', (t) => isDns1123Subdomain(t).length === 0],
 ])
 
-/** The format that a value of a schema is asked for: upstream leaves out those that do not fit the type. */
+/** The format to check for a schema. Upstream ignores formats that do not fit the type. */
 export function formatOf({ type = '', format = '' }: SchemaProps): string | undefined {
   switch (type) {
     case 'integer':

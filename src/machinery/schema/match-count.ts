@@ -2,7 +2,7 @@
 import { isObject, own } from './props.ts'
 import type { SchemaProps } from './props.ts'
 
-/** The index of the alternative that looks at most of the value; the first of those that look at as much. */
+/** The index of the first alternative that checks the largest part of the value. */
 export function bestOf(alternatives: readonly SchemaProps[], value: unknown): number {
   let best = 0
   let most = -1

@@ -84,7 +84,7 @@ function pruneAll(value: unknown, path: string, unknown: string[] | undefined): 
   }
 }
 
-/** An object where the schema wants a scalar: its fields are unknown too; validation says the rest. */
+/** An object where the schema wants a scalar: its fields are unknown too; validation reports the rest. */
 const pruneMistyped: Prune = pruneAll
 
 /** Field of a resource's own metadata that the server knows. */

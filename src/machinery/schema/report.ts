@@ -4,7 +4,7 @@ import type { FieldError } from '../field.ts'
 import { isTooMuch, workOf } from './pattern.ts'
 import type { Steps } from './steps.ts'
 
-/** More is not told: a body of a few megabytes can be wrong in a million places. */
+/** Maximum reported errors: a body of a few megabytes can have a million errors. */
 const MAX_ERRORS = 1000
 /** Work of patterns (see pattern.ts) that is done at once: ten milliseconds at worst. */
 const AT_ONCE = 120_000
@@ -37,7 +37,7 @@ export class Report {
     }
   }
 
-  /** Of what was found since, the same is not told twice: alternatives repeat what the schema says itself. */
+  /** Removes duplicates among the errors found since then, because alternatives repeat the schema's own errors. */
   tellOnce(since: number): void {
     const { list } = this
     if (list.length < since + 2) return

@@ -2,7 +2,7 @@
 import { CONTROLS } from '../cel/syntax/unescape.ts'
 import type { SchemaProps } from './props.ts'
 
-/** What a path leads to. `text` as field errors write it: `spec.a[b]`. */
+/** The target of a path. `text` is the path as field errors write it: `spec.a[b]`. */
 export type FoundPath =
   | { readonly ok: true; readonly text: string; readonly schema: SchemaProps }
   | { readonly ok: false; readonly why: string }

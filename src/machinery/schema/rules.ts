@@ -30,7 +30,7 @@ export interface RuleTree {
   readonly items: RuleTree | undefined
   readonly properties: ReadonlyMap<string, RuleTree>
   readonly additional: RuleTree | undefined
-  /** Made when the first value needs it. */
+  /** Built when the first value needs it. */
   compiled: (CompiledRule | undefined)[] | undefined
   type: CelType | undefined
 }
@@ -52,7 +52,7 @@ export function ruleTree(schema: SchemaProps, root: boolean): RuleTree | undefin
   return { schema, rules, root, items, properties, additional, compiled: undefined, type: undefined }
 }
 
-/** A value beside what it was; undefined where that cannot be said. */
+/** A value with its previous value, which is undefined if it cannot be correlated. */
 interface Pair {
   readonly schema: SchemaProps
   readonly value: unknown

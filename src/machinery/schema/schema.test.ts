@@ -9,7 +9,7 @@ import { compilePattern } from './pattern.ts'
 import type { Data, SchemaProps } from './props.ts'
 import { defaultErrors } from './support.ts'
 
-/** Schemas of a few levels with every part that pruning and defaulting look at. */
+/** Schemas of a few levels with every part that pruning and defaulting examine. */
 const schemas: fc.Arbitrary<SchemaProps> = fc.letrec<{ node: SchemaProps }>((tie) => ({
   node: fc.oneof(
     { depthSize: 'small', withCrossShrink: true },
@@ -142,7 +142,7 @@ describe('hostile patterns', () => {
       properties: { s: { type: 'string', pattern }, l: { type: 'array', items: { type: 'string', pattern } } },
     })
 
-  /** The longest that somebody else waits, in milliseconds. */
+  /** The longest time for which other requests wait, in milliseconds. */
   function longestStep(steps: ReturnType<ReturnType<typeof compile>['validate']>): { longest: number; errors: number } {
     let longest = 0
     for (;;) {
@@ -247,7 +247,7 @@ test('a default is told by any format, and has any type where integers and texts
   const wrong = (shown: string, type: string) => [
     `Invalid value: "${shown}":  in body must be of type ${type}: "${shown}"`,
   ]
-  // What kube-apiserver 1.37 says of the same.
+  // The responses of kube-apiserver 1.37 to the same input.
   assert.deepEqual(said({ type: 'integer', format: 'odd', default: true }), wrong('', 'odd'))
   assert.deepEqual(said({ type: 'boolean', format: 'int32', default: 1 }), wrong('int64', 'int32'))
   assert.deepEqual(said({ type: 'string', format: 'odd', default: true }), wrong('', 'odd'))

@@ -94,7 +94,7 @@ function canonical(value: unknown): string {
   return `{${names.map((name) => `${JSON.stringify(name)}:${canonical(value[name])}`).join(',')}}`
 }
 
-/** Everything that is twice. On updates nothing is said where something was twice before. */
+/** Reports all duplicates. On updates, nothing is reported if there were duplicates before. */
 export function* uniqueErrors(unique: Unique | undefined, value: Data, old: Data | undefined): Steps<FieldError[]> {
   if (unique === undefined) return []
   const found = new Report()

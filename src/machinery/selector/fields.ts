@@ -54,8 +54,8 @@ export function escapeFieldValue(value: string): string {
 }
 
 /**
- * The requirements, all of which must hold, in the sorted order of their texts.
- * `==` is read as `=`. Which fields exist is the caller's business.
+ * The requirements, all of which must hold, in the sorted order of their strings. `==` is read as `=`. Which fields
+ * exist is the caller's business.
  *
  * @throws SelectorError
  */
@@ -69,7 +69,7 @@ export function parseFieldSelector(text: string): readonly FieldRequirement[] {
     const operator = term[at] === '!' ? '!=' : '='
     const length = operator === '!=' || term[at + 1] === '=' ? 2 : 1
     const [field, value] = [term.slice(0, at), unescape(term.slice(at + length))]
-    // What names nothing asks nothing.
+    // An empty term imposes no requirement.
     if (field !== '' || value !== '') out.push({ field, operator, value })
   }
   return out

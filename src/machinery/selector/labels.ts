@@ -7,7 +7,7 @@ import type { StringMap } from '../object.ts'
 import { lex } from './lexer.ts'
 import type { Token } from './lexer.ts'
 
-/** A selector that cannot be read. API servers answer it as 400 BadRequest. */
+/** A selector that cannot be read. API servers report it as 400 BadRequest. */
 export class SelectorError extends Error {
   constructor(message: string) {
     super(message)

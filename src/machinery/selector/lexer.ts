@@ -12,7 +12,7 @@ const SPACES = ' \t\r\n'
 const ENDS = `${SYMBOLS}${SPACES}\0`
 const OPERATORS: ReadonlySet<string> = new Set(['(', ')', ',', '!', '=', '==', '!=', '>', '<'])
 
-/** All tokens with `end` as the last. As upstream, a NUL ends a token, and the text where a token could begin. */
+/** All tokens with `end` as the last. As upstream, a NUL ends a token, and the text where a token could start. */
 export function lex(text: string): Token[] {
   const out: Token[] = []
   let at = 0

@@ -59,7 +59,7 @@ function targets(object: KubeObject): string {
   return specs.length > 2 ? `${texts.join(', ')} + ${specs.length - 2} more...` : texts.join(', ')
 }
 
-/** v1 does not say where among the others the utilization of the CPU stood; most write it first. */
+/** v1 does not record the position of the CPU utilization metric; most manifests list it first. */
 function cpuFirst(object: KubeObject): KubeObject {
   const metrics = list(object['spec']?.metrics as Metric[] | undefined)
   const last = metrics.findLast(({ type, resource }) => type === 'Resource' && resource?.name === 'cpu')

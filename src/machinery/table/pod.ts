@@ -64,7 +64,7 @@ interface Summary {
   readonly restarts: Restarts
 }
 
-/** What the init containers say: a reason while they are not through. */
+/** The state of the init containers: a reason while they have not finished. */
 function initState(status: ContainerStatus, sidecar: boolean, index: number, total: number): string | undefined {
   const { terminated, waiting } = status.state ?? {}
   if (terminated !== undefined && int(terminated.exitCode) === 0) return undefined

@@ -61,7 +61,7 @@ function isAbsent(value: unknown, field: FieldInfo): boolean {
   return value === '' && !field.pointer
 }
 
-/** A zero number, bool or struct is as good as any other value; an empty text or list says that it was left out. */
+/** A zero number, bool or struct counts as set; an empty string or list counts as omitted. */
 function mustBeSet(field: FieldInfo): boolean {
   return field.pointer || field.container !== 'none' || field.kind === 'string' || field.kind === 'bytes'
 }

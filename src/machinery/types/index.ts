@@ -30,7 +30,7 @@ const EVERYWHERE: ReadonlySet<string> = new Set([
   'PatchOptions',
   'WatchEvent',
 ])
-/** Kinds of meta/v1 that only `v1` knows beside them. */
+/** Additional kinds of meta/v1 that only `v1` registers. */
 const UNVERSIONED: ReadonlySet<string> = new Set([
   'Status',
   'APIVersions',
@@ -51,7 +51,7 @@ class GeneratedTable implements TypeTable {
   constructor() {
     for (let i = 0; i < this.lines.length; i++) {
       const line = this.lines[i]!
-      // A line begins `["name",flags`; the second bit marks a kind.
+      // A line starts with `["name",flags`; the second bit marks a kind.
       const end = line.indexOf('"', 2)
       const name = line.slice(2, end)
       this.indexes.set(name, i)

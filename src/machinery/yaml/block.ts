@@ -1,7 +1,7 @@
 /** Literal and folded scalars. */
 import type { Cursor } from './cursor.ts'
 
-/** @param parent the indentation of what the scalar stands in; -1 outside of everything */
+/** @param parent the indentation of the scalar's parent; -1 at the top level */
 export function readBlock(c: Cursor, parent: number): string {
   const folded = c.is('>')
   c.skip()

@@ -6,7 +6,7 @@ const LF = 0x0a
 const CR = 0x0d
 const SPACE = 0x20
 
-/** A place that was passed; lines and columns begin with 0. */
+/** A position in the document. Lines and columns start at 0. */
 export interface Mark {
   readonly at: number
   readonly line: number
@@ -98,7 +98,7 @@ export class Cursor {
     if (this.is('#')) while (!this.isBreakOrEnd()) this.skip()
   }
 
-  /** Passes the rest of a line that must say nothing more, with its break. @throws YamlError */
+  /** Skips the rest of a line, which must have no further content, and its line break. @throws YamlError */
   endLine(): void {
     this.skipBlanks()
     this.skipComment()
@@ -106,7 +106,7 @@ export class Cursor {
     if (!this.isEnd()) this.readBreak()
   }
 
-  /** What a scanner says of the present place. */
+  /** Builds a scanner error at the current position. */
   error(problem: string): YamlError {
     return new YamlError(problem, this.line === 0 ? 0 : this.line + 1)
   }

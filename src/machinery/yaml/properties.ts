@@ -2,7 +2,7 @@
 import type { Cursor } from './cursor.ts'
 import { readWord } from './cursor.ts'
 
-/** What a `%` line says; undefined for one that says nothing of documents. */
+/** The content of a `%` line; undefined for a directive that does not affect documents. */
 export type Directive =
   | { readonly type: 'version'; readonly major: number; readonly minor: number }
   | { readonly type: 'tag'; readonly handle: string; readonly prefix: string }

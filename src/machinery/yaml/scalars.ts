@@ -11,7 +11,7 @@ class Gap {
     return this.first !== ''
   }
 
-  /** Passes blanks and breaks. `indent`: where tabs may stand in lines that follow. */
+  /** Skips blanks and line breaks. `indent` is the column from which following lines may contain tabs. */
   read(c: Cursor, indent?: number): void {
     for (;;) {
       if (c.isBlank()) {

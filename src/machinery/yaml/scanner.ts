@@ -15,7 +15,7 @@ export type Token = { readonly start: Mark } & (
   | { readonly type: Bare }
 )
 
-/** Tokens that say nothing but that they are there. */
+/** Tokens without a value. */
 export type Bare =
   | 'stream end'
   | 'document start'
@@ -100,7 +100,7 @@ export class Scanner {
     this.keys[level] = undefined
   }
 
-  /** What begins here may be a key. */
+  /** A simple key may start here. */
   private remember(): void {
     if (!this.keyAllowed) return
     const required = !this.flow && this.indent === this.c.column

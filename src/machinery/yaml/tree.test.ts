@@ -9,7 +9,7 @@ import { readDocument, type Node } from './tree.ts'
 
 const MAX_DEPTH = 500
 
-/** Documents, and what a real kube-apiserver 1.37 said of them; null where it read them. */
+/** Documents with the errors of a real kube-apiserver 1.37; null where it accepted them. */
 const answers = JSON.parse(readFileSync(`${import.meta.dirname}/testdata/answers.json`, 'utf8')) as [
   string,
   string | null,

@@ -20,7 +20,7 @@ const MAX_DEPTH = 1000
 interface Encoding {
   readonly set: FieldSet
   readonly text: string
-  /** Made when somebody asks: most writes need the text alone. */
+  /** Built lazily, because most writes need only the JSON. */
   form: FieldsV1 | undefined
 }
 
@@ -98,7 +98,7 @@ export function decodeFields(fields: unknown): FieldSet {
   if (!isMap(fields)) throw new SyntaxError('fieldsV1 is no object')
   const known = decoded.get(fields)
   if (known !== undefined) return known
-  // An object that was decoded anew has forms that are known by their text: reading that is a tenth of the work.
+  // A freshly decoded object has field sets that are cached by their JSON. That lookup takes a tenth of the work.
   const text = shortText(fields)
   const set = (text === undefined ? undefined : shared.get(text)?.set) ?? decodeLevel(fields, 0).children ?? EMPTY
   decoded.set(fields, set)
@@ -111,7 +111,7 @@ function shortText(fields: object): string | undefined {
     const text = JSON.stringify(fields)
     return text.length > MAX_SHARED_LENGTH ? undefined : text
   } catch {
-    // Deeper than the stack: what follows says so.
+    // Too deep for the stack. The code below reports that.
     return undefined
   }
 }
@@ -134,7 +134,7 @@ function decodeLevel(fields: unknown, depth: number): Omit<FieldNode, 'element'>
   return { member, children: unique(nodes) }
 }
 
-/** Sorted; texts that mean the same element (`1` and `1.0`) become one. */
+/** Sorted; strings that mean the same element (`1` and `1.0`) become one. */
 function unique(nodes: FieldNode[]): FieldSet {
   const sorted = fromUnsorted(nodes)
   const out: FieldNode[] = []

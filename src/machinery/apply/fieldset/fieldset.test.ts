@@ -159,7 +159,7 @@ test('FieldsV1 that cannot be read', () => {
     decodeFields({ ...many, ...Object.fromEntries(Array.from({ length: 100_000 }, (_, i) => [`v:${i}`, {}])) }).size,
     100_000,
   )
-  // Texts that mean the same are one element, and keys stand in order.
+  // Equivalent strings are one element, and keys are sorted.
   const odd = decodeFields({ 'v:1.0': {}, 'v:1': { 'f:a': {} }, 'k:{"b":1,"a":2}': {} })
   assert.equal(JSON.stringify(encodeFields(odd)), '{"k:{\\"a\\":2,\\"b\\":1}":{},"v:1":{".":{},"f:a":{}}}')
 })

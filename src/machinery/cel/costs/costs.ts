@@ -11,7 +11,7 @@ export interface CallCost {
 
 const ONE: CallCost = { before: 1 }
 
-/** Sizes as `size()` tells them, and 1 for what has none. */
+/** Sizes as `size()` reports them, and 1 for what has none. */
 export function sizeOf(c: Context, value: unknown): number {
   if (typeof value === 'string') return runes(c, value)
   if (value instanceof List) return value.length
@@ -177,7 +177,7 @@ const STANDARD: ReadonlyMap<string, CallCost> = new Map<string, CallCost>([
   ['contains_string', { before: (c, args) => traversal(sizeOf(c, args[0])) * traversal(sizeOf(c, args[1])) }],
 ])
 
-/** Short texts and numbers cost one, whatever they are. */
+/** Short strings and numbers cost one, whatever they are. */
 function equality(c: Context, a: unknown, b: unknown): number {
   if (typeof a === 'number' && typeof b === 'number') return 1
   if (typeof a === 'string' && typeof b === 'string') {

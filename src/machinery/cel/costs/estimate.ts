@@ -14,7 +14,7 @@ import { pointsIn } from '../strings.ts'
 import type { Type } from '../types.ts'
 import { Bytes } from '../values.ts'
 
-/** Sizes of the keys and values of a container that an expression makes. */
+/** Sizes of the keys and values of a container that an expression builds. */
 interface Entries {
   readonly list: boolean
   readonly key: Range

@@ -8,7 +8,7 @@ import { formatDuration, formatTimestamp, plainDecimal } from '../time.ts'
 import { Bytes, CelMap, Double, Duration, Failure, List, Timestamp, TypeValue, Uint, isInt } from '../values.ts'
 
 const DEFAULT_PRECISION = 6
-/** Digits that are really asked for; upstream has no limit here, and prints zeros. */
+/** Maximum digits that are actually computed. Upstream has no limit here and prints zeros. */
 const MAX_PRECISION = 1000
 
 /** What a clause cannot print. */
@@ -196,7 +196,7 @@ function print(c: Context, { kind, upper, precision = DEFAULT_PRECISION }: Claus
       return String(integerOf(kind, value))
     case 'f': {
       const number = numberOf(kind, value)
-      // Hundreds of digits before the point are as dear as behind it.
+      // Hundreds of digits before the point are as expensive as after it.
       if (Math.abs(number) > 1e21) c.labour(10_000)
       return special(number) ?? english(fixed(number, precision))
     }

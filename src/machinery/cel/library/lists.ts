@@ -8,7 +8,7 @@ import { ArrayList, Double, Duration, Failure, List, Uint, isInt } from '../valu
 import { add } from './operators.ts'
 
 const NO_SUCH_OVERLOAD = new Failure('no such overload')
-/** Elements that `lists.range` makes. */
+/** Maximum elements that `lists.range` creates. */
 const MAX_RANGE = 1_000_000
 
 function isSorted(c: Context, list: List): unknown {

@@ -7,7 +7,7 @@ import type { Type } from '../types.ts'
 import { DYN, STRING } from '../types.ts'
 import { CelMap, Failure, List, Opaque, ValueMap } from '../values.ts'
 
-/** An object that a mutation makes. Fields have any type; the name tells where it belongs. */
+/** An object that a mutation constructs. Fields have any type; the name gives its position in the resource. */
 export class ObjectValue extends Opaque {
   readonly type: string
   readonly fields: ReadonlyMap<string, unknown>

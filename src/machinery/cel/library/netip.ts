@@ -4,7 +4,7 @@ import { goQuote } from '../../quote.ts'
 /** What is wrong with a text. */
 export class AddressError extends Error {}
 
-/** Longer texts are no address: their start is quoted in the error only. */
+/** Longer strings are not addresses. Only their start is quoted in the error. */
 const MAX_QUOTED = 1000
 
 function problem(text: string, message: string, at = ''): AddressError {

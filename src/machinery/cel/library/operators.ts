@@ -21,12 +21,12 @@ import {
   isInt,
 } from '../values.ts'
 
-/** JavaScript's own limit is half a billion; nobody needs strings that long. */
+/** JavaScript's own limit is half a billion, far more than any expression needs. */
 const MAX_STRING = 1 << 26
 
 const NO_SUCH_OVERLOAD = new Failure('no such overload')
 
-/** What an operator says of a left side that it never takes. */
+/** The error of an operator for an unsupported left operand. */
 function refuse(operator: string, left: unknown): Failure {
   const receives = typeof left === 'string' || left instanceof Timestamp || left instanceof Duration
   return receives ? NO_SUCH_OVERLOAD : new Failure(`no such overload: ${operator}`)

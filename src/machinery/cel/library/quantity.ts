@@ -15,7 +15,7 @@ import { overload } from '../overload.ts'
 import type { Int } from '../values.ts'
 import { Double, Failure, MAX_INT, MIN_INT, Opaque, normal } from '../values.ts'
 
-/** Go's small representation: an int64 times a power of ten. Integers are told from it alone. */
+/** Go's small representation: an int64 times a power of ten. Integers are recognized from it alone. */
 interface Amount {
   readonly value: bigint
   readonly scale: number

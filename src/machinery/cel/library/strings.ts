@@ -8,7 +8,7 @@ import type { Int } from '../values.ts'
 import { ArrayList, Failure, List } from '../values.ts'
 import { format } from './format-text.ts'
 
-/** JavaScript strings are not longer; sums of them are refused before. */
+/** The maximum length of a JavaScript string. Longer concatenations are rejected earlier. */
 const MAX_STRING = 1 << 26
 
 function outOfRange(index: Int): Failure {

@@ -13,7 +13,7 @@ import type { Eval, Node } from './steps.ts'
 /** Patterns that are compiled already. */
 export type Patterns = ReadonlyMap<string, Regex | Failure>
 
-/** Calls one overload; what the checker could not know is looked at here. */
+/** Calls one overload, checking at run time what the type checker could not determine. */
 export function invoker(overload: Overload, types: readonly Type[]): Implementation {
   const { run, name } = overload
   const guards: (readonly [number, Type])[] = []
@@ -81,7 +81,7 @@ export function call(args: readonly Eval[], { before, after }: CallCost, run: Im
       const value = arg(c)
       values.push(value)
       if (isFailure(value)) {
-        // Arguments that were never looked at leave the call without a cost.
+        // Arguments that were never evaluated leave the call without a cost.
         if (values.length < args.length) return value
         charge(c, values)
         return finish(c, values, value)
@@ -119,7 +119,7 @@ function simpleCall(args: readonly Eval[], cost: number, run: Implementation): E
   }
 }
 
-/** A pattern that is written in the expression is compiled once, and refused at once when it is none. */
+/** A literal pattern is compiled once, and rejected immediately if it is invalid. */
 export function prepareRegex(
   name: string,
   args: readonly Node[],

@@ -23,7 +23,7 @@ export function or(left: Eval, right: Eval): Eval {
   }
 }
 
-/** `a.or(b)` and `a.orValue(b)`: the other side is looked at when it is needed only, and the call is free. */
+/** `a.or(b)` and `a.orValue(b)`: the second operand is evaluated only when needed, and the call is free. */
 export function otherwise(left: Eval, right: Eval, value: boolean): Eval {
   return (c) => {
     const found = left(c)

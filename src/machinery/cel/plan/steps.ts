@@ -5,10 +5,10 @@ import { Failure } from '../values.ts'
 
 export type Eval = (c: Context) => unknown
 
-/** A constant that cannot be made: the program is refused. */
+/** An invalid constant, for which the program is rejected. */
 export class PlanError extends Error {}
 
-/** Reads or tests a part of a value. `present` is told only when the part is there. */
+/** Reads or tests a part of a value. `present` is called only when the part is there. */
 export interface Qualifier {
   /** Of `a.?b` and `a[?b]`. */
   readonly optional: boolean
@@ -28,10 +28,10 @@ export type Node =
   | { readonly kind: 'attribute'; readonly attribute: Attribute; readonly test: boolean }
   | { readonly kind: 'call'; readonly run: Eval }
 
-/** Makes values of message types; undefined when the profile has none. */
+/** Constructs values of message types; undefined when the profile has none. */
 export type StructMaker = (type: Type, fields: ReadonlyMap<string, unknown>) => unknown
 
-/** For what is made at compile time: its size is bounded by the text. */
+/** For values computed at compile time, whose size is bounded by the source. */
 export function quietContext(): Context {
   return new Context(Number.POSITIVE_INFINITY, [], () => undefined)
 }

@@ -8,7 +8,7 @@ export interface Found {
   readonly end: number
 }
 
-/** Threads in the order of preference: where each is, and where its match began. */
+/** Threads in the order of preference: where each is, and where its match started. */
 class Threads {
   readonly places: Int32Array
   readonly starts: Int32Array

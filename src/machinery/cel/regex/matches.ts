@@ -78,7 +78,7 @@ export class RegexTest {
     return made
   }
 
-  /** Where a code point leads to; a match when one ends before it. */
+  /** The next state for a code point; a match if one ends before it. */
   #step(c: Context, state: State, point: number): State | true {
     const context = contextOf(REPRESENTATIVES[state.before]!, point)
     const { instructions, start } = this.#program
@@ -111,7 +111,7 @@ export class RegexTest {
           if (point >= 0 && one.accepts(point)) next.push(one.out)
       }
     }
-    // A new state is sorted and named: dear for many places.
+    // A new state is sorted and given a key, which is expensive for many positions.
     c.labour(20 + steps * 4 + next.length * 30)
     let result: State | true = true
     if (!matched) {

@@ -15,10 +15,13 @@ const RUNE_ANY = 10
 const RUNE_ANY_NOT_NEWLINE = 11
 
 export interface Instruction {
-  /** `rune`: takes a code point. `empty`: passes where the context is right. `split`: both ways, the first preferred. */
+  /**
+   * `rune`: takes a code point. `empty`: passes where the context is right. `split`: both branches, the first
+   * preferred.
+   */
   readonly kind: 'rune' | 'empty' | 'split' | 'pass' | 'match' | 'fail'
   readonly out: number
-  /** The other way of a split, the context of an empty one. */
+  /** The second branch of a split, or the context of an empty instruction. */
   readonly arg: number
   accepts(point: number): boolean
 }

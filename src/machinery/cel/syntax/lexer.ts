@@ -84,7 +84,7 @@ function longEnd(text: string, from: number, quotes: string, raw: boolean): numb
 /** Tokens of one step. */
 const STEP = 4096
 
-/** All tokens, the last is `end`. What is no token is told and left out. */
+/** Returns all tokens, ending with `end`. Invalid input is reported and skipped. */
 export function* lexInSteps(source: Source, issues: Issue[]): Steps<Token[]> {
   const { text } = source
   const tokens: Token[] = []

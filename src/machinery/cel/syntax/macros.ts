@@ -11,7 +11,7 @@ export class MacroError extends Error {
   }
 }
 
-/** Answers undefined for a call that only looks like the macro. */
+/** Returns undefined for a call that only looks like the macro. */
 export type Macro = (pos: number, target: Expr | undefined, args: readonly Expr[]) => Expr | undefined
 
 /** Makers of nodes that stand at the place of the macro. */

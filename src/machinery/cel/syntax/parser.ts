@@ -120,14 +120,14 @@ class Parser {
   }
 
   /**
-   * @param expected the signs that may stand here, as problems name them
-   * @param closes nothing but the end may follow, so that the sign is told as missing there
+   * @param expected the tokens that are valid here, as errors name them
+   * @param closes whether only the end may follow, so that the token is reported as missing there
    */
   #expect(type: TokenType, expected = `'${type}'`, closes = false): Token {
     const token = this.#accept(type)
     if (token !== undefined) return token
     const found = quote(this.#token)
-    // One token too much, or one missing, is told as such.
+    // One extra or one missing token is reported as such.
     if (this.#tokens[this.#at + 1]?.type === type && this.#token.type !== 'end') {
       this.#fail(`extraneous input '${found}' expecting ${expected}`)
     }
@@ -154,7 +154,7 @@ class Parser {
     return expr
   }
 
-  /** @param also signs that could stand in place of the expression */
+  /** @param also tokens that would be valid instead of the expression */
   #expr(also = ''): Expr {
     this.#also = also
     this.#deep(++this.#exprs)
@@ -361,7 +361,7 @@ class Parser {
     return this.#nested({ kind: 'list', pos, elements, optionals: optionals ?? NONE }, elements, 0)
   }
 
-  /** Whether nothing more stands in brackets. */
+  /** Whether the brackets contain nothing more. */
   #ends(bracket: TokenType, comma: boolean): boolean {
     const { type } = this.#token
     return type === bracket || (comma && (type === ',' || type === 'end'))
@@ -491,7 +491,7 @@ class Parser {
     return startsOperand(type) || this.#also.split(' ').includes(`'${type}'`)
   }
 
-  /** A call, or what a macro of that name makes of it. `depth`: how much deeper than its parts it counts. */
+  /** A call, or the expansion of a macro of that name. `depth`: how much deeper than its parts it counts. */
   #call(pos: number, name: string, target: Expr | undefined, args: readonly Expr[], depth = 0): Expr {
     const parts = target === undefined ? args : [target, ...args]
     // No macro is an operator.

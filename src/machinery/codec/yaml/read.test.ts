@@ -8,7 +8,7 @@ const fails = (text: string, message: string | RegExp): void => {
 }
 
 test('scalars mean what go-yaml v2 makes of them', () => {
-  // What a real kube-apiserver 1.37 answered for the same documents.
+  // What a real kube-apiserver 1.37 returned for the same documents.
   const text = 'y: "1"\n0x10: "2"\n1.50: x\na: 2020-01-01\n'
   assert.deepEqual(value(text), { true: '1', 16: '2', '1.5': 'x', a: '2020-01-01' })
   assert.deepEqual(value('[yes, No, ON, off, y, N, TRUE, yEs]'), [true, false, true, false, true, false, true, 'yEs'])

@@ -39,7 +39,7 @@ function writeList(out: string[], list: readonly unknown[], indent: number, lead
   }
 }
 
-/** Behind a dash, a map or list begins on the same line. */
+/** After a dash, a map or list starts on the same line. */
 function writeItem(out: string[], item: unknown, indent: number): void {
   if (typeof item !== 'object' || item === null || isEmpty(item)) return write(out, item, indent, ' ')
   out.push(' ')

@@ -52,7 +52,7 @@ function webhookUrl(text: string, path: string, out: Errors): void {
   if (query !== '') out.push(invalid(path, query, 'query parameters are not permitted in the URL'))
 }
 
-/** The parts as Go's net/url finds them, or what it says is wrong. */
+/** The parts of a URL as Go's net/url parses them, or its error. */
 function parse(text: string): GoUrl | string {
   // oxlint-disable-next-line no-control-regex -- control characters are what is refused
   if (/[\u0000-\u001f\u007f]/.test(text)) return 'net/url: invalid control character in URL'

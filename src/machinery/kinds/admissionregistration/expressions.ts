@@ -23,7 +23,7 @@ export function* expression(
   if (!compiled.ok) out.push(invalid(path, shown, compiled.why))
 }
 
-/** Says what is wrong with an expression at a path. */
+/** Validates the expression at a path. */
 export type CheckExpression = (text: string, path: string, out: Errors) => Steps<void>
 
 /** Match conditions see no composed variables. */
@@ -39,7 +39,7 @@ const RESERVED: ReadonlySet<string> = new Set(
   ),
 )
 
-/** Checks composed variables in order; each sees those before it. Answers their types. */
+/** Checks composed variables in order; each sees those before it. Returns their types. */
 export function* variables(spec: Json, path: string, out: Errors): Steps<ReadonlyMap<string, CelType>> {
   const composed = new Map<string, CelType>()
   const scope: Scope = { params: isSet(spec.paramKind), authorizer: true, composed }

@@ -33,7 +33,7 @@ export function* policySpec(spec: Json, old: Json, mutating: boolean, out: Error
     if (listOf(constraints.resourceRules).length === 0) out.push(required('spec.matchConstraints.resourceRules'))
     if (mutating) mutableOperations(constraints, 'spec.matchConstraints', out)
   }
-  // What was let in once is not asked again.
+  // A value that was accepted before is not validated again.
   const unchanged = isSet(old) && same(old.paramKind, spec.paramKind) && same(old.matchConditions, spec.matchConditions)
   if (unchanged) return
   const check = conditionExpression(isSet(spec.paramKind))

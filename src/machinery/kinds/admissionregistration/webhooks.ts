@@ -20,7 +20,7 @@ const REVIEW_VERSIONS = ['v1', 'v1beta1']
 const SIDE_EFFECTS = ['None', 'NoneOnDryRun']
 const ALL_SIDE_EFFECTS = ['None', 'NoneOnDryRun', 'Some', 'Unknown']
 
-/** What is asked more strictly of new configurations than of those that were stored otherwise once. */
+/** Rules that are stricter for new configurations than for those that were stored before the rules existed. */
 interface Strictness {
   readonly conditions: boolean
   readonly noSideEffects: boolean

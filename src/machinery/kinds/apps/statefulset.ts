@@ -124,7 +124,7 @@ function selector(spec: Json, old: Json, out: Errors): void {
 const ENDLESS =
   'spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended'
 
-/** The template as pods are made from it: with a host name of the controller's and volumes from the claims. */
+/** The template as pods are created from it: with a host name of the controller's and volumes from the claims. */
 function asMade({ template = {}, volumeClaimTemplates }: Json): Json {
   const claims = listOf(volumeClaimTemplates)
   const spec: Json = { ...template.spec }

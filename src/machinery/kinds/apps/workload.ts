@@ -15,7 +15,7 @@ export function intOrPercent(value: Json, path: string, out: Errors): void {
   else nonNegative(value, path, out)
 }
 
-/** `25%` → 25; other texts are none. */
+/** `25%` → 25; other strings are not percentages. */
 function percentOf(value: Json): number | undefined {
   return typeof value === 'string' && isPercent(value).length === 0 ? Number(value.slice(0, -1)) : undefined
 }
@@ -57,7 +57,7 @@ export function selectorAndTemplate(spec: Json, old: Json, rules: WorkloadRules,
   }
   const template: Json = spec.template ?? {}
   const templatePath = child(path, 'template')
-  // A selector that is absent or has only matchLabels and is empty asks nothing of the template.
+  // A selector that is absent or has only matchLabels and is empty places no requirement on the template.
   if ((!isSet(selector) || !isEmptySelector(selector)) && !selects(selector, template.metadata?.labels)) {
     const shown = sortedMap(template.metadata?.labels)
     out.push(invalid(`${templatePath}.metadata.labels`, shown, '`selector` does not match template `labels`'))
@@ -76,7 +76,7 @@ export function counts(status: Json, fields: readonly string[], out: Errors): vo
   for (const field of fields) nonNegative(status?.[field], child('status', field), out)
 }
 
-/** Counts in a status that may not be above `replicas`; what is available is ready, too, as `ready` tells it. */
+/** Counts in a status that may not be above `replicas`; what is available is ready, too, as `ready` reports it. */
 export function withinReplicas(status: Json, fields: readonly string[], out: Errors, ready = 'readyReplicas'): void {
   const replicas: number = status?.replicas ?? 0
   for (const field of fields) {

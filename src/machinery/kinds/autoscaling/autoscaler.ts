@@ -67,7 +67,10 @@ function validateSpec(spec: Json, old: Json): FieldError[] {
   return out
 }
 
-/** An update that leaves kind and version alone is not asked about them; replication controllers are of core. */
+/**
+ * An update that leaves kind and version unchanged does not revalidate them. ReplicationControllers are in the core
+ * group.
+ */
 function targetRules(target: Json, old: Json): ReferenceRules {
   const same = isSet(old) && old.apiVersion === target.apiVersion && old.kind === target.kind
   return { anyVersion: same, emptyGroup: !same && target.kind === 'ReplicationController' }

@@ -74,7 +74,7 @@ export function autoscalerV2Of(object: KubeObject): KubeObject {
   return { ...object, metadata: withAnnotations(object, {}), spec, ...(hasStatus ? { status } : {}) }
 }
 
-/** The metadata with what is carried now instead of what was. */
+/** The metadata with the new conversion annotations in place of the old ones. */
 function withAnnotations(object: KubeObject, more: StringMap): KubeObject['metadata'] {
   const own = Object.entries(object.metadata.annotations ?? {}).filter(([name]) => !CARRIED.has(name))
   const all = [...own, ...Object.entries(more)]
@@ -82,7 +82,7 @@ function withAnnotations(object: KubeObject, more: StringMap): KubeObject['metad
   return all.length === 0 ? metadata : { ...metadata, annotations: Object.fromEntries(all) as StringMap }
 }
 
-/** What an annotation carries; text that is no JSON carries nothing, as upstream ignores it. */
+/** The value of a conversion annotation. Invalid JSON is ignored, as upstream does. */
 function carried(annotations: StringMap, name: string): unknown {
   const text = Object.hasOwn(annotations, name) ? annotations[name] : undefined
   if (text === undefined) return undefined

@@ -163,7 +163,7 @@ const isObject = (value: unknown): boolean => typeof value === 'object' && value
 export const oldMetrics = (list: readonly Json[]): Json[] => converted(list, SPECS_OUT)
 export const oldStatuses = (list: readonly Json[]): Json[] => converted(list, STATUSES_OUT)
 
-/** Annotation → v2. Answers undefined for what is no list of metrics. */
+/** Annotation → v2. Returns undefined unless the value is a list of metrics. */
 export const newMetrics = (value: unknown): Json[] | undefined => fromText(value, SPECS_IN)
 export const newStatuses = (value: unknown): Json[] | undefined => fromText(value, STATUSES_IN)
 

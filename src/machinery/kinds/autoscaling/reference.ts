@@ -8,7 +8,7 @@ import type { Json } from '../json.ts'
 export interface ReferenceRules {
   /** Whether the API version may be one without a group: of core, or none. */
   readonly emptyGroup: boolean
-  /** Whether the API version is not looked at: it was wrong before. */
+  /** Whether to skip validating the API version, because it was already invalid. */
   readonly anyVersion: boolean
 }
 

@@ -1,6 +1,6 @@
 /** Lists of completion indexes as the API has them: `0,2-4`. */
 
-/** What is wrong, as messages say it, or how many indexes there are. */
+/** An error message, or the number of indexes. */
 export type IndexList =
   | { readonly problem: string }
   | { readonly count: number; readonly intervals: readonly Interval[] }

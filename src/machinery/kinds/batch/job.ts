@@ -21,7 +21,7 @@ const NAME_LABELS = ['job-name', 'batch.kubernetes.io/job-name']
 const TEMPLATE = 'io.k8s.api.core.v1.PodTemplateSpec'
 const UID_LABELS = ['controller-uid', 'batch.kubernetes.io/controller-uid']
 
-/** The default of conditions that a failure policy asks for; CronJobs have it, too. */
+/** The default for the pod conditions in a failure policy. It applies to CronJobs too. */
 export function defaultFailureConditions(spec: Json): void {
   for (const rule of listOf(spec.podFailurePolicy?.rules)) {
     for (const pattern of listOf(rule.onPodConditions)) fill(pattern, 'status', 'True')
@@ -48,7 +48,10 @@ function defaults(job: Json): void {
   fill(spec, 'manualSelector', false)
 }
 
-/** Labels that only this job's pods have, and a selector on them. What the user set stays, to be refused. */
+/**
+ * Labels that only this job's pods have, and a selector on them. Values that the user set are kept, so that validation
+ * rejects them.
+ */
 function generateSelector(job: Json): void {
   const { spec, metadata } = job
   if (spec.manualSelector === true) return

@@ -25,7 +25,7 @@ const GOOD = {
   beginRefreshAt: text(NOW + 12 * HOUR),
 }
 
-/** The mistakes of an answer of the signer, without the chain that they show. */
+/** The errors in a signer's status update, without the chain that they quote. */
 function mistakes(status: Json, most = 86_400): string[] {
   const old: Json = {
     metadata: { name: 'r' },

@@ -12,7 +12,7 @@ const CHAIN = 'status.certificateChain'
 const MAX_CHAIN = 100 * 1024
 const MINUTE = 60_000
 const HOUR = 60 * MINUTE
-/** How far from now a certificate may begin. */
+/** The maximum distance between now and the start of a certificate's validity. */
 const SKEW = 5 * MINUTE
 /** How far from its ends it may be renewed. */
 const MARGIN = 10 * MINUTE
@@ -24,11 +24,10 @@ interface Times {
 }
 
 /**
- * Everything wrong with the status of an issued request: the chain, that its leaf is for the key that was asked for, and
- * that the times are the leaf's and fit what was asked for. As upstream, the first mistake that others may follow from is
- * told alone; nobody verifies the chain.
- *
- * @param now the present time, as metadata has it
+ * Validates the status of an issued request: the chain, that its leaf is for the requested key, and that the times
+ * match the leaf and the request. As upstream, an error that others may follow from is reported alone, and the chain is
+ * not verified.
+ * @param now the current timestamp
  */
 export function issuance(status: Json, spec: Json, now: string, out: Errors): void {
   const chain: string = status.certificateChain ?? ''

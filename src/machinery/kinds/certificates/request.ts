@@ -108,12 +108,12 @@ function validateConditions(csr: Json, old: Json, out: Errors): void {
 
 export const certificateRequestRules: KindRules = {
   name: 'path',
-  // Status and requester are set by admission, which knows who asks.
+  // Status and requester are set by admission, which knows the caller.
   prepareUpdate: (csr, old) => {
     csr['spec'] = old['spec']
     csr['status'] = old['status']
   },
-  // Verdicts stay as they are unless their number changes, which is refused.
+  // Approved and Denied conditions are kept unless their number changes, which validation rejects.
   prepareStatus: (csr, old) => {
     csr['spec'] = old['spec']
     const status: Json = csr['status'] ?? {}

@@ -12,7 +12,7 @@ import { signerName } from '../signer.ts'
 const SIGNER = 'spec.signerName'
 const BUNDLE = 'spec.trustBundle'
 const MAX_BYTES = 1024 * 1024
-/** What stands in messages instead of a bundle. */
+/** The placeholder for a bundle in error messages. */
 const OMITTED = '<value omitted>'
 
 const signerOf = (object: Json): string => object.spec?.signerName ?? ''
@@ -50,7 +50,7 @@ export const clusterTrustBundleRules: KindRules = {
 
 const BLOCK = /^-----BEGIN ([^\n-]*)-----[ \t\r]*\n((?:(?!-----)[^\n]*\n)*)-----END \1-----[ \t\r]*$/gm
 
-/** PEM blocks of certificates of authorities, each of them once, at least one. */
+/** PEM blocks of CA certificates: at least one, without duplicates. */
 function trustAnchors(text: string, out: Errors): void {
   if (Buffer.byteLength(text) > MAX_BYTES) {
     out.push(tooLong(BUNDLE, MAX_BYTES))

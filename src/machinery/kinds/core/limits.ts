@@ -135,7 +135,7 @@ function limitsOf(item: Json, type: string, name: string, path: string, out: Err
 }
 
 export const limitRangeRules: KindRules = {
-  // One without a name gets one that nobody else has.
+  // A limit without a name gets a unique one.
   prepareCreate: (range) => {
     range.metadata.name ||= String(range.metadata.uid ?? '')
   },

@@ -10,7 +10,7 @@ import { listOf, setEntry } from '../json.ts'
 import type { Json } from '../json.ts'
 import { kubeFinalizer } from '../metadata.ts'
 
-/** Carries the namespace's own name, so that selectors can name namespaces. */
+/** Holds the namespace's own name, so that selectors can match namespaces by name. */
 const NAME_LABEL = 'kubernetes.io/metadata.name'
 
 function nameLabel(namespace: Json): void {
@@ -60,7 +60,7 @@ export const namespaceRules: KindRules = {
   fields: { 'status.phase': fieldText('status', 'phase'), name: (namespace) => namespace.metadata.name ?? '' },
 }
 
-/** A write to `/finalize`: the finalizers of the spec, nothing else is asked. */
+/** Validates a write to `/finalize`: only the finalizers of the spec. */
 export function validateNamespaceFinalize(namespace: Json): FieldError[] {
   const out: Errors = []
   finalizers(namespace.spec?.finalizers, (i) => `spec.finalizers[${i}]`, out)

@@ -14,7 +14,7 @@ export function isExternal(spec: Json): boolean {
   )
 }
 
-/** A load balancer that sends only to nodes with endpoints asks each node for its health. */
+/** A load balancer that sends only to nodes with endpoints health-checks each node. */
 export function needsHealthCheck(spec: Json): boolean {
   return spec.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local'
 }

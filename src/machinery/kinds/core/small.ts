@@ -79,7 +79,7 @@ export const priorityClassRules: KindRules = {
   },
   validate: (priorityClass, old): FieldError[] => {
     const out: Errors = []
-    // Of an update only what it changes is asked.
+    // An update validates only the fields that it changes.
     if (old !== undefined) return out
     const name = priorityClass.metadata.name ?? ''
     const value: number = (priorityClass['value'] as Json) ?? 0

@@ -2,7 +2,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 
 const BLOCK = /-----BEGIN ([^\n-]{1,64})-----\r?\n[^-]*-----END \1-----/g
-/** What is looked at of each; longer inputs are no certificate of anybody. */
+/** Maximum bytes that are parsed of each. No real certificate is longer. */
 const MAX_INPUT = 64 * 1024
 
 interface Block {

@@ -173,7 +173,7 @@ const STRICT: Leeway = { old: [], anyType: false, anySet: false, anyKeys: false,
 
 function leeway(crd: Json, old: Json): Leeway {
   const before: readonly Json[] = listOf(old?.spec?.versions)
-  // Most updates leave the schemas alone; then nothing is asked.
+  // Most updates leave the schemas unchanged, and then they are not validated again.
   if (before.length === 0 || JSON.stringify(before) === JSON.stringify(crd.spec?.versions))
     return { ...STRICT, old: before }
   return { old: before, ...schemaLeeway(before.map((version) => version.schema?.openAPIV3Schema)) }
@@ -244,7 +244,7 @@ function* schema(version: Json, leave: Leeway, unchanged: boolean, path: string,
     }
   }
   if (root.nullable) out.push(forbidden(`${at}.nullable`, 'nullable cannot be true at the root'))
-  // A schema that upstream cannot even read is told of when nothing else is wrong with it.
+  // A schema that upstream cannot parse is reported only if it has no other error.
   const unread = unsupported(root)
   const before = out.length
   const structural = unread === undefined ? yield* validateStructural(root, at) : []

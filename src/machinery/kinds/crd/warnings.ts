@@ -34,7 +34,7 @@ function isKnown(format: string, type: string): boolean {
   return NUMERIC[type]?.includes(format) === true
 }
 
-/** Versions that share one schema are told of once. */
+/** Versions that share one schema are reported once. */
 function toldOf(crd: Json): Told {
   const told: Told = { formats: [], sets: new Set<string>() }
   const versions = listOf(crd?.spec?.versions)
@@ -43,7 +43,7 @@ function toldOf(crd: Json): Told {
   return told
 }
 
-/** Formats that nobody checks, and sets that apply cannot merge; on updates only those that are new. */
+/** Unrecognized formats, and sets that apply cannot merge; on updates only those that are new. */
 export function definitionWarnings(crd: Json, old: Json): string[] {
   if (old !== undefined && same(crd.spec?.versions, old.spec?.versions)) return []
   const now = toldOf(crd)

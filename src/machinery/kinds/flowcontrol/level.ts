@@ -29,7 +29,7 @@ function validateSpec(name: string, spec: Json, out: Errors): void {
   if (type !== '' && !TYPES.includes(type)) out.push(notSupported('spec.type', type, TYPES))
 }
 
-/** What upstream declares about the parts that belong to a type: it is told last, and of parts that count for nothing too. */
+/** Upstream's declarative rules for the type-specific parts. They are reported last, and also for unused parts. */
 function validateParts({ type = '', exempt, limited }: Json, out: Errors): void {
   if (type === '') out.push(required('spec.type'))
   if (isSet(exempt) && type !== 'Exempt') out.push(forbidden('spec.exempt', ''))

@@ -28,7 +28,7 @@ export const FIXED_SCHEMAS: ReadonlyMap<string, Json> = new Map([
   ],
 ])
 
-/** Specs of priority levels by name. What `exempt` says about itself may be changed. */
+/** Specs of priority levels by name. The `exempt` field of the exempt level may be changed. */
 export const FIXED_LEVELS: ReadonlyMap<string, Json> = new Map<string, Json>([
   ['exempt', { type: 'Exempt', exempt: { nominalConcurrencyShares: 0, lendablePercent: 0 } }],
   [

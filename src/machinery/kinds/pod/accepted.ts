@@ -24,7 +24,10 @@ type Spec = { readonly [field: string]: unknown; readonly hostname?: unknown }
 
 const DNS_LABEL = /^[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/
 
-/** A hostname that is right says nothing about the rest, and is all that tells pods of some templates apart: it is left out. */
+/**
+ * A valid hostname does not affect the rest, and it is the only difference between pods of some templates, so it is
+ * left out.
+ */
 function textOf(spec: Spec): string {
   const text = jsonText(spec)
   const { hostname } = spec
@@ -44,8 +47,8 @@ export function isAccepted(spec: Spec, rules: string): boolean {
 }
 
 /**
- * The spec that pods with an equal one have in common, so that it is kept and encoded once. Nobody may change it. No text
- * is made for that: one that was not just found to be right has none, or takes long.
+ * The immutable spec that pods with equal specs share, so that it is stored and encoded once. It is never serialized
+ * for this purpose: a spec that was not just validated has no cached JSON, or would take long.
  */
 export function sharedSpec(spec: Spec): Spec {
   const text = lastText(spec)

@@ -57,7 +57,7 @@ function hasContainer(spec: Json, name: string): boolean {
   return found
 }
 
-/** Annotations and fields that say the same thing must agree. */
+/** Annotations and fields that specify the same thing must agree. */
 export function annotationsMatchFields(map: Json, spec: Json, path: string, out: Errors): void {
   const pod: Json = spec.securityContext
   seccompMatches(entry(map, SECCOMP_POD), pod?.seccompProfile, `${path}.securityContext.seccompProfile`, out)
@@ -137,7 +137,7 @@ export function podSeccompWarning(map: Json, spec: Json, path: string, out: stri
   out.push(`${keyed(path, SECCOMP_POD)}: ${USE_SECCOMP}`)
 }
 
-/** The same for a container; of a pod itself, AppArmor is told by {@link appArmorWarnings}. */
+/** The same for a container. For a pod itself, {@link appArmorWarnings} covers AppArmor. */
 export function containerAnnotationWarnings(
   map: Json,
   spec: Json,

@@ -188,7 +188,7 @@ function resizePolicy(list: Json, podPolicy: Json, path: string, out: Errors): v
   })
 }
 
-/** `rulesAlone`: rules are looked at also where the policy that they need is missing. */
+/** `rulesAlone`: validates the rules even if the policy that they need is missing. */
 function restartPolicy(container: Json, path: string, out: Errors, rulesAlone = true): void {
   const rules = listOf(container.restartPolicyRules)
   const at = child(path, 'restartPolicy')

@@ -28,7 +28,7 @@ export function keyToPath(item: Json, path: string, out: Errors): void {
   fileUser(item.user, child(path, 'user'), out)
 }
 
-/** One file of a downward API volume. Its own path stands in front only where upstream puts it. */
+/** One file of a downward API volume. Its own path is prefixed only where upstream puts it. */
 export function downwardFile(file: Json, path: string, out: Errors): void {
   if (!file.path) out.push(required(child(path, 'path')))
   unreservedPath(file.path ?? '', child(path, 'path'), out)

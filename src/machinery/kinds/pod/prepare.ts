@@ -36,7 +36,7 @@ export function dropDisabled(spec: Json, old?: Json): void {
   }
 }
 
-/** Where a spec may say whose the files of a volume are. */
+/** The places where a spec can set the owner of a volume's files. */
 function fileOwners(spec: Json): [part: Json, field: string][] {
   const out: [Json, string][] = []
   const files = (list: Json): void => {
@@ -57,7 +57,7 @@ function fileOwners(spec: Json): [part: Json, field: string][] {
   return out
 }
 
-/** The same in the template of an object that makes pods. */
+/** The same in the template of an object that creates pods. */
 export function prepareTemplate({ spec }: Json, old?: Json): void {
   dropDisabled(spec.template?.spec ?? {}, old?.spec?.template?.spec)
 }

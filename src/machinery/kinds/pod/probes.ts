@@ -6,7 +6,7 @@ import type { Errors } from '../checks.ts'
 import { isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
 
-/** Signals that a Linux container may ask to be stopped with, in the order of the message. */
+/** Valid stop signals of a Linux container, in the order of the error message. */
 const REALTIME = [
   'SIGRTMAX',
   ...Array.from({ length: 14 }, (_, i) => `SIGRTMAX-${i + 1}`),

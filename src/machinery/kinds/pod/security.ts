@@ -14,7 +14,7 @@ function unixId(value: Json, path: string, out: Errors): void {
   if (isSet(value)) each(isUnixId(value), path, value, out)
 }
 
-/** A container's; `hostUsers` says whether the pod shares the host's user namespace. */
+/** Validates a container's security context. `hostUsers` is whether the pod shares the host's user namespace. */
 export function containerSecurity(sc: Json, hostUsers: boolean, path: string, out: Errors): void {
   if (!isSet(sc)) return
   unixId(sc.runAsUser, child(path, 'runAsUser'), out)

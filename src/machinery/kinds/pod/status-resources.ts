@@ -19,7 +19,7 @@ const NO_CLAIM =
   "must match one of the container's resource claims as 'claim:<claimName>/<requestName>' when container.resources.claims[*].request is set or 'claim:<claimName>' when it is empty"
 const NO_REQUEST = "must match one of the container's resource requests"
 
-/** What every status says about resources must be of its container. */
+/** Each resource in a status must belong to its container. */
 export function containerResources(pod: Json, out: Errors): void {
   for (const [field, containers] of STATUSES) {
     // Only containers that exist from the beginning get resources of their own.

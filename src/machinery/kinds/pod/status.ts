@@ -19,7 +19,7 @@ export function prepareStatus(pod: Json, old: Json): void {
   const { metadata } = pod
   for (const field of ['deletionTimestamp', 'ownerReferences']) {
     if (isSet(old.metadata[field])) metadata[field] = old.metadata[field]
-    // Removing a member makes objects slow: it is done where there is one only.
+    // Deleting a member slows an object down, so delete it only if it exists.
     else if (metadata[field] !== undefined) delete metadata[field]
   }
   const status: Json = (pod.status ??= {})
@@ -92,7 +92,7 @@ function notNegative(value: Json, path: string, out: Errors): void {
   if ((value ?? 0) < 0) out.push(invalid(path, value, 'must be a non-negative integer'))
 }
 
-/** A terminated container does not come back, unless its restart policy says so. */
+/** A terminated container does not come back, unless its restart policy allows it. */
 function transitions(
   status: Json,
   before: Json,

@@ -50,7 +50,7 @@ function images(list: readonly Json[], path: string, out: Errors): void {
   })
 }
 
-/** May be set, and may shrink. False when nothing more should be said. */
+/** May be set, and may shrink. Returns false if validation should stop. */
 function deadline(now: Json, before: Json, out: Errors): boolean {
   const at = 'spec.activeDeadlineSeconds'
   if (!isSet(now)) {

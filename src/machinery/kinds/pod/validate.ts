@@ -12,7 +12,7 @@ import { annotationsMatchFields, MIRROR, podAnnotations } from './annotations.ts
 import { trimmedImage } from './containers.ts'
 import { podSpec, TEMPLATE_RULES } from './spec.ts'
 
-/** A pod. With `old`, the stored one, a spec that did not change is not looked at again. */
+/** A pod. With `old`, the stored one, a spec that did not change is not validated again. */
 export function validatePod(pod: Json, old?: Json): Errors {
   const out: Errors = []
   const { spec, metadata } = pod
@@ -52,7 +52,7 @@ export function validatePod(pod: Json, old?: Json): Errors {
   return out
 }
 
-/** A PodTemplateSpec. With `old`, an unchanged template is not looked at again. */
+/** A PodTemplateSpec. With `old`, an unchanged template is not validated again. */
 export function validateTemplate(template: Json, path: string, out: Errors, old?: Json): void {
   if (old !== undefined && sameAs('io.k8s.api.core.v1.PodTemplateSpec', template, old)) return
   const meta: Json = template.metadata ?? {}

@@ -33,7 +33,7 @@ test('annotations that became fields', () => {
   assert.deepEqual(podWarnings(pod), rest)
   const inTemplate = [...rest, DEPRECATED].map((text) => text.replace(/^/, 'spec.template.'))
   assert.deepEqual(podWarnings(pod, 'spec.template'), inTemplate)
-  // Told before the annotation becomes a field, and before anything is checked.
+  // The warning is computed before the annotation becomes a field, and before validation.
   assert.deepEqual(podRules.earlyWarnings!(pod), [DEPRECATED])
   const field = { securityContext: { appArmorProfile: { type: 'Unconfined' } } }
   assert.deepEqual(podRules.earlyWarnings!({ ...pod, spec: { containers: [container], ...field } }), [])

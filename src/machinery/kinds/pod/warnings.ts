@@ -60,10 +60,10 @@ export function templateWarnings(object: Json, old: Json, template: Json, path: 
 /** Of annotations that mean something to Kubernetes. */
 const KUBERNETES = 'kubernetes.io/'
 
-/** As {@link podWarnings} of a pod: pods of one template are not looked at again when one gave no warnings. */
+/** As {@link podWarnings} of a pod: pods of one template are not checked again when one gave no warnings. */
 export function newPodWarnings(pod: Json): string[] {
   const spec: Json = pod.spec
-  // Those are looked at together with the spec.
+  // Those are checked together with the spec.
   const noted = Object.keys(pod.metadata.annotations ?? {}).some((name) => name.includes(KUBERNETES))
   if (noted || !isSet(spec)) return podWarnings(pod)
   if (isAccepted(spec, 'silent')) return []

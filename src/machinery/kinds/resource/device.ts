@@ -22,7 +22,7 @@ const VALUES = ['int', 'bool', 'string', 'version', 'ints', 'bools', 'strings', 
 const SEMVER =
   /^(?:0|[1-9]\d*)\.(?:0|[1-9]\d*)\.(?:0|[1-9]\d*)(?:-(?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*)(?:\.(?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*))*)?(?:\+[0-9a-zA-Z-]+(?:\.[0-9a-zA-Z-]+)*)?$/
 
-/** `perDevice`: devices say which nodes they are for, not their slice. */
+/** `perDevice`: the devices, not their slice, select the nodes. */
 export function device(value: Json, old: Json, perDevice: boolean, path: string, out: Errors): void {
   label(value.name, child(path, 'name'), out)
   const attributes = entriesOf(value.attributes)
@@ -62,7 +62,7 @@ function attribute(value: Json, path: string, out: Errors): void {
   const { string, version } = value ?? {}
   if (isSet(string)) short(string, child(path, 'string'), out)
   if (isSet(version)) {
-    // What is too long is not matched at all: it is refused anyway.
+    // A string that is too long is not matched, because it is rejected anyway.
     if (version.length > 1024 || !SEMVER.test(version)) {
       out.push(invalid(child(path, 'version'), version, 'must be a string compatible with semver.org spec 2.0.0'))
     }

@@ -6,7 +6,7 @@ import type { Errors } from '../checks.ts'
 import { entriesOf, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
 
-/** The items of a list that is not too long. Of one that is, nothing else is told. */
+/** The items of a list within its limit. For a longer list, only the length is reported. */
 export function sized(list: Json, most: number, path: string, out: Errors): readonly Json[] {
   const items = listOf(list)
   if (items.length <= most) return items
@@ -14,7 +14,7 @@ export function sized(list: Json, most: number, path: string, out: Errors): read
   return []
 }
 
-/** Reports the second use of what `keyOf` answers. */
+/** Reports duplicates of the key that `keyOf` returns. */
 export function distinct(items: readonly Json[], keyOf: (item: Json) => string, path: string, out: Errors): void {
   const seen = new Set<string>()
   items.forEach((item, i) => {

@@ -32,7 +32,7 @@ export function label(value: Json, path: string, out: Errors): void {
   each(isDns1123Label(value ?? ''), path, value ?? '', out)
 }
 
-/** One or more subdomains with slashes between them. `numbered`: wrong segments are told by their number. */
+/** One or more subdomains with slashes between them. `numbered`: wrong segments are reported by their number. */
 export function poolName(value: Json, path: string, out: Errors, numbered = false): void {
   const name: string = value ?? ''
   if (name === '') {

@@ -12,7 +12,7 @@ function said(request: object): string[] {
 
 const wanted = { deviceClassName: 'c', allocationMode: 'All' }
 
-// What a real kube-apiserver 1.37 says of the same.
+// The responses of a real kube-apiserver 1.37 to the same input.
 test('the class of a request is counted in characters, that of an alternative in bytes', () => {
   const deviceClassName = 'x'.repeat(254)
   const why = (what: string) => `Invalid value: "${deviceClassName}": must be no more than 253 ${what}`

@@ -60,7 +60,7 @@ function pool({ name, resourceSliceCount = 0, generation = 0 }: Json, out: Error
   if (generation < 0) out.push(invalid('spec.pool.generation', generation, 'must be greater than or equal to zero'))
 }
 
-/** Which nodes can use the devices: said in exactly one way. */
+/** Exactly one field must specify which nodes can use the devices. */
 function nodes(spec: Json, out: Errors): void {
   const set: string[] = []
   if (spec.nodeName === '') {

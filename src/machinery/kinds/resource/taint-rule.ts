@@ -26,7 +26,7 @@ export const deviceTaintRuleRules: KindRules = {
     rule['status'] = old['status']
     const { taint: next } = rule['spec'] as Json
     const before: Json = (old['spec'] as Json)?.taint ?? {}
-    // Another effect counts from now, unless the client says since when.
+    // A changed effect starts now, unless the client specifies a time.
     if (next.effect !== before.effect && next.timeAdded === before.timeAdded) next.timeAdded = now()
   },
   validate: (rule, old) => {

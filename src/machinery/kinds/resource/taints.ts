@@ -11,7 +11,7 @@ import { sized } from './lists.ts'
 const EFFECTS = ['NoExecute', 'NoSchedule', 'None']
 const OPERATORS = ['Equal', 'Exists']
 
-/** `old`: an effect that was there before is not looked at. */
+/** `old`: an effect that was there before is not validated. */
 export function taint(value: Json, old: Json, path: string, out: Errors): void {
   labelName(value?.key, child(path, 'key'), out)
   if (value?.value) each(isLabelValue(value.value), child(path, 'value'), value.value, out)

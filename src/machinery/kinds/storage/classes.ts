@@ -15,7 +15,7 @@ const MAX_PARAMETERS = 512
 const MAX_PARAMETERS_SIZE = 256 * 1024
 const RECLAIM_POLICIES = ['Delete', 'Retain']
 const BINDING_MODES = ['Immediate', 'WaitForFirstConsumer']
-/** What a class cannot change, in the order in which it is told. */
+/** The immutable fields of a class, in the order in which they are reported. */
 const FIXED = ['provisioner', 'parameters', 'reclaimPolicy', 'volumeBindingMode']
 
 function driver(name: Json, path: string, out: Errors): void {
@@ -39,7 +39,7 @@ function parameters(map: Json, needed: boolean, out: Errors): void {
 
 /** Two terms that select the same are one too many; the order of keys and values does not count. */
 function topologies(terms: readonly Json[], out: Errors): void {
-  // An empty term is one too many always: upstream compares with what it has not looked at yet, too.
+  // An empty term always counts as a duplicate, because upstream also compares it with unvisited entries.
   const earlier = new Set<string>([canonical([])])
   terms.forEach((term, i) => {
     const at = child(index('allowedTopologies', i), 'matchLabelExpressions')

@@ -65,8 +65,9 @@ export const persistentVolumeClaimRules: KindRules = {
 }
 
 /**
- * Drops sources that clients before `dataSourceRef` had ignored, and writes what is left in both ways. One in another namespace
- * stays, although that is alpha: an empty volume would be made instead, and nobody told.
+ * Drops sources that were ignored before `dataSourceRef` existed, and copies the remaining one into both fields. A
+ * source in another namespace is kept although that feature is alpha: otherwise an empty volume would be provisioned
+ * silently.
  */
 export function prepareSources(spec: Json, old: Json): void {
   if (!isSet(spec)) return

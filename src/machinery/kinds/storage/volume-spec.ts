@@ -58,10 +58,10 @@ const SOURCES: readonly Source[] = [
   { field: 'csi', check: csi },
 ]
 
-/** The fields that say where a volume's files are. */
+/** The source fields of a volume. */
 export const VOLUME_SOURCE_FIELDS: readonly string[] = SOURCES.map(({ field }) => field)
 
-/** @param inline whether it stands in a VolumeAttachment, which has a part of it only */
+/** @param inline whether it is inlined in a VolumeAttachment, which has only a part of it */
 export function validateVolumeSpec(spec: Json, name: string, inline: boolean, path: string, out: Errors): void {
   const at = (field: string) => child(path, field)
   if (inline) {

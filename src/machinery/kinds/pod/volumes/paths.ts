@@ -50,7 +50,7 @@ function projectedPlaces(source: Json): Place[] {
   ]
 }
 
-/** Comparisons of one volume; what is beyond is not told. */
+/** Maximum comparisons per volume. Overlaps beyond that are not reported. */
 const MAX_PLACES = 1000
 
 function overlaps(places: readonly Place[]): string[] {

@@ -55,7 +55,7 @@ export function volumes(list: Json, podName: string, path: string, out: Errors):
   return byName
 }
 
-/** What a source says about itself; `at` is the volume's path. */
+/** Validates one volume source; `at` is the volume's path. */
 export type SourceCheck = (source: Json, path: string, out: Errors, volume: Json, at: string) => void
 
 interface SourceKind {
