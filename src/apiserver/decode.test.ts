@@ -5,7 +5,7 @@ import { decodeStored } from './decode.ts'
 
 const decoded = (value: unknown): unknown => decodeStored(Buffer.from(JSON.stringify(value)))
 
-test('a stored object is what its bytes say, whatever stands in it', () => {
+test('a decoded object matches its stored bytes, whatever they contain', () => {
   const text = fc.oneof(
     fc.string({ unit: 'binary' }),
     fc.constantFrom('}]}', '\\', '"', '\\"', ',"managedFields":[', '"metadata":{', '}]},"', '["', '{'),

@@ -55,7 +55,7 @@ test('keys of all clusters are worked on, one at a time per key, in turn between
   await engine.close()
 })
 
-test('a failure comes again, and is told once per key and minute; a conflict is no news', async () => {
+test('a failure is retried and logged once per key and minute, and a conflict is not a warning', async () => {
   let time = 0
   const timers: { due: number; run: () => void }[] = []
   const clock: Clock = {

@@ -111,7 +111,7 @@ test('a Deployment runs, updates, rolls back and scales', async () => {
   assert.deepEqual(cluster.complaints, [])
 })
 
-test('no pod too many is ever made, and a deleted one is replaced', async () => {
+test('no excess pod is ever created, and a deleted one is replaced', async () => {
   await using cluster = await host()
   let most = 0
   cluster.client.informer<Pod>(resources.pods).onEvent(() => {
@@ -134,7 +134,7 @@ test('no pod too many is ever made, and a deleted one is replaced', async () => 
   assert.equal(most, 60)
 })
 
-test('Recreate makes new pods only after the old ones have gone', async () => {
+test('Recreate creates new pods only after the old ones are gone', async () => {
   await using cluster = await host()
   await cluster.create(resources.deployments, deployment('re', 2, 'a:1', { strategy: { type: 'Recreate' } }))
   await cluster.until('the rollout', () => rolledOut(cluster, 're'))
@@ -153,7 +153,7 @@ test('Recreate makes new pods only after the old ones have gone', async () => {
   assert.equal(mixed, false)
 })
 
-test('a paused Deployment waits, and a bad image shows as no progress made', async () => {
+test('a paused Deployment waits, and a bad image shows as a lack of progress', async () => {
   await using cluster = await host()
   await cluster.create(resources.deployments, deployment('p', 2))
   await cluster.until('the rollout', () => rolledOut(cluster, 'p'))
@@ -226,7 +226,7 @@ test('a service has endpoints in both forms, and they follow readiness', async (
 })
 
 for (const policy of ['Background', 'Foreground', 'Orphan'] as const) {
-  test(`deleting a Deployment with ${policy} does to its sets and pods what it says`, async () => {
+  test(`deleting a Deployment with ${policy} propagates accordingly to its sets and pods`, async () => {
     await using cluster = await host()
     await cluster.create(resources.deployments, deployment('d', 3))
     await cluster.until('the rollout', () => rolledOut(cluster, 'd'))
@@ -287,7 +287,7 @@ test('a namespace goes with everything in it, pods first', async () => {
   assert.deepEqual(cluster.complaints, [])
 })
 
-test('what fits nowhere says why, and runs once there is room', async () => {
+test('an unschedulable pod reports why, and runs once it fits', async () => {
   await using cluster = await host(2)
   await cluster.until('the nodes', async () => {
     const { items } = await cluster.client.list(resources.nodes)

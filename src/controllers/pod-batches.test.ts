@@ -37,7 +37,7 @@ const numbered = (): (() => Pod) => {
   return () => ({ metadata: { name: `p${next++}` }, spec: { containers: [] } }) as unknown as Pod
 }
 
-test('all are made in the namespace of their owner, told, and awaited until they are seen', async () => {
+test('pods are created in the namespace of their owner, with events and expectations', async () => {
   const by = creation(() => undefined)
   assert.deepEqual(await createPods(by, 3, numbered()), { done: 3, failed: 0 })
   assert.deepEqual(by.asked, ['n/p0', 'n/p1', 'n/p2'])
@@ -49,7 +49,7 @@ test('all are made in the namespace of their owner, told, and awaited until they
   assert.equal(by.expectations.satisfied('n/o'), true)
 })
 
-test('after a failure no more are tried, and only those that were made are awaited', async () => {
+test('after a failure no more pods are tried, and only created pods are expected', async () => {
   const by = creation((nth) => (nth === 2 ? new Error('quota') : undefined))
   const { done, failed, error } = await createPods(by, 10, numbered())
   assert.deepEqual([done, failed, String(error), by.asked.length], [2, 1, 'Error: quota', 3])
@@ -77,7 +77,7 @@ test('a namespace that goes is no failure of the owner, and nothing is awaited',
   assert.equal(by.expectations.satisfied('n/o'), true)
 })
 
-test('deletions are told; of those that fail nothing is awaited, and pods that are gone are no failure', async () => {
+test('deletions record events, failed ones are not expected, and missing pods are not a failure', async () => {
   const refusal = (reason: string, code: number) =>
     new StatusError({
       kind: 'Status',

@@ -38,7 +38,7 @@ test('equality is that of canonical text', () => {
   )
 })
 
-test('it is what a deep comparison says', () => {
+test('equality agrees with a deep comparison', () => {
   fc.assert(
     fc.property(small.value, small.value, (a, b) => {
       assert.equal(equalJson(a, b), isDeepStrictEqual(a, b))

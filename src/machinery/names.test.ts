@@ -8,7 +8,7 @@ import { leastTime } from './time-fixture.ts'
 
 const rules = { ...names, ...addresses } as unknown as Record<string, (text: string) => string[]>
 
-test('every rule answers as upstream', () => {
+test('every name rule matches upstream', () => {
   for (const { kind, text, answer } of cases) {
     assert.deepEqual(rules[kind]!(text), answer.errors, `${kind}(${JSON.stringify(text)})`)
   }
@@ -39,7 +39,7 @@ test('a generated name is valid where its base is', () => {
   )
 })
 
-test('hostile texts do not take long', () => {
+test('hostile strings do not take long', () => {
   const long = `${'a-'.repeat(200_000)}!`
   const rules = [names.isDns1123Subdomain, names.isQualifiedName, names.isLabelValue, names.isPortName]
   assert.ok(leastTime(500, () => rules.forEach((rule) => rule(long))) < 500)

@@ -23,7 +23,7 @@ test('repetitions multiply', () => {
   assert.ok(patternWeight('a{,5}') < 20)
 })
 
-test('what takes long to compile is refused in no time', () => {
+test('a pattern that is slow to compile is rejected quickly', () => {
   for (const pattern of [
     `(?i)${'\\pL'.repeat(30_000)}`,
     '[^\\pL]'.repeat(15_000),

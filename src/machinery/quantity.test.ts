@@ -81,7 +81,7 @@ test('what is added can be taken away', () => {
   )
 })
 
-test('big texts are refused', () => {
+test('big strings are rejected', () => {
   assert.equal(parseQuantity('1'.repeat(129)), undefined)
   assert.equal(parseQuantity('1e999999999'), undefined)
 })

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { invalid, notSupported } from './field.ts'
 import { goEscape, goQuote } from './quote.ts'
 
-test('texts are quoted as Go quotes them', () => {
+test('strings are quoted as Go quotes them', () => {
   assert.equal(goQuote(`plain 'text'`), `"plain 'text'"`)
   assert.equal(goQuote('a"b\\c'), '"a\\"b\\\\c"')
   assert.equal(goQuote('\x01\x7f\x07\t\n\v'), '"\\x01\\x7f\\a\\t\\n\\v"')

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { tooLong } from './field.ts'
 import { errors } from './status.ts'
 
-test('what two checks find is said once, with both causes', () => {
+test('an error that two checks find is reported once, with both causes', () => {
   const found = tooLong('metadata.annotations', 5)
   const { status } = errors.invalid({ group: 'a.example', kind: 'Thing' }, 'x', [found, found])
   const message = 'metadata.annotations: Too long: may not be more than 5 bytes'

@@ -53,7 +53,7 @@ test('service accounts: missing ones, no token, pull secrets, the race after a n
   assert.deepEqual(results, ['no error', 'no error', 'no error'])
 })
 
-test('priority classes: resolved, refused, one default', async () => {
+test('priority classes are resolved, unknown ones are rejected, and only one is the default', async () => {
   const cluster = await testCluster()
   const group = 'scheduling.k8s.io/v1/priorityclasses'
   await cluster.create(group, { metadata: { name: 'high' }, value: 1000, globalDefault: true })
@@ -159,7 +159,7 @@ test('new nodes wait; claims get the default class', async () => {
   assert.equal(claim['spec'].storageClassName, 'fast')
 })
 
-test('the chain: a second run of the mutating pass when somebody from outside changed the object', async () => {
+test('the chain reruns the mutating pass after a webhook or policy changed the object', async () => {
   const log: string[] = []
   const plugin = (name: string, changes: boolean): AdmissionPlugin => ({
     name,

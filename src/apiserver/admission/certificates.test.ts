@@ -5,7 +5,7 @@ import type { Attributes } from '../contract.ts'
 import { podCertificateSigning } from './certificates.ts'
 import type { AdmissionRequest } from './contract.ts'
 
-test('whoever changes the status of a pod certificate request must be allowed to sign', () => {
+test('changing the status of a PodCertificateRequest requires the sign permission', () => {
   const info = { group: 'certificates.k8s.io', resource: 'podcertificaterequests', kind: 'PodCertificateRequest' }
   const old = { metadata: { name: 'r' }, spec: { signerName: 'example.com/pods' }, status: {} }
   const refused = (status: object, ...allowed: string[]): string | undefined => {

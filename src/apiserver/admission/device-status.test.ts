@@ -52,7 +52,7 @@ test('who allocates, frees or reserves may bind claims everywhere', () => {
   ])
 })
 
-test('who tells of devices may do so for each of their drivers', () => {
+test('device status writes are authorized for each driver', () => {
   const allocation = node('here')
   const old = { allocation, devices: [device('a'), device('b'), device('c')] }
   const now = { allocation, devices: [device('a'), device('b', { data: { x: 1 } }), device('d')] }
@@ -64,7 +64,7 @@ test('who tells of devices may do so for each of their drivers', () => {
   ])
 })
 
-test('a driver at the node of the claim may tell of the devices there', () => {
+test('a driver on the node of a claim may report the status of its devices', () => {
   const told = (at: string, user: object) =>
     write({ allocation: node(at) }, { allocation: node(at), devices: [device('a')] }, [], user).asked
   const everywhere = 'arbitrary-node:update driver n/a'
@@ -73,7 +73,7 @@ test('a driver at the node of the claim may tell of the devices there', () => {
   assert.deepEqual(told('here', { ...account, name: 'somebody' }), [everywhere])
 })
 
-test('nothing is asked for what stays, or of devices of a claim that is freed', () => {
+test('unchanged device status and deallocated claims need no authorization', () => {
   const status = { allocation: node('here'), devices: [device('a')] }
   assert.deepEqual(write(status, status, []).asked, [])
   assert.deepEqual(write(status, {}, ['update binding /']).asked, ['update binding /'])

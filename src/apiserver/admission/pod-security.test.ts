@@ -12,7 +12,7 @@ async function relabelled(cluster: TestCluster, labels: object): Promise<string[
   return warnings
 }
 
-test('an enforced level refuses pods, and warns of workloads that would make them', async () => {
+test('an enforced level rejects pods and warns about workloads that would create them', async () => {
   const cluster = await testCluster()
   await relabelled(cluster, { [`${LABEL}/enforce`]: 'baseline' })
   assert.equal(
@@ -36,7 +36,7 @@ test('a level that is only warned of lets pods through with a warning', async ()
   assert.deepEqual(warnings, ['would violate PodSecurity "baseline:v1.30": host namespaces (hostPID=true)'])
 })
 
-test('a namespace hears what its pods violate, once for all that are alike; labels that are none are refused', async () => {
+test('a namespace update warns once per distinct violation, and invalid labels are rejected', async () => {
   const cluster = await testCluster()
   for (const name of ['b', 'a', 'c']) await cluster.create('v1/pods', pod(name, 'default', { hostPID: true }))
   await cluster.create('v1/pods', pod('ok'))
@@ -51,7 +51,7 @@ test('a namespace hears what its pods violate, once for all that are alike; labe
   )
 })
 
-test('changes of a pod that runs are looked at only where they change what runs', async () => {
+test('pod updates are checked only when they change images or containers', async () => {
   const cluster = await testCluster()
   await cluster.create('v1/pods', pod('p', 'default', { hostPID: true }))
   await relabelled(cluster, { [`${LABEL}/enforce`]: 'baseline' })

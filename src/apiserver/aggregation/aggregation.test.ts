@@ -20,7 +20,7 @@ const remote = (group: string, version: string, groupPriority = 100, versionPrio
   versionPriority,
 })
 
-test('what an APIService says', () => {
+test('an APIService is parsed into a remote service', () => {
   const local = localApiService({ group: '', version: 'v1', groupPriority: 18_000, versionPriority: 1 }, 'onstart', 'T')
   assert.equal(local.metadata.name, 'v1.')
   assert.equal(remoteServiceOf(local), undefined)

@@ -58,7 +58,7 @@ test('a large document comes in pieces that are one', () => {
   assert.ok(encoded.includes(encodeV3({ components: { securitySchemes: document.securityDefinitions } })))
 })
 
-test('its hash is that of what it says', () => {
+test('the hash of a converted document matches its content', () => {
   const hash = (of: object) => finish(convertedSpec(of as typeof document, MOST)).hash
   assert.match(hash(document), /^[0-9A-F]{128}$/)
   assert.equal(hash(document), hash(structuredClone(document)))

@@ -124,7 +124,8 @@ export class Services {
       if (this.#closed || this.#working !== undefined) return
       this.#working = this.#register()
         .catch((error: unknown) => {
-          if (!this.#closed) this.#options.log.error('failed to register APIServices for custom resources', { error: String(error) })
+          if (!this.#closed)
+            this.#options.log.error('failed to register APIServices for custom resources', { error: String(error) })
         })
         .finally(() => (this.#working = undefined))
     })

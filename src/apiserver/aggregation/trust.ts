@@ -61,7 +61,8 @@ export function keepTrust(options: TrustOptions): KeptTrust {
       .catch((error: unknown) => {
         // A concurrent write won, and its event triggers another check.
         const meanwhile = isReason(error, 'AlreadyExists') || isReason(error, 'Conflict') || isReason(error, 'NotFound')
-        if (!stopped && !meanwhile) log.error('failed to update the ConfigMap extension-apiserver-authentication', { error: String(error) })
+        if (!stopped && !meanwhile)
+          log.error('failed to update the ConfigMap extension-apiserver-authentication', { error: String(error) })
       })
       .finally(() => {
         working = undefined

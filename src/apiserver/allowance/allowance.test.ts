@@ -40,7 +40,7 @@ test('writers of several namespaces together get what is allowed, and not one mo
   )
 })
 
-test('writes that fail or are tries alone take no room', async () => {
+test('failed writes and dry runs use no quota', async () => {
   const { cluster, ledger } = await limited({ quota: { pods: '2' } })
   await cluster.create('v1/pods', pod('tried', 'a'), { ...call, dryRun: true })
   const twice = await Promise.all([1, 2, 3].map(() => refusalOf(cluster.create('v1/pods', pod('same', 'a')))))
@@ -50,7 +50,7 @@ test('writes that fail or are tries alone take no room', async () => {
   assert.match(await refusalOf(cluster.create('v1/pods', pod('third', 'b'))), /used: pods=2, limited: pods=2/)
 })
 
-test('what ends gives its room back; who was said to have ended does not run again', async () => {
+test('a terminated pod releases its quota and cannot run again', async () => {
   const { cluster, ledger } = await limited({ quota: { pods: '1' } })
   await cluster.create('v1/pods', pod('one', 'a'))
   assert.match(await refusalOf(cluster.create('v1/pods', pod('two', 'b'))), /exceeded quota: tenantry/)
@@ -64,7 +64,7 @@ test('what ends gives its room back; who was said to have ended does not run aga
   assert.deepEqual(ledger.used, { pods: '0' })
 })
 
-test('a runtime class takes what the host says, also of pods that name none', async () => {
+test('the overhead of a runtime class comes from the host, also for pods without a class', async () => {
   const overheads = { kata: { cpu: '250m' }, gvisor: { cpu: '50m' } }
   const { cluster, ledger } = await limited({ quota: { 'requests.cpu': '10' }, runtimeClass: 'gvisor', overheads })
   await cluster.create('node.k8s.io/v1/runtimeclasses', { metadata: { name: 'kata' }, handler: 'cheap' })

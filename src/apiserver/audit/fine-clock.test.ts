@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { fineClock } from './fine-clock.ts'
 
-test('fractions of milliseconds are told, and a clock that jumps is followed', () => {
+test('the clock reports fractional milliseconds and follows clock jumps', () => {
   let [wall, passed] = [1_000_000.25, 50]
   const clock = fineClock(
     () => Math.floor(wall),

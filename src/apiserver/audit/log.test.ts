@@ -21,7 +21,7 @@ describe('audit log', () => {
     assert.equal(statSync(path).mode & 0o777, 0o600)
   })
 
-  it('turns over by size and keeps so many', async () => {
+  it('AuditLog rotates by size and keeps the configured number of files', async () => {
     const path = join(dir, 'audit.log')
     let now = Date.parse('2026-01-02T15:04:05Z')
     const log = new AuditLog({ path, maxSize: 1, maxBackup: 2, now: () => (now += 1000) })
@@ -38,7 +38,7 @@ describe('audit log', () => {
     for (const name of names) assert.equal(statSync(join(dir, name)).size, line.length)
   })
 
-  it('drops what it cannot hold, and what cannot be written, and says so', async () => {
+  it('AuditLog drops and reports lines that it cannot buffer or write', async () => {
     const full = new AuditLog({ path: join(dir, 'audit.log'), buffer: 10 })
     for (let i = 0; i < 4; i++) full.write('12345\n')
     await full.close()

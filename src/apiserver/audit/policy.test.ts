@@ -38,7 +38,7 @@ test('the first rule that matches counts', () => {
   assert.equal(level(asks({ resource: 'secrets', name: 'one' })).omitManagedFields, true)
 })
 
-test('broken policies are refused in upstream’s words', () => {
+test('broken policies are rejected in upstream’s words', () => {
   const cases: [string, RegExp][] = [
     ['apiVersion: v1\nkind: Policy\nrules: []', /^unknown group version field "v1", Kind="Policy" in policy$/],
     [policy('  []'), /^loaded illegal policy with 0 rules$/],

@@ -129,7 +129,7 @@ describe('tokens', () => {
     }
   })
 
-  test('of another cluster, key or audience are refused', () => {
+  test('of another cluster, key or audience are rejected', () => {
     assert.equal(ask(issue({}, tokensOf('https://b'))), undefined)
     const stranger = tokenKey(generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey)
     assert.equal(ask(issue({}, tokensOf('https://a', stranger))), undefined)
@@ -168,7 +168,7 @@ describe('certificates', () => {
     assert.equal(show(certificate), undefined)
   })
 
-  test('that are wrong are not anonymous, but a token beside them counts', () => {
+  test('that are invalid are not anonymous, but an accompanying token is accepted', () => {
     const wrong = { clientCertificate: undefined, certificateError: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE' }
     assert.equal(authenticate({ headers: {}, ...wrong }), undefined)
     assert.ok(authenticate({ headers: { authorization: `Bearer ${issue()}` }, ...wrong }))
@@ -187,7 +187,7 @@ test('a token counts as a protocol of a WebSocket, also behind a wrong one', () 
   assert.equal(show(issue(), { upgrade: 'SPDY/3.1' })?.name, 'system:anonymous')
 })
 
-test('nobody is anonymous, if that is allowed', () => {
+test('a request without credentials is anonymous, if that is allowed', () => {
   const nobody = { headers: {}, clientCertificate: undefined }
   assert.deepEqual(authenticate(nobody), { name: 'system:anonymous', groups: ['system:unauthenticated'] })
   assert.equal(
@@ -196,7 +196,7 @@ test('nobody is anonymous, if that is allowed', () => {
   )
 })
 
-test('why a token is refused is told, once a second at most', async () => {
+test('token rejections are reported at most once a second', async () => {
   const told: string[] = []
   const problem = 'oidc: verify token: token is expired'
   const check = async (token: string) => ({ problem: token === 'foreign' ? '' : `${problem}${' '.repeat(1000)}` })

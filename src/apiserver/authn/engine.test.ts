@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { engineAuthenticator, engineHeader, SYNCER_USER } from './engine.ts'
 
-test('who shows the key is the syncer itself, nobody else is', () => {
+test('only a caller with the engine key is authenticated as the syncer', () => {
   const known = engineAuthenticator('k3y')
   const by = (authorization?: string) => known({ headers: authorization === undefined ? {} : { authorization } })
   assert.equal(by(engineHeader('k3y')), SYNCER_USER)

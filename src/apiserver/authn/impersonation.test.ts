@@ -34,7 +34,7 @@ function refusal(...asked: Parameters<typeof as>): string {
 }
 
 describe('impersonation', () => {
-  test('nothing asked: nobody else', () => {
+  test('a request without impersonation headers is not impersonated', () => {
     assert.equal(as({ accept: '*/*' }, allowing()), asking)
   })
 
@@ -80,7 +80,7 @@ describe('impersonation', () => {
   })
 
   // The text is a real server's.
-  test('a refusal is that of the first mode', () => {
+  test('a denial returns the error of the first mode', () => {
     assert.equal(
       as({ 'impersonate-user': 'bob' }, allowing()),
       'pods is forbidden: User "admin" cannot impersonate-on:user-info:list resource "pods" in API group "" at the cluster scope',

@@ -22,7 +22,7 @@ test('the token of a WebSocket stands among its subprotocols', () => {
   assert.equal(webSocketToken(headers(`${encoded('abc')}, v5.channel.k8s.io`, 'SPDY/3.1')), undefined)
 })
 
-test('nobody else sees it', () => {
+test('the token is removed from the offered protocols', () => {
   assert.deepEqual(offeredProtocols(headers(`${encoded('abc')}, a,b `)), ['a', 'b'])
   assert.deepEqual(offeredProtocols({}), [])
 })

@@ -49,7 +49,7 @@ test('who covers a set of rules may do all that it allows', () => {
   )
 })
 
-test('everybody covers themselves, and the missing parts make up the difference', () => {
+test('rules cover themselves, and the missing permissions are the difference', () => {
   fc.assert(
     fc.property(rules, rules, (held, wanted) => {
       assert.deepEqual(missing(held, held), [])
@@ -58,7 +58,7 @@ test('everybody covers themselves, and the missing parts make up the difference'
   )
 })
 
-test('a role made to be expensive is refused, not computed', () => {
+test('a deliberately expensive role is rejected without being computed', () => {
   const many = Array.from({ length: 2000 }, (_, i) => `v${i}`)
   const wanted = [{ verbs: many, apiGroups: many, resources: many }]
   const held = [{ verbs: ['v0'], apiGroups: ['v0'], resources: ['v0'] }]

@@ -87,7 +87,7 @@ describe('RBAC', () => {
     assert.equal(authorizer.authorize(pods(bob, 'list')).allowed, false)
   })
 
-  test('an authorizer made later, over the same range, decides the same', async () => {
+  test('an authorizer created later over the same keyspace decides the same', async () => {
     const range = await newRange()
     await put(range, key('rolebindings', 'web', 'viewers'), viewers)
     await remove(range, key('clusterrolebindings', '', 'system:discovery'))

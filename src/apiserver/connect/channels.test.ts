@@ -47,7 +47,7 @@ test('messages go to their channels, in pieces as they come', async () => {
   }
 })
 
-test('what is written carries its channel; the end is said', async () => {
+test('messages are prefixed with their channel, and closing a channel is signalled', async () => {
   const { channels, there, heard, sent } = started()
   channels.write(1, Buffer.from('out'))
   channels.write(3, Buffer.alloc(0))

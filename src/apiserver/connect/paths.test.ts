@@ -14,7 +14,7 @@ test('paths are escaped as Go escapes them', () => {
   assert.equal(escapePath("/a b/%/?#[]!'()*~$&+,:;=@é"), '/a%20b/%25/%3F%23%5B%5D%21%27%28%29%2A~$&+,:;=@%C3%A9')
 })
 
-test('references of the page’s own host lead through the proxy', () => {
+test('URLs of the same host are rewritten to go through the proxy', () => {
   const mount = { prefix: '/p', source: '10.0.0.1:80', asked: 'api:6443' }
   assert.equal(throughProxy('/x?y=1#z', mount), '/p/x?y=1#z')
   assert.equal(throughProxy('http://10.0.0.1:80/x/', mount), '/p/x/')

@@ -90,7 +90,7 @@ test('a Service is reached at its address under its own name', async (t) => {
   await assert.rejects(dialler.call(post({ destination: missing })), { message: 'service "other" not found' })
 })
 
-test('a Service that is not dialled is reached through what leads there', async (t) => {
+test('a Service that is not dialed directly is reached through its tunnel', async (t) => {
   const server = await httpsServer(t, (request, response) => response.end(request.url), { dns: ['hook.system.svc'] })
   let led = 0
   // This address cannot be dialed.
@@ -168,7 +168,7 @@ test('a client certificate is shown', async (t) => {
   await assert.rejects(dialler.call(post({ destination: { url: server.url }, caBundle: server.ca })))
 })
 
-test('what cannot be reached is told in the words of Go', async (t) => {
+test('connection failures have the messages of Go', async (t) => {
   const dialler = pools({ lookup: () => Promise.reject(new Error('lookup nowhere.invalid: no such host')) })(t)
   const call = (url: string) => dialler.call(post({ destination: { url } }))
   using closed = await closedPort()
@@ -188,7 +188,7 @@ test('what cannot be reached is told in the words of Go', async (t) => {
   await assert.rejects(call('http://127.0.0.1/'), { message: 'unsupported protocol scheme "http"' })
 })
 
-test('the time-out holds for all of a call: connecting, waiting, and an answer that never ends', async (t) => {
+test('the timeout covers the whole call: connecting, queueing and an endless response', async (t) => {
   const silent = createTcp(() => undefined)
   await new Promise<void>((done) => silent.listen(0, '127.0.0.1', done))
   t.after(() => silent.close())
@@ -219,7 +219,7 @@ test('the time-out holds for all of a call: connecting, waiting, and an answer t
   await assert.rejects(gone, { message: 'gone' })
 })
 
-test('answers are bounded, in bytes and in what a cluster holds at a time', async (t) => {
+test('responses are limited in size and in total memory per cluster', async (t) => {
   let sent = 0
   let open = 0
   const flood = await httpsServer(t, (_, response) => {
@@ -275,7 +275,7 @@ test('a connection that the server closed meanwhile is replaced', async (t) => {
   while (lost === 0) assert.equal((await call()).body.toString(), 'ok')
 })
 
-test('one cluster whose calls all hang keeps nobody else from calling', async (t) => {
+test('a cluster whose calls all hang does not block other clusters', async (t) => {
   const held: (() => void)[] = []
   let holds = true
   const never = await httpsServer(t, (_, response) => {
@@ -325,7 +325,7 @@ test('addresses are checked after names are resolved, for URLs and for Services'
   assert.equal((await call({ url: `https://two.example:${server.port}/` })).status, 200)
 })
 
-test('where nobody is, nobody is called; where calls stay at home, this machine answers', async (t) => {
+test('simulated addresses are not dialed, and local-only calls reach this machine', async (t) => {
   const server = await httpsServer(t, (_, response) => response.end('ok'))
   const shared = new DialPools()
   const bounds = { cluster: 'tenant', services: { resolve: () => ({ host: '127.0.0.1', port: server.port }) } }

@@ -151,7 +151,8 @@ export class DialPools {
   ): Promise<Answer> {
     const { timeout, maxAnswer = MAX_ANSWER } = options
     const sent = options.body?.length ?? 0
-    if (!this.#memory.take(cluster, sent)) throw new Error('the outbound calls of this cluster exceed their memory limit')
+    if (!this.#memory.take(cluster, sent))
+      throw new Error('the outbound calls of this cluster exceed their memory limit')
     const over = deadline(timeout, options.signal, closed)
     let held = 0
     let leave: Leave | undefined

@@ -11,7 +11,7 @@ import { Meter } from './meter.ts'
 import { reach } from './reach.ts'
 import { endpointResolver } from './services.ts'
 
-test('what tenants must not reach is refused in every way to write it', () => {
+test('sensitive addresses are denied in every notation', () => {
   const allowed = reach({})
   for (const address of [
     '127.0.0.1',
@@ -43,7 +43,7 @@ test('what tenants must not reach is refused in every way to write it', () => {
   assert.throws(() => reach({ denied: ['10.0.0.0'] }), TypeError)
 })
 
-test('who may not leave this machine reaches what is allowed by name, and asks name servers for that alone', () => {
+test('a local-only policy reaches allowed names and queries name servers only for them', () => {
   const home = reach({ outside: false })
   assert.deepEqual(['10.0.0.1', '127.0.0.1', '2001:db8::1'].map(home.way), ['home', 'no', 'home'])
   assert.equal(home.asks, false)
@@ -53,7 +53,7 @@ test('who may not leave this machine reaches what is allowed by name, and asks n
   assert.equal(some.asks, true)
 })
 
-test('lanes: bounds hold, own lanes are never taken by others, nobody who fits waits', () => {
+test('CallLimiter keeps its limits, protects reserved slots and never queues a call that fits', () => {
   const step = fc.record({ cluster: fc.nat({ max: 3 }), end: fc.boolean(), which: fc.nat({ max: 20 }) })
   fc.assert(
     fc.property(fc.array(step, { maxLength: 120 }), (steps) => {

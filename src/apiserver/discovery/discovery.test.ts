@@ -27,7 +27,7 @@ test('aggregated, with its exact content type and ETag', async () => {
   assert.deepEqual(eviction.responseKind, { group: 'policy', version: 'v1', kind: 'Eviction' })
 })
 
-test('groups stand in the order of their priority, versions too', async () => {
+test('groups and versions are ordered by priority', async () => {
   const server = await testServer()
   const { json } = await server.ask('GET', '/apis')
   const names = json.groups.map((g: Any) => g.name)
@@ -99,7 +99,7 @@ test('OpenAPI: hashes, redirects, 304, protobuf', async () => {
   assert.ok(patch.parameters.some((p: Any) => p.name === 'fieldValidation'))
 })
 
-test('every reference of every document leads somewhere', async () => {
+test('every reference in every document resolves', async () => {
   const server = await testServer()
   await server.ask('POST', DEFINITIONS, definition())
   await server.custom.idle()
@@ -117,7 +117,7 @@ test('every reference of every document leads somewhere', async () => {
   }
 })
 
-test('the hash of the storage version is told, as upstream computes it', async () => {
+test('the storage version hash is computed as upstream does', async () => {
   const server = await testServer()
   await server.ask('POST', DEFINITIONS, definition())
   await server.custom.idle()

@@ -7,7 +7,7 @@ const tooMany = (error: unknown): boolean =>
   error instanceof StatusError && error.code === 429 && error.status.details?.retryAfterSeconds === 1
 
 describe('fair share', () => {
-  test('admits at once while there is room, then in turns', async () => {
+  test('admits immediately while seats are free, then round robin', async () => {
     const waits: string[] = []
     const share = new FairShare({ seats: 2, reserve: 0, slice: 60_000, onWait: (cluster) => waits.push(cluster) })
     const first = share.admit('a')
@@ -26,7 +26,7 @@ describe('fair share', () => {
     assert.deepEqual(waits, ['b'])
   })
 
-  test('refuses what is too much with 429', async () => {
+  test('rejects excess requests with 429', async () => {
     const refused: string[] = []
     const share = new FairShare({
       seats: 1,
@@ -57,7 +57,7 @@ describe('fair share', () => {
     assert.deepEqual(share.load, { seats: 0, waiting: 0 })
   })
 
-  test('nobody waits for ever', async () => {
+  test('queued requests time out', async () => {
     mock.timers.enable({ apis: ['setTimeout'] })
     try {
       let now = 0
@@ -97,7 +97,7 @@ describe('fair share', () => {
     assert.deepEqual(share.load, { seats: 0, waiting: 0 })
   })
 
-  test('what is urgent is let in beside a storm of its own tenant', async () => {
+  test('admits urgent requests during a flood from the same tenant', async () => {
     const share = new FairShare({ seats: 4, reserve: 2, slice: 60_000 })
     const held = []
     for (let i = 0; i < 4; i++) held.push(await share.admit('a'))

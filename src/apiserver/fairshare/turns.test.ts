@@ -49,7 +49,7 @@ class Loop {
 
 const settle = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 0))
 
-describe('turns', () => {
+describe('TimeSlicer', () => {
   test('who does little never waits; who does much, after its slice', async () => {
     const loop = new Loop(1)
     const big = loop.work('big', 6, 0.5)
@@ -64,7 +64,7 @@ describe('turns', () => {
     assert.equal(loop.turns.waiting, 0)
   })
 
-  test('much that follows from requests takes turns while somebody else is active, and only then', async () => {
+  test('heavy background work yields only while another tenant is active', async () => {
     const loop = new Loop(1)
     /** Whether the last of three pieces has to wait. */
     const waits = async (id: string, underWay = 64): Promise<boolean> => {

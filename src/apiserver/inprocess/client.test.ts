@@ -121,7 +121,7 @@ test('subresources and values that do not fit', async () => {
   assert.match(await refusalOf(client.raw('GET', '/version')), /^404/)
 })
 
-test('an identity without rights is refused', async () => {
+test('a user without RBAC permissions is rejected', async () => {
   const authorizer: Authorizer = {
     authorize: ({ user, verb }) => ({ allowed: user.name === 'admin' || verb === 'get', reason: '' }),
     rulesFor: () => ({ resourceRules: [], nonResourceRules: [], incomplete: false }),

@@ -138,7 +138,7 @@ describe('objects of many members', () => {
     for (const [i, line] of plain.entries()) assert.equal(many[i], line)
   })
 
-  it('are told by the signs before them', () => {
+  it('are detected by counting separators', () => {
     const text = JSON.stringify(Array.from({ length: 4001 }, () => 'abcdefgh'))
     assert.equal(hasMany(text), true)
     assert.equal(hasMany(Buffer.from(text)), true)
@@ -146,7 +146,7 @@ describe('objects of many members', () => {
     assert.equal(hasMany(JSON.stringify(['x'.repeat(100_000)])), false)
   })
 
-  it('are read from every format, with what strict decoding says', async () => {
+  it('are read from every format, with strict decoding errors', async () => {
     const { ask } = await testServer()
     const data = Object.fromEntries(Array.from({ length: 9000 }, (_, i) => [`key-${i}`, 'v']))
     const type = typeTable.kind('', 'v1', 'ConfigMap')!
@@ -175,7 +175,7 @@ describe('objects of many members', () => {
     assert.match(broken.json.message, /unexpected end of JSON input/)
   })
 
-  it('are shown, and refused, in every form alike', async () => {
+  it('are returned and rejected alike in every format', async () => {
     const { ask } = await testServer()
     const path = '/api/v1/namespaces/default/configmaps'
     const data = Object.fromEntries(Array.from({ length: 9000 }, (_, i) => [`key-${i}`, '"v"']))

@@ -57,7 +57,7 @@ test('numbers are written as Go writes them', () => {
   for (const [value, text] of cases) assert.equal(goFloat(value), text)
 })
 
-test('what is not measured counts as the last that was; sets begin anew', () => {
+test('unsampled observations repeat the last one, and metrics can be reset', () => {
   const registry = new Registry()
   const histogram = registry.histogram({ name: 'h', help: 'H.', labels: ['x'], buckets: [1] })
   const cell = histogram.at(['a'])
@@ -77,7 +77,7 @@ test('labels are bounded', () => {
   assert.match(registry.render(), /c\{x="a"\} 2\nc\{x="b"\} 1\nc\{x="other"\} 2\n$/)
 })
 
-test('a tenant that makes names without an end makes no series without an end', () => {
+test('unbounded label values from a tenant create a bounded number of series', () => {
   const metrics = new ClusterMetrics()
   const lines = (): number => metrics.render().split('\n').length
   const round = (from: number): void => {

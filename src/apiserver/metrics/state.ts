@@ -34,7 +34,12 @@ export function stateMetrics({ range, catalog, audit, seats }: StateOptions): re
       ['group', 'resource'],
       sorted,
     ),
-    gaugeText('apiserver_storage_objects', 'Stored objects, by resource, under the older metric name.', ['resource'], older),
+    gaugeText(
+      'apiserver_storage_objects',
+      'Stored objects, by resource, under the older metric name.',
+      ['resource'],
+      older,
+    ),
     ...levelMetrics(range, seats),
     availability(range),
     ...auditMetrics(audit),
@@ -77,7 +82,11 @@ function levelMetrics(range: Pick<Range, 'list'>, seats: number): readonly Text[
       limits.map((limit) => [limit.labels, value(limit)] as const),
     )
   return [
-    gauge('nominal_limit', '[BETA] Nominal seats of a priority level, according to its shares.', ({ nominal }) => nominal),
+    gauge(
+      'nominal_limit',
+      '[BETA] Nominal seats of a priority level, according to its shares.',
+      ({ nominal }) => nominal,
+    ),
     gauge('current_limit', '[ALPHA] Current seats of a priority level.', ({ nominal }) => nominal),
     gauge('lower_limit', '[ALPHA] Minimum seats of a priority level, after lending.', ({ lower }) => lower),
     gauge('upper_limit', '[ALPHA] Maximum seats of a priority level, after borrowing.', ({ upper }) => upper),

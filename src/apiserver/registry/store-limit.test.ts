@@ -20,7 +20,7 @@ async function limitedCluster(limitBytes: number) {
   return { ...cluster, limits, patch }
 }
 
-test('StoreLimiter is exact under concurrent creates, and says the usage, the limit and the remedy', async () => {
+test('StoreLimiter is exact under concurrent creates, and reports the usage, the limit and the remedy', async () => {
   const { create, api } = await limitedCluster(MIB)
   const results = await Promise.all(Array.from({ length: 40 }, (_, i) => refusalOf(create(MAPS, buildMap(`m${i}`, 100_000))))) // prettier-ignore
   assert.equal(results.filter((result) => result === 'no error').length, 10)

@@ -47,9 +47,9 @@ const SAR = 'subjectaccessreviews.authorization.k8s.io'
 const LSAR = 'localsubjectaccessreviews.authorization.k8s.io'
 const SSAR = 'selfsubjectaccessreviews.authorization.k8s.io'
 
-describe('access reviews answer as a real server', () => {
+describe('access reviews match a real server', () => {
   const pods = { verb: 'get', resource: 'pods', namespace: 'default' }
-  test('about somebody', () => {
+  test('about another user', () => {
     assert.deepEqual(status(ask(SAR, { spec: { user: 'bob', resourceAttributes: pods } })), { allowed: false })
     const path = { path: '/api/v1', verb: 'get' }
     const asked = { spec: { groups: ['system:authenticated'], nonResourceAttributes: path } }
@@ -111,7 +111,7 @@ describe('access reviews answer as a real server', () => {
 })
 
 describe('identity', () => {
-  test('of the asking user', () => {
+  test('of the caller', () => {
     const answer = ask('selfsubjectreviews.authentication.k8s.io', {}) as KubeObject
     assert.deepEqual(answer.metadata, { creationTimestamp: '2026-01-01T00:00:00Z' })
     assert.deepEqual(status(answer), { userInfo: { username: 'bob', groups: user.groups, extra: user.extra } })
@@ -170,7 +170,7 @@ describe('TokenRequest', () => {
     })
   })
 
-  test('stretches what kubelets ask for pods to a year', () => {
+  test('extends the pod tokens that kubelets request to a year', () => {
     const boundObjectRef = { kind: 'Pod', apiVersion: 'v1', name: 'p', uid: 'p1' }
     const answer = request({ expirationSeconds: 3607, boundObjectRef })
     assert.equal((status(answer) as Record<string, string>)['expirationTimestamp'], '2026-01-01T01:00:07Z')
@@ -190,7 +190,7 @@ describe('TokenRequest', () => {
     )
   })
 
-  test('refuses in upstream’s words', () => {
+  test('rejects in upstream’s words', () => {
     const ref = (kind: string, more = {}) => ({ boundObjectRef: { kind, apiVersion: 'v1', name: 'nope', ...more } })
     const invalid = 'TokenRequest.authentication.k8s.io "" is invalid: spec.expirationSeconds: Invalid value: '
     assert.equal(request({ expirationSeconds: 100 }), `${invalid}100: may not specify a duration less than 10 minutes`)
@@ -221,7 +221,7 @@ describe('TokenRequest', () => {
     assert.deepEqual(warnings, ['requested expiration of 7200 seconds shortened to 3600 seconds'])
   })
 
-  test('of another service account’s pod is refused', async () => {
+  test('of another service account’s pod is rejected', async () => {
     await put('core/serviceaccounts/web/other', { metadata: { name: 'other', namespace: 'web', uid: 'u2' } })
     assert.equal(
       request({ boundObjectRef: { kind: 'Pod', apiVersion: 'v1', name: 'p' } }, { name: 'other' }),

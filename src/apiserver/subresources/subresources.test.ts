@@ -14,7 +14,7 @@ const bind = (cluster: TestCluster, name: string, node = 'n1', metadata: object 
 const get = async (cluster: TestCluster, path: string, name: string, subresource?: string) =>
   (await cluster.api.get(call, cluster.target(path, 'default', name, subresource))).object
 
-test('binding: once, with its annotations, and the condition that says so', async () => {
+test('binding succeeds once, copies its annotations and sets the condition', async () => {
   const cluster = await testCluster()
   await cluster.create('v1/pods', pod('a'))
   const { object } = await bind(cluster, 'a', 'n1', { annotations: { x: 'y' } })
@@ -112,7 +112,7 @@ async function guarded(disruptionsAllowed: number): Promise<TestCluster> {
 const evict = (cluster: TestCluster, name: string, asked = call) =>
   cluster.api.create(asked, cluster.target('v1/pods', 'default', name, 'eviction'), { metadata: { name } })
 
-test('eviction takes from the budget, then is refused', async () => {
+test('eviction consumes the budget and is then rejected', async () => {
   const cluster = await guarded(1)
   await evict(cluster, 'a', { ...call, dryRun: true })
   assert.equal((await get(cluster, 'v1/pods', 'a')).metadata.deletionTimestamp, undefined)
@@ -162,7 +162,7 @@ test('who resizes a pod manages also what that cannot change', async () => {
   assert.match(JSON.stringify(entry), /"f:image":\{\}/)
 })
 
-test('a certificate request: who asks is recorded, approval is a condition', async () => {
+test('a certificate request records the requester, and approval is a condition', async () => {
   const cluster = await testCluster()
   const spec = {
     request: Buffer.from(requestOf({ commonName: 'c' }).request).toString('base64'),

@@ -83,7 +83,7 @@ async function answers(bytes: readonly Buffer[], last: (frame: Frame) => boolean
 const hello = [PREFACE, frame(TYPE.settings, 0, 0)]
 const isEnd = ({ type, flags }: Frame): boolean => type <= TYPE.headers && (flags & FLAG.endStream) !== 0
 
-test('who breaks the protocol is told so, and the connection ends', async () => {
+test('a protocol violation is reported and closes the connection', async () => {
   const broken: readonly (readonly [what: string, code: number, ...bytes: Buffer[]])[] = [
     ['a frame that is too large', CODE.frameSize, frame(TYPE.data, 0, 1, Buffer.alloc(16_385))],
     ['a body of nothing', CODE.protocol, frame(TYPE.data, 0, 1, Buffer.alloc(1))],

@@ -200,7 +200,8 @@ export class Http2Connection implements Connection, Line {
 
   #greeting(bytes: Buffer): number {
     const size = Math.min(bytes.length, PREFACE.length)
-    if (bytes.compare(PREFACE, 0, size, 0, size) !== 0) throw new ConnectionError(CODE.protocol, 'invalid connection preface')
+    if (bytes.compare(PREFACE, 0, size, 0, size) !== 0)
+      throw new ConnectionError(CODE.protocol, 'invalid connection preface')
     if (size < PREFACE.length) return 0
     this.#greeted = true
     return size
@@ -343,7 +344,8 @@ export class Http2Connection implements Connection, Line {
 
   #reset(stream: number, payload: Buffer): void {
     sized(payload.length === 4)
-    if (stream === 0 || stream > this.#last) throw new ConnectionError(CODE.protocol, 'RST_STREAM frame on an idle stream')
+    if (stream === 0 || stream > this.#last)
+      throw new ConnectionError(CODE.protocol, 'RST_STREAM frame on an idle stream')
     const exchange = this.#exchanges.get(stream)
     if (exchange === undefined) return
     this.over(exchange)
@@ -355,7 +357,8 @@ export class Http2Connection implements Connection, Line {
     const by = readNumber(payload, 0) & MAX_WINDOW
     if (stream === 0) {
       if (by === 0) throw new ConnectionError(CODE.protocol, 'WINDOW_UPDATE with a zero increment')
-      if (this.outbox.window + by > MAX_WINDOW) throw new ConnectionError(CODE.flowControl, 'flow-control window is too large')
+      if (this.outbox.window + by > MAX_WINDOW)
+        throw new ConnectionError(CODE.flowControl, 'flow-control window is too large')
       return this.outbox.widen(by)
     }
     if (stream > this.#last) throw new ConnectionError(CODE.protocol, 'WINDOW_UPDATE frame on an idle stream')
@@ -396,7 +399,8 @@ function checkSetting(id: number, value: number): void {
   if (id === SETTING.push && value > 1) throw new ConnectionError(CODE.protocol, 'boolean setting is neither 0 nor 1')
   if (id === SETTING.frame && (value < FRAME || value > 0xffffff))
     throw new ConnectionError(CODE.protocol, 'invalid SETTINGS_MAX_FRAME_SIZE')
-  if (id === SETTING.window && value > MAX_WINDOW) throw new ConnectionError(CODE.flowControl, 'flow-control window is too large')
+  if (id === SETTING.window && value > MAX_WINDOW)
+    throw new ConnectionError(CODE.flowControl, 'flow-control window is too large')
 }
 
 /** Frames of one head. */

@@ -262,7 +262,7 @@ function testListener(implementation: Http2Implementation): void {
       client.close()
     })
 
-    test('empty ones that ended before they were asked for', async () => {
+    test('empty ones that ended before they were read', async () => {
       const listener = await serve(async (exchange) => {
         await sleep(20)
         await echo(exchange)
@@ -407,7 +407,7 @@ function testListener(implementation: Http2Implementation): void {
       assert.match(await ask(listener, 'websocket'), /ping$/)
     })
 
-    test('may be refused', async () => {
+    test('may be rejected', async () => {
       const listener = await serve((exchange) => exchange.respond(403, { 'x-a': 'b' }, 'no'))
       assert.match(
         await ask(listener, 'websocket', 'no'),
@@ -488,7 +488,7 @@ function testListener(implementation: Http2Implementation): void {
       await eventually('they are gone', () => listener.connections === 0)
     })
 
-    test('old connections take no more requests, and running ones go on', async () => {
+    test('old connections accept no more requests, and running requests continue', async () => {
       const answers: AnswerStream[] = []
       const listener = await serve((exchange) => void answers.push(exchange.stream(200, {})), { age: 500 })
       // One that is old before its first request comes is left for another, as by every client.
@@ -511,7 +511,7 @@ function testListener(implementation: Http2Implementation): void {
   })
 
   describe('closing', () => {
-    test('ends streams, lets running requests finish, refuses new ones', async () => {
+    test('ends streams, lets running requests finish, rejects new ones', async () => {
       const held = Promise.withResolvers<void>()
       const both = Promise.withResolvers<void>()
       let arrived = 0
@@ -556,7 +556,7 @@ function testListener(implementation: Http2Implementation): void {
     })
   })
 
-  test('a handler that forgets or throws is answered with 500', async () => {
+  test('a handler that throws or does not respond results in 500', async () => {
     const listener = await serve((exchange) => {
       if (exchange.path === '/throw') throw new Error('bug')
     })

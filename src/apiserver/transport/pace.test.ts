@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { forget, isTooMuch, resumeLater } from './pace.ts'
 
-test('large bodies that come in one turn go on two at a time', async () => {
+test('large bodies that arrive in one tick are resumed two at a time', async () => {
   assert.deepEqual(
     [65_536, 65_536, 100, 65_536].map((size) => isTooMuch(size)),
     [false, false, false, true],

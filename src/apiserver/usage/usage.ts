@@ -96,7 +96,8 @@ export class UsageApi {
     }
     const names = about.map((one) => ({ namespace: one.namespace, name: one.name }))
     const used = names.length === 0 ? [] : await this.#source.used(resource as 'pods' | 'nodes', names)
-    if (used === undefined) reply.warn('the host cluster has no metrics API, so the resource usage of pods and nodes is unavailable')
+    if (used === undefined)
+      reply.warn('the host cluster has no metrics API, so the resource usage of pods and nodes is unavailable')
     const measured = about.flatMap((one, i) => (used?.[i] ? [{ ...one, used: used[i] }] : []))
     const type = { kind: named ? kind : `${kind}List`, apiVersion: `${GROUP}/${VERSION}` }
     if (!named) return reply.pieces(200, pieces(type, measured.map(itemOf)))

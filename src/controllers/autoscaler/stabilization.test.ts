@@ -50,7 +50,7 @@ test('the standard behaviour does the same by rules', () => {
   ])
 })
 
-test('policies count from where their periods began', () => {
+test('policies count from the start of their periods', () => {
   const policies = [{ type: 'Pods', value: 2, periodSeconds: 60 }]
   const behavior = {
     scaleUp: { stabilizationWindowSeconds: 0, selectPolicy: 'Max', policies },

@@ -52,7 +52,7 @@ for (const [what, states, values, replicas] of cases) {
   test(`requests: ${what}`, () => assert.equal(byPercent(states, values), replicas))
 }
 
-test('what cannot be judged is said', () => {
+test('unusable metrics are reported as errors', () => {
   assert.throws(() => byPercent('', []), /^Error: no pods returned by selector while calculating replica count$/)
   assert.throws(() => byPercent('uu', [1, 1]), /did not receive metrics for targeted pods \(pods might be unready\)/)
   assert.throws(() => byRequests(pods('r', ''), 'cpu', '', 50), /missing request for cpu in container c of Pod p0/)
@@ -121,7 +121,7 @@ function twin(states: string, values: readonly (number | '-')[], target: number)
   return wanted
 }
 
-test('random pods get what a naive twin gives them', () => {
+test('random pods match a naive reference implementation', () => {
   let seed = 7
   const next = (below: number): number => (seed = (seed * 48_271) % 2_147_483_647) % below
   for (let round = 0; round < 5000; round++) {

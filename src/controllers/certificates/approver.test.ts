@@ -11,7 +11,7 @@ import type { SigningRequest } from './signers.ts'
 const ROLE = 'system:certificates.k8s.io:certificatesigningrequests:nodeclient'
 const GROUP = 'system:bootstrappers'
 
-test('a kubelet gets its certificate if it may ask for one, and no other certificate is given unasked', async () => {
+test('only authorized kubelet certificate requests are approved automatically', async () => {
   await using cluster = await createCluster({ nodes: 0 })
   const as = (name: string) =>
     new HttpsClient(parseKubeconfig(cluster.kubeconfig), { actAs: { name, groups: [GROUP, 'system:authenticated'] } })

@@ -39,7 +39,7 @@ async function approve(cluster: LoopCluster, name: string): Promise<void> {
   await cluster.client.update(workloads.certificatesigningrequests, approved, { subresource: 'approval' })
 }
 
-test('an approved request becomes a certificate of the cluster, for as long as it asks', async () => {
+test('an approved request is signed by the cluster CA for the requested duration', async () => {
   await using cluster = await started()
   const usages = ['digital signature', 'key encipherment', 'client auth']
   await ask(
@@ -98,7 +98,7 @@ test('kubelets get theirs by their own rules; what breaks them has failed, and o
   }
 })
 
-test('a request that is none is refused', async () => {
+test('a malformed request is rejected', async () => {
   await using cluster = await started()
   const create = async (request: string): Promise<string> => {
     try {
@@ -118,7 +118,7 @@ test('a request that is none is refused', async () => {
   assert.match(await create(forged), /signature of the request is wrong$|cannot be read$/)
 })
 
-test('requests go: answered ones after an hour, unanswered ones after a day', () => {
+test('decided requests are deleted after an hour, and pending ones after a day', () => {
   const now = Date.parse('2026-01-02T00:00:00Z')
   const csr = (...conditions: { type: string; lastUpdateTime?: string }[]): SigningRequest => ({
     metadata: { name: 'c', creationTimestamp: '2026-01-01T12:00:00Z' },

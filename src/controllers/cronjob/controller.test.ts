@@ -22,7 +22,7 @@ const jobsOf = async (cluster: LoopCluster, name: string): Promise<Job[]> =>
 const find = async (cluster: LoopCluster, name: string): Promise<CronJob> =>
   (await cluster.find(workloads.cronjobs, 'default', name)) as CronJob
 
-test('jobs are made when they are due, and the status follows them', async () => {
+test('Jobs are created when they are due, and the status follows them', async () => {
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 1 }))
   await cluster.create(workloads.cronjobs, cron('tick', ['true']))
   const done = await cluster.until('a success', async () => {
@@ -37,7 +37,7 @@ test('jobs are made when they are due, and the status follows them', async () =>
   assert.deepEqual(cluster.complaints, [])
 })
 
-test('nothing is made while suspended, and the history is kept short', async () => {
+test('no Job is created while suspended, and the history is trimmed', async () => {
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 1 }))
   await cluster.create(workloads.cronjobs, cron('off', ['true'], { suspend: true }))
   const owner = await find(cluster, 'off')
@@ -57,7 +57,7 @@ test('nothing is made while suspended, and the history is kept short', async () 
   assert.deepEqual(cluster.complaints, [])
 })
 
-test('Forbid makes no second job, and a job that is gone is not active', async () => {
+test('Forbid creates no second Job, and a deleted Job is not active', async () => {
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 1 }))
   await cluster.create(workloads.cronjobs, cron('no', ['sleep', '1000'], { concurrencyPolicy: 'Forbid' }))
   const first = await cluster.until('a job', async () => (await jobsOf(cluster, 'no'))[0])

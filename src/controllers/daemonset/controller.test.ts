@@ -70,7 +70,7 @@ for (const [how, rollingUpdate] of [
   })
 }
 
-test('nodes that come, go and are tainted; failed pods are made anew', async () => {
+test('pods follow added, removed and tainted nodes, and failed pods are recreated', async () => {
   await using cluster = await host(2)
   await cluster.create(workloads.daemonsets, set('d', {}))
   await rolledOut(cluster, 'd', 2)

@@ -99,7 +99,7 @@ test('a change of size is shared in proportion', () => {
   )
 })
 
-test('whatever the sizes, a growth adds up, a cut goes the right way, none is negative', () => {
+test('proportional scaling adds up, moves in the right direction and is never negative', () => {
   const size = fc.record({ replicas: fc.integer({ min: 1, max: 50 }), max: fc.integer({ min: 1, max: 100 }) })
   fc.assert(
     fc.property(

@@ -40,7 +40,7 @@ const podNames = async (cluster: LoopCluster): Promise<string[]> =>
     .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
     .map((pod) => pod.metadata.name!)
 
-test('a budget lets as many pods go as it says, again and again', async () => {
+test('a budget repeatedly allows the specified number of disruptions', async () => {
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 2 }))
   await cluster.create(resources.poddisruptionbudgets, {
     metadata: { name: 'b' },

@@ -119,7 +119,7 @@ test('after any series of changes the slices hold exactly the pods, none too ful
   )
 })
 
-test('subsets keep ready and other addresses apart, and no more than there is room for', () => {
+test('subsets separate ready from unready addresses and are truncated at capacity', () => {
   const { subsets } = subsetsOf(service, [pod(2), pod(1), pod(3, false)])
   assert.deepEqual(
     subsets.map((one) => [one.addresses?.map(({ ip }) => ip), one.notReadyAddresses?.map(({ ip }) => ip), one.ports]),

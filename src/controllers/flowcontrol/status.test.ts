@@ -9,7 +9,7 @@ const apiVersion = `${group}/v1`
 const schemas: Resource = { group, version: 'v1', resource: 'flowschemas', kind: 'FlowSchema', namespaced: false }
 const levels: Resource = { ...schemas, resource: 'prioritylevelconfigurations', kind: 'PriorityLevelConfiguration' }
 
-test('schemas say whether their level is there', async () => {
+test('FlowSchemas report whether their priority level exists', async () => {
   await using cluster = await loopCluster([flowSchemaStatusController])
   const spec = { priorityLevelConfiguration: { name: 'own' }, matchingPrecedence: 500, rules: [] }
   await cluster.create(schemas, { apiVersion, kind: 'FlowSchema', metadata: { name: 's' }, spec })

@@ -47,7 +47,7 @@ test('what has no owners and owns nothing is not kept', () => {
   assert.equal(graph.size, 0)
 })
 
-test('dependents are looked at when their owner goes, also one that was never seen', () => {
+test('dependents are checked when their owner is deleted, even one that was never seen', () => {
   const graph = new OwnerGraph()
   assert.equal(told(graph.put(resources.pods, object('b', { owners: ['a'] }))), 'check b')
   assert.equal(told(graph.put(resources.pods, object('b', { owners: ['a'] }))), '')
@@ -57,7 +57,7 @@ test('dependents are looked at when their owner goes, also one that was never se
   assert.equal(told(graph.remove('a')), '')
 })
 
-test('a foreground deletion looks at itself and its dependents, and again whenever a blocking one goes or lets go', () => {
+test('a foreground deletion checks itself and its dependents, and again when a blocker is deleted or released', () => {
   const graph = new OwnerGraph()
   graph.put(resources.pods, object('b', { blocks: ['a'] }))
   graph.put(resources.pods, object('c', { blocks: ['a'] }))
@@ -72,7 +72,7 @@ test('a foreground deletion looks at itself and its dependents, and again whenev
   assert.deepEqual(graph.blocking('a'), [])
 })
 
-test('an orphaning owner is told once', () => {
+test('an orphaning owner is enqueued once', () => {
   const graph = new OwnerGraph()
   const owner = object('a', { deleting: true, finalizers: ['orphan'] })
   assert.equal(told(graph.put(resources.pods, owner)), 'orphan a')

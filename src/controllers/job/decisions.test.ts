@@ -157,7 +157,7 @@ test('a pod is noted, freed and counted, each once', () => {
   assert.deepEqual([released.succeeded, released.failed], [1, 1])
 })
 
-test('a job that ends says so first, and ends when all is counted and gone', () => {
+test('a Job announces its outcome first, and finishes when all pods are counted and gone', () => {
   const of = job({ backoffLimit: 0 })
   const failed = view(of, [pod('a', 'Failed'), pod('b', 'Running')])
   assert.equal(failed.finish?.type, 'FailureTarget')
@@ -185,7 +185,7 @@ test('deadlines count from the start, and not for suspended jobs', () => {
   assert.equal(view(job({ activeDeadlineSeconds: 1, suspend: true }), []).finish, undefined)
 })
 
-test('limits per index: an index is given up, and others go on', () => {
+test('per-index limits fail one index while the others continue', () => {
   const count = (n: number) => ({
     annotations: { [COMPLETION_INDEX]: '1', 'batch.kubernetes.io/job-index-failure-count': String(n) },
   })

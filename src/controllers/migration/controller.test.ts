@@ -77,7 +77,7 @@ test('objects are stored in the version of today, and the definition forgets the
   assert.equal(said?.message, 'The migration has succeeded and the stored versions have been updated')
 })
 
-test('what cannot be migrated fails and says why', async () => {
+test('an impossible migration fails with a reason', async () => {
   await using cluster = await loopCluster([storageVersionMigrator])
   await cluster.create(
     workloads.storageversionmigrations,
@@ -87,7 +87,7 @@ test('what cannot be migrated fails and says why', async () => {
   assert.match(texts(found)[0]!, /^Failed True .*does not support discovery operations: \[update patch list\]$/)
 })
 
-test('the progress is told', () => {
+test('a migration reports its progress', () => {
   assert.equal(runningMessage(), 'The migration is running')
   assert.equal(runningMessage({ left: 3, total: 5 }), 'The migration is running, 3/5 objects not yet migrated')
   assert.equal(

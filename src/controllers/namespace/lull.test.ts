@@ -11,7 +11,7 @@ test('the contents go when nothing has changed for a second', () => {
   assert.equal(left(2010, '8'), 0)
 })
 
-test('nobody is waited for longer than five seconds', () => {
+test('the delay never exceeds five seconds', () => {
   const lull = new Lull()
   for (let now = 0; now < 5000; now += 1000) assert.equal(lull.left('a', 0, String(now), now), 1000)
   assert.equal(lull.left('a', 0, 'more', 5000), 0)

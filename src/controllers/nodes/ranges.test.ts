@@ -5,7 +5,7 @@ import { loopCluster } from '../fixture.ts'
 import type { Node } from '../objects.ts'
 import { freeRange, nodeRanges } from './ranges.ts'
 
-test('a node gets the first range that nobody has', () => {
+test('a node gets the first free CIDR', () => {
   const none = new Set<string>()
   assert.equal(freeRange('10.244.0.0/16', none), '10.244.0.0/24')
   assert.equal(freeRange('10.244.0.0/16', new Set(['10.244.0.0/24', '10.244.2.0/24'])), '10.244.1.0/24')
@@ -19,7 +19,7 @@ test('a node gets the first range that nobody has', () => {
   assert.equal(freeRange('nonsense', none), undefined)
 })
 
-test('nodes get ranges of both families, once kubeadm is told which', async () => {
+test('nodes get CIDRs of both families once kubeadm is configured with them', async () => {
   await using cluster = await loopCluster([nodeRanges])
   const ranges = async (name: string) => ((await cluster.find(resources.nodes, '', name)) as Node).spec?.podCIDRs
   await cluster.create(resources.nodes, { metadata: { name: 'early' } })

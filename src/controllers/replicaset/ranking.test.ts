@@ -66,6 +66,6 @@ test('goes first: on a node with more of its kin; ages of the same magnitude are
   )
 })
 
-test('all of them go when as many are asked for', () => {
+test('all pods are deleted when that many are requested', () => {
   assert.equal(podsToDelete([pod('a', {}), pod('b', {})], [], 2, NOW).length, 2)
 })

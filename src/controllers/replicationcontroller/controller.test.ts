@@ -7,7 +7,7 @@ import type { Pod, ReplicaSet } from '../objects.ts'
 import { workloads } from '../resources.ts'
 import { hostControllers } from '../sets.ts'
 
-test('a ReplicationController makes, adopts, releases and removes pods', async () => {
+test('a ReplicationController creates, adopts, releases and deletes pods', async () => {
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 1 }))
   const containers = [{ name: 'main', image: 'nginx:1' }]
   await cluster.create(resources.pods, { metadata: { name: 'stray', labels: { app: 'rc' } }, spec: { containers } })

@@ -41,7 +41,7 @@ async function outcome(what: Promise<unknown>): Promise<string> {
   }
 }
 
-test('what is used is charged, refused beyond the limit, and given back', async () => {
+test('usage is charged, rejected beyond the limit, and released', async () => {
   await using cluster = await host()
   await cluster.create(workloads.resourcequotas, quota({ pods: '2', 'requests.cpu': '1', 'count/configmaps': '2' }))
   await usedIs(cluster, { pods: '0', 'requests.cpu': '0', 'count/configmaps': '1' })
@@ -85,7 +85,7 @@ test('many writers together get exactly what there is', async () => {
   await usedIs(cluster, { pods: '5', 'count/secrets': '7' })
 })
 
-test('a refused, failed or dry write is not charged', async () => {
+test('a rejected, failed or dry-run write is not charged', async () => {
   await using cluster = await host()
   await cluster.create(workloads.resourcequotas, quota({ 'count/configmaps': '3' }))
   await usedIs(cluster, { 'count/configmaps': '1' })

@@ -12,7 +12,7 @@ function pod(name: string, priority: number, cpu: string, more: object = {}): ob
   return { metadata: { name, ...more }, spec: { priorityClassName: `p${priority}`, containers } }
 }
 
-test('an important pod takes the place of a less important one, which is told so and may end in peace', async () => {
+test('a high-priority pod preempts a low-priority one, which is notified and terminates gracefully', async () => {
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 1 }))
   const find = async (name: string) => (await cluster.find(resources.pods, 'default', name)) as Pod | undefined
   const ready = async (name: string): Promise<boolean> => {

@@ -157,7 +157,7 @@ for (const [what, incoming, nodes, guards, answer] of cases) {
   test(`preemption: ${what}`, () => assert.equal(decide(incoming, nodes, guards), answer))
 }
 
-test('room that is being made is not taken by the less important', () => {
+test('lower-priority pods do not take capacity that is freed for a nominated pod', () => {
   const [state] = statesOf([{ a: { cpu: '2' } }])
   const around = surroundings([state!])
   const waiting = factsOf(pod('waiting', { priority: 5, cpu: '2' }))
@@ -171,7 +171,7 @@ test('room that is being made is not taken by the less important', () => {
   assert.deepEqual([...state!.pods.keys()], ['a'])
 })
 
-test('nobody pushes twice while the first victims are going', () => {
+test('a pod does not preempt again while its first victims terminate', () => {
   const facts = factsOf(pod('incoming', { priority: 5, cpu: '4' }))
   const [asked, going, other] = statesOf([{ a: {} }, { b: { going: true } }, { c: {} }])
   assert.equal(mayPreempt(facts, undefined), true)

@@ -30,7 +30,8 @@ export class AddressPool {
     const [address = '', length = ''] = cidr.split('/')
     const bits = 32 - Number(length)
     const parts = address.split('.').map(Number)
-    if (parts.length !== 4 || !(bits >= 2 && bits <= 24)) throw new RangeError(`the pod CIDR must be an IPv4 range between /2 and /24: ${cidr}`)
+    if (parts.length !== 4 || !(bits >= 2 && bits <= 24))
+      throw new RangeError(`the pod CIDR must be an IPv4 range between /2 and /24: ${cidr}`)
     this.#first = parts.reduce((sum, part) => sum * 256 + part, 0) + 1
     this.#size = 2 ** bits - 2
   }

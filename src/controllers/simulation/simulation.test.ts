@@ -141,7 +141,7 @@ for (const [what, one, moments] of story) {
   })
 }
 
-test('a status says when it changes, and does not change before', () => {
+test('a status reports when it next changes, and does not change earlier', () => {
   for (const [, one] of story) {
     let seconds = 0
     for (let i = 0; i < 12; i++) {
@@ -191,7 +191,7 @@ test('addresses are in their range, never given twice, and come back', () => {
   assert.equal(pool.take('f'), '10.0.0.2')
 })
 
-test('the log says what was simulated', () => {
+test('the log describes what was simulated', () => {
   const one = pod({ command: ['false'], restartPolicy: 'Never' })
   const ended: Pod = { ...one, status: at(one, 0).status }
   assert.equal(

@@ -112,7 +112,7 @@ test('updates go from the highest down, stop at the partition, and can be taken 
   assert.deepEqual(cluster.complaints, [])
 })
 
-test('claims are made for each pod, stay by default, and go when the set says so', async () => {
+test('claims are created per pod, kept by default, and deleted according to the retention policy', async () => {
   await using cluster = await host()
   const volumeClaimTemplates = [
     {
@@ -152,7 +152,7 @@ test('claims are made for each pod, stay by default, and go when the set says so
   await cluster.until('only the kept one', async () => String(await claims(cluster)) === 'data-keep-0')
 })
 
-test('a failed pod is made anew under its name', async () => {
+test('a failed pod is recreated under its name', async () => {
   await using cluster = await host()
   await cluster.create(workloads.statefulsets, set('again', 1))
   await rolledOut(cluster, 'again')

@@ -53,7 +53,7 @@ test('roll-outs take the highest, not more than may be missing', () => {
   assert.deepEqual(next({ ...parallel, ...rolling({ maxUnavailable: 3 }) }, 'old!', 'old', 'old', 'old'), [0, 3, 2])
 })
 
-test('what is missing is made from the revision of its ordinal; other names are nobody', () => {
+test('a missing pod is built from the revision of its ordinal, and other names are ignored', () => {
   const [current, update] = ['old', 'new'].map((name) => ({ name, template: set().spec.template }))
   const pods = [pod(1, 'old'), pod(7, 'old'), pod(9, 'old'), { ...pod(0, 'x'), metadata: { name: 's-x' } }]
   const { replicas, condemned } = layoutOf(set(rolling({ partition: 2 })), pods, current!, update!)

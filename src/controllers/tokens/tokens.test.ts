@@ -131,7 +131,7 @@ describe('tokens', () => {
     assert.deepEqual(cluster.complaints, [])
   })
 
-  test('uses of tokens are tracked since a day that is told', async () => {
+  test('the date since which token use is tracked is recorded', async () => {
     await using cluster = await loopCluster([legacyTokenTracking])
     const since = async () =>
       (await cluster.find(resources.configmaps, 'kube-system', TRACKING))?.['data']?.since as string | undefined
@@ -151,7 +151,7 @@ describe('tokens', () => {
     assert.deepEqual(cluster.complaints, [])
   })
 
-  test('tokens made for an account that nobody uses are marked, and go', async () => {
+  test('unused auto-generated tokens are invalidated and then deleted', async () => {
     const since = { data: { since: '2020-01-01' } }
     await using cluster = await loopCluster([legacyTokenCleaner({ period: 1, interval: 200 })])
     await cluster.client.patch(

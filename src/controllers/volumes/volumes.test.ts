@@ -51,7 +51,7 @@ function looks(cluster: LoopCluster) {
   }
 }
 
-test('volumes are made for the pods that need them, grow, and go with their claims', async () => {
+test('volumes are provisioned for pods, expanded, and deleted with their claims', async () => {
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 2 }))
   const see = looks(cluster)
   await cluster.until('the first class', () => see.one(storageclasses, 'standard'))

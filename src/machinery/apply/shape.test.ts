@@ -67,7 +67,7 @@ test('pods of one shape own the same fields', () => {
   )
 })
 
-test('events that tell of other things at other times have one shape, and those of one shape own the same fields', () => {
+test('Events with different content and times share a shape, and equal shapes own the same fields', () => {
   const type = 'io.k8s.api.core.v1.Event'
   const of = (written: object) =>
     normalize({ kind: 'Event', apiVersion: 'v1', ...written }, typeTable.type(type)).object

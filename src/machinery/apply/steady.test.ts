@@ -50,7 +50,7 @@ function naive(managers: Managers, old: Typed, now: Typed, how: Tracking): Manag
   return new Map(left).set(managerId(name), { ...name, fields: all, time: how.now })
 }
 
-test('what the short way finds out is what the long way does', () => {
+test('the fast path agrees with the full algorithm', () => {
   const step = fc.record({
     object: pod,
     manager: fc.constantFrom('m', 'n'),

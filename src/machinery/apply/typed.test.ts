@@ -69,7 +69,7 @@ test('a value does not differ from itself', () => {
   )
 })
 
-test('a difference the other way round', () => {
+test('a comparison in the reverse direction', () => {
   fc.assert(
     fc.property(value, value, (a, b) => {
       const there = compare(a, b, schema)

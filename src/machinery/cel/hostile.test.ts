@@ -112,7 +112,7 @@ for (const [name, expression] of LARGE) {
   })
 }
 
-test('an expression that is too long is refused before it is read', () => {
+test('an expression that is too long is rejected before it is read', () => {
   const compiled = compile(`'${'a'.repeat(100_000)}'`, options)
   assert.ok(!compiled.ok)
   assert.match(compiled.issues, /size exceeds limit/)

@@ -92,7 +92,7 @@ const REFUSED: readonly (readonly [string, string])[] = [
   ],
 ]
 
-test('what upstream refuses is refused in its words', () => {
+test('invalid bodies are rejected with upstream messages', () => {
   for (const [text, message] of REFUSED) assert.equal(refusal(text), message)
 })
 
@@ -138,7 +138,7 @@ test('secrets hold base64', () => {
   assert.deepEqual(decode('{"data":{"a":"eR=="}}', undefined, secret).object['data'], { a: 'eQ==' })
 })
 
-test('a body may leave out what the path says', () => {
+test('a body may omit what the path specifies', () => {
   const { object } = decode('null')
   assert.equal(
     JSON.stringify(object),
@@ -202,7 +202,7 @@ test('custom resources are taken as they are, but for their metadata', () => {
   )
 })
 
-test('options are refused without the sentence about their kind', () => {
+test('options are rejected without the sentence about their kind', () => {
   const options: ExpectedKind = { apiVersion: 'meta.k8s.io/v1', kind: 'DeleteOptions', options: true, also: () => true }
   const no = (text: string): string => {
     try {

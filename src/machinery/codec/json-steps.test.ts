@@ -43,7 +43,7 @@ describe('JSON in steps', () => {
     assert.equal(finish(stringifyInSteps(holes)), JSON.stringify(holes))
   })
 
-  it('writes long texts in pieces that no character lies between', () => {
+  it('writes long strings in chunks without splitting a character', () => {
     for (const unit of ['x', '"', '\u{1f600}', '\ud800', 'a\u{1f600}\udc00\n', `\ud800${'\u{1f600}'}`])
       for (const shift of ['', 'y', 'yy']) {
         const value = { a: shift + unit.repeat(50_000), b: [unit.repeat(16_384)] }
@@ -71,7 +71,7 @@ describe('JSON in steps', () => {
     assert.equal(Object.keys(JSON.parse(again).data).length, 4999)
   })
 
-  it('takes steps that no size makes longer', () => {
+  it('the step duration does not grow with the size', () => {
     const wide = Object.fromEntries(Array.from({ length: 20_000 }, (_, i) => [`k${i}`, i % 2 === 0 ? {} : [[i]]]))
     const text = JSON.stringify(wide)
     for (const [steps, expected] of [
@@ -86,7 +86,7 @@ describe('JSON in steps', () => {
     }
   })
 
-  it('refuses any other text', () => {
+  it('rejects any other text', () => {
     const texts = ['', '{', '[1,]', '{"a":1,}', '{"a" :1}', '1 2', '{"a":1}}', '"abc', '[01]', 'nul', '{a:1}']
     for (const text of texts) assert.throws(() => finish(parseInSteps(text)), SyntaxError, text)
   })

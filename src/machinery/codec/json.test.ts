@@ -123,7 +123,7 @@ function isInfinite(value: unknown): boolean {
   return typeof value === 'object' && value !== null && Object.values(value).some(isInfinite)
 }
 
-test('both refuse the same broken documents', () => {
+test('both rejecte the same broken documents', () => {
   fc.assert(
     fc.property(
       fc.json({ maxDepth: 3 }),

@@ -32,7 +32,7 @@ test('what Go always writes is there, and what it leaves out is not', () => {
   assert.equal(text({ data: { z: null, a: '1', 10: 'x', 9: 'y' } }, core('ConfigMap')).includes('"a":"1","z":""'), true)
 })
 
-test('what was empty is told, and a copy has it again: what Go always writes, or everything', () => {
+test('emptied fields are reported and can be restored: those that Go always writes, or all', () => {
   const type = typeTable.type('io.k8s.api.storage.v1.CSINode')
   const { object, emptied } = normalize({ metadata: { labels: {} }, spec: { drivers: [] } }, type)
   assert.deepEqual(object, { metadata: {}, spec: { drivers: null }, status: {} })
@@ -70,7 +70,7 @@ test('a place that is gone is no place of a prototype', () => {
   assert.equal(JSON.stringify(own), '{"a":{"__proto__":{}}}')
 })
 
-test('many that are omitted leave room for those that managers are told apart by', () => {
+test('many omitted fields do not displace those that managed fields need', () => {
   const many = Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`c${i}`, 0]))
   const containers = Object.keys(many).map((name) => ({ name, args: [] }))
   const template = { spec: { containers, volumes: [] } }
@@ -205,7 +205,7 @@ function specials(type: TypeInfo, depth: number): fc.Arbitrary<unknown> {
 
 for (const resource of typeTable.resources) {
   const name = resource.type!
-  test(`${name}: normalising twice changes nothing, and protobuf carries it there and back`, () => {
+  test(`${name}: normalising is idempotent and survives a protobuf round trip`, () => {
     const type = typeTable.type(name)
     fc.assert(
       fc.property(objects(type), (object) => {

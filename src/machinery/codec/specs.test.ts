@@ -28,7 +28,7 @@ test('an object is the same whether its spec came before or not', () => {
   )
 })
 
-test('nobody changes what another one gets', () => {
+test('cached specs are not changed by other callers', () => {
   const body = '{"spec":{"containers":[{"name":"own"}]}}'
   for (let i = 0; i < 4; i++) {
     const { object } = decode(body)
@@ -38,7 +38,7 @@ test('nobody changes what another one gets', () => {
   }
 })
 
-test('what is wrong is told each time', () => {
+test('errors are reported on every decode', () => {
   const bodies = [
     '{"spec":{"containers":[{"name":"a","nmae":"b"}]}}',
     '{"spec":{"containers":[{"name":"a","name":"b"}]}}',

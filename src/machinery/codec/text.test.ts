@@ -13,7 +13,7 @@ test('files are read as Windows and editors save them', () => {
   }
 })
 
-test('letters that would be lost are refused, with their line', () => {
+test('characters that would be corrupted are rejected, with their line', () => {
   const message = 'it is not in UTF-8 (line 2); save it as UTF-8'
   assert.throws(() => textOf(Buffer.from('a: 1\nname: Jürgen\n', 'latin1')), { message })
 })

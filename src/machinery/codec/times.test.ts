@@ -16,7 +16,7 @@ test('micro times need six digits', () => {
   })
 })
 
-test('what is no time is refused in the words of Go', () => {
+test('an invalid time is rejected with the message of Go', () => {
   assert.throws(() => canonicalTime('x'), {
     message: 'parsing time "x" as "2006-01-02T15:04:05Z07:00": cannot parse "x" as "2006"',
   })

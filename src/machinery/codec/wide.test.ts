@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { close, keysOf } from './wide.ts'
 
-test('an object whose keys are remembered tells them, also those that went, and takes no others', () => {
+test('an object with cached keys lists them, including deleted ones, and accepts no new keys', () => {
   const object: Record<string, unknown> = { a: 1, b: 2 }
   assert.deepEqual(keysOf(object), ['a', 'b'])
   const keys = ['a', 'b']

@@ -21,7 +21,7 @@ test('what is absent is shown: null, or the zero value where upstream has no poi
   })
 })
 
-test('fields stand in the order of the internal type', () => {
+test('fields are in the order of the internal type', () => {
   const { Probe } = { Probe: shownAs(core('Probe'), { httpGet: { port: 80 } }) as object }
   assert.deepEqual(Object.keys(Probe).slice(0, 5), ['Exec', 'HTTPGet', 'TCPSocket', 'GRPC', 'InitialDelaySeconds'])
   assert.match(JSON.stringify(Probe), /"HTTPGet":{"Path":"","Port":80,"Host":"","Scheme":"","HTTPHeaders":null,/)

@@ -13,12 +13,12 @@ test('none, the root, and segments that are subdomains, with a slash at the end 
   for (const text of ['', '/', '/a', '/a/', '/a.b/c-d']) assert.deepEqual(problems(text), [], text)
 })
 
-test('each segment that is wrong is told by its number', () => {
+test('each invalid segment is reported by its number', () => {
   assert.deepEqual(problems('//'), ['Invalid value: "//": segment[0] may not be empty'])
   assert.deepEqual(problems('/a//b/'), ['Invalid value: "/a//b/": segment[1] may not be empty'])
   assert.deepEqual(problems('/a/B'), ['Invalid value: "/a/B": segment[1]: no subdomain'])
 })
 
-test('without a slash it is told so, and the first character is left out all the same', () => {
+test('a missing leading slash is reported, and the first character is still skipped', () => {
   assert.deepEqual(problems('Ab'), ['Invalid value: "Ab": must start with a \'/\''])
 })

@@ -74,7 +74,7 @@ test('JSON patch does what the library does', () => {
 const value = fc.jsonValue({ maxDepth: 3 })
 const document = fc.dictionary(fc.constantFrom('a', 'b', 'c', '__proto__'), value, { noNullPrototype: true })
 
-test('JSON patch: what fast-json-patch finds between two documents makes one of the other', () => {
+test('JSON patch: a diff from fast-json-patch transforms one document into the other', () => {
   const plain = fc.dictionary(fc.constantFrom('a', 'b', 'c', 'd/e', 'f~g'), value, { noNullPrototype: true })
   fc.assert(
     fc.property(plain, plain, (before, after) => {

@@ -47,14 +47,14 @@ test('a subject is read attribute by attribute', () => {
   }
 })
 
-test('a loaded CA signs like the one that was made', () => {
+test('a loaded CA signs like the original', () => {
   const again = loadCa({ certificate: ca.certificate, key: ca.key })
   const leaf = new X509Certificate(issueCertificate(again, { commonName: 'x', usage: 'client', now }).certificate)
   assert.ok(leaf.verify(new X509Certificate(ca.certificate).publicKey))
   assert.equal(spkiHash(derOf(again.certificate)), spkiHash(derOf(ca.certificate)))
 })
 
-test('a certificate ends when OpenSSL says so, in whichever century', () => {
+test('the expiry of a certificate agrees with OpenSSL in any century', () => {
   for (const days of [1, 3650, 40_000]) {
     const { certificate } = issueCertificate(ca, { commonName: 'x', usage: 'client', now, days })
     const { validFromDate, validToDate } = new X509Certificate(certificate)
@@ -105,7 +105,7 @@ test('a subject comes back exactly, whatever it contains', () => {
   )
 })
 
-test('names that a certificate cannot carry, and bytes that are no name, are refused', () => {
+test('names that a certificate cannot encode and invalid name bytes are rejected', () => {
   const server = { commonName: 'x', usage: 'server', now } as const
   assert.throws(() => issueCertificate(ca, { ...server, dns: ['bad name'] }), RangeError)
   assert.throws(() => issueCertificate(ca, { ...server, ips: ['300.1.1.1'] }), RangeError)

@@ -50,7 +50,7 @@ const problems: readonly [text: string, problem: string][] = [
   ['', 'empty spec string'],
 ]
 for (const [text, problem] of problems) {
-  test(`refused: ${text}`, () => assert.deepEqual(parseSchedule(text), { problem }))
+  test(`rejected: ${text}`, () => assert.deepEqual(parseSchedule(text), { problem }))
 }
 
 test('zones', () => {

@@ -159,7 +159,7 @@ describe('hostile patterns', () => {
     assert.ok(spent() - started < 1000 * slowness())
   })
 
-  test('much work is done in steps; what cannot be cut is refused', () => {
+  test('long validation runs in steps, and indivisible long work is rejected', () => {
     const large = compile('^([a-z]{1,50}){1,10}$')
     const text = 'a'.repeat(400)
     const { longest, errors } = longestStep(large.validate({ l: Array.from({ length: 100 }, () => `${text}!`) }))
@@ -196,7 +196,7 @@ test('lengths are counted in characters, not in UTF-16 units', () => {
   assert.equal(finish(schema.validate({ s: '😀😀😀😀' })).length, 1)
 })
 
-test('a wrong type is told by the format where one fits the type, as kube-apiserver 1.37 tells it', () => {
+test('a wrong type is reported by its format where one fits, as in kube-apiserver 1.37', () => {
   const properties: Record<string, SchemaProps> = {
     int: { type: 'integer', format: 'int32' },
     double: { type: 'number', format: 'double' },
@@ -226,7 +226,7 @@ test('a wrong type is told by the format where one fits the type, as kube-apiser
   assert.deepEqual(said({ either: true }), wrong('boolean', 'either', 'integer,string'))
 })
 
-test('a bound that is none of the type is told with each value, as kube-apiserver 1.37 tells it', () => {
+test('a bound that does not fit the type is reported with each value, as in kube-apiserver 1.37', () => {
   const properties: Record<string, SchemaProps> = {
     long: { type: 'integer', format: 'int64', maximum: 2 ** 63 },
     half: { type: 'integer', minimum: 1.5 },
@@ -241,7 +241,7 @@ test('a bound that is none of the type is told with each value, as kube-apiserve
   ])
 })
 
-test('a default is told by any format, and has any type where integers and texts are let through', () => {
+test('a default is checked by any format, and may have any type for int-or-string', () => {
   const said = (p: SchemaProps) =>
     finish(defaultErrors({ type: 'object', properties: { p } }, 's', false)).map((e) => e.message)
   const wrong = (shown: string, type: string) => [

@@ -10,7 +10,7 @@ interface Case {
   readonly answer: { readonly error?: string; readonly requirements?: readonly unknown[] }
 }
 
-test('field selectors are read and refused as upstream', () => {
+test('field selectors are read and rejected as upstream', () => {
   for (const { text, answer } of cases as readonly Case[]) {
     const { error } = answer
     if (error === undefined) assert.deepEqual(parseFieldSelector(text), answer.requirements, text)

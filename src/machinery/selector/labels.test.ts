@@ -25,7 +25,7 @@ const isSelectorError = (message: string) => (error: unknown) => {
   return true
 }
 
-test('selectors are read and refused as upstream', () => {
+test('selectors are read and rejected as upstream', () => {
   for (const { ask, text, document, answer } of cases as readonly Case[]) {
     const read = () => (ask === 'labels' ? parseLabelSelector(text!) : labelSelectorOf(document))
     if (answer.error === undefined) assert.equal(formatLabelSelector(read()), answer.text, text ?? '')

@@ -38,7 +38,7 @@ test('columns and cells are those of the printers', () => {
   }
 })
 
-test('every table answers for an object with nothing in it', () => {
+test('every table handles an empty object', () => {
   for (const { document } of cases as unknown as readonly Case[]) {
     const definition = definitionOf(document)
     const empty = { apiVersion: document.apiVersion!, kind: document.kind!, metadata: { name: 'x' } }

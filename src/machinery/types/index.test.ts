@@ -31,7 +31,7 @@ function reachable(): Set<TypeInfo> {
   return seen
 }
 
-test('fields carry what normalisation, protobuf and patches need', () => {
+test('fields have what normalisation, protobuf and patches need', () => {
   const containers = field(core('PodSpec'), 'containers')
   assert.deepEqual(
     { ...containers },
@@ -86,7 +86,7 @@ test('kinds are found by group and version', () => {
   assert.throws(() => typeTable.type('io.k8s.api.core.v1.Nothing'), /the type table has no/)
 })
 
-test('resources stand in discovery order', () => {
+test('resources are in discovery order', () => {
   const order = [...new Set(typeTable.resources.map((r) => `${r.group}/${r.version}`))]
   assert.deepEqual(order.slice(0, 8), [
     '/v1',

@@ -16,7 +16,7 @@ const answers = JSON.parse(readFileSync(`${import.meta.dirname}/testdata/answers
 ][]
 
 for (const [text, problem] of answers) {
-  test(`${problem === null ? 'reads' : 'refuses'} ${JSON.stringify(text)}`, () => {
+  test(`${problem === null ? 'reads' : 'rejects'} ${JSON.stringify(text)}`, () => {
     let said: string | null = null
     try {
       readDocument(text, MAX_DEPTH)
@@ -39,7 +39,7 @@ function shown(node: Node): unknown {
 
 const tree = (text: string): unknown => shown(readDocument(text, MAX_DEPTH).root!)
 
-test('flow collections and quoted texts may go on at any column', () => {
+test('flow collections and quoted strings may continue at any column', () => {
   assert.deepEqual(tree('a: [\n  b\n]\nc: {\nd: e\n}\n'), { a: ['b'], c: { d: 'e' } })
   assert.deepEqual(tree('a: "b\nc"\nd: \'e\n\n  f\'\n'), { a: "'b c'", d: "'e\nf'" })
   assert.deepEqual(tree('a:\n- [b, [c, d: e, ? f : g],\n]\n'), { a: [['b', ['c', { d: 'e' }, { f: 'g' }]]] })
@@ -63,7 +63,7 @@ test('properties, directives and documents', () => {
   assert.deepEqual(readDocument('a\n---\nb\n', MAX_DEPTH).more, true)
 })
 
-test('blocks keep and drop what their headers say', () => {
+test('block scalars are chomped according to their headers', () => {
   assert.deepEqual(tree('a: |2-\n    b\n\n   c\n\nd: >+\n e\n f\n\n  g\n h\n\n\ni: >\n j\n'), {
     a: "'  b\n\n c'",
     d: "'e f\n\n g\nh\n\n\n'",

@@ -23,7 +23,7 @@ function cluster(stored: Stored, asked: string[] = []): ClusterState {
 const names = (...lists: readonly (readonly KubeObject[])[]): string[] =>
   lists.map((list) => list.map((object) => object.metadata.name).join('+'))
 
-test('it is made again when an object comes, goes or is another, and only then', () => {
+test('StoredConfigurations rebuilds only when an object is added, removed or changed', () => {
   let makes = 0
   const source = new Configured(['as', 'bs'], (...lists) => {
     makes++
@@ -45,7 +45,7 @@ test('it is made again when an object comes, goes or is another, and only then',
   assert.equal(makes, 4)
 })
 
-test('where one of the resources has no object, nothing is made, nor are the others read', () => {
+test('StoredConfigurations builds and reads nothing more when one resource is empty', () => {
   const source = new Configured(['as', 'bs'], names)
   const asked: string[] = []
   assert.deepEqual(source.read(cluster({}, asked)), [])

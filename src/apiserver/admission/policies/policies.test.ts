@@ -64,7 +64,7 @@ test('clusters with the same text share what is compiled', async () => {
   assert.notEqual(finish(compiledValidating(one)), finish(compiledValidating(other)))
 })
 
-test('the audit log is told what a real kube-apiserver tells it', async () => {
+test('policies add the same audit annotations as kube-apiserver', async () => {
   const cluster = await testCluster()
   for (const name of ['a', 'b']) await cluster.create('v1/secrets', map(name))
   const spec = {
@@ -118,7 +118,7 @@ const COSTLY = 'abcde'
   .split('')
   .reduceRight((inner, name) => `${DIGITS}.all(${name}, ${inner})`, 'a + b + c + d + e >= 0')
 
-test('policies that are dear let others in between, and end', async () => {
+test('expensive policies yield to other requests and terminate', async () => {
   const cluster = await testCluster()
   for (let i = 0; i < 40; i++) {
     const validations = Array.from({ length: 20 }, () => ({ expression: COSTLY }))
@@ -134,7 +134,7 @@ test('policies that are dear let others in between, and end', async () => {
   assert.ok(longest < 250 * slowness(), `others waited for ${longest} ms`)
 })
 
-test('quick work stays in the turn of its caller', () => {
+test('fast policy evaluation is synchronous', () => {
   // oxlint-disable-next-line require-yield -- nothing to interrupt
   function* quick(): Generator<void, string> {
     return 'done'

@@ -127,7 +127,7 @@ test('namespaces end by finalize; three stay', async () => {
   )
 })
 
-test('another uid in the precondition is refused in the words of the kind', async () => {
+test('a uid precondition mismatch is rejected with the message of the kind', async () => {
   const cluster = await testCluster()
   await cluster.create('v1/namespaces', { metadata: { name: 'n' } })
   const event = { involvedObject: { namespace: 'default' }, reason: 'r', type: 'Normal' }

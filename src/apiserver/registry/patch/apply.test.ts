@@ -188,7 +188,7 @@ test('managers can be forgotten, and named', async () => {
   assert.deepEqual(managersOf(named), ['z Apply v1 - {"f:data":{"f:k":{}}}'])
 })
 
-test('scale takes replicas from whoever has them', async () => {
+test('scale takes ownership of replicas from the previous manager', async () => {
   const cluster = await testCluster()
   const labels = { app: 'x' }
   const deployment = {

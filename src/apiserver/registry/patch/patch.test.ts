@@ -51,7 +51,7 @@ test('a patch that fails, or does not fit the kind', async () => {
   assert.equal(await refusalOf(patch('apply', {})), '400 BadRequest: invalid object type: /, Kind=')
 })
 
-test('a refusal shows an empty list as the patch sent it, and no other one', async () => {
+test('an error shows an empty list only if the patch sent it', async () => {
   const cluster = await testCluster()
   const spec = { hard: { pods: '1' }, scopes: ['Terminating'] }
   await cluster.create('v1/resourcequotas', { metadata: { name: 'q', namespace: 'default' }, spec })
@@ -67,7 +67,7 @@ test('a refusal shows an empty list as the patch sent it, and no other one', asy
   assert.equal(await said('merge', null), refused('null'))
 })
 
-test('patches in the same turn all happen; one that names an old state does not', async () => {
+test('patches in the same tick all apply, and one with a stale resourceVersion fails', async () => {
   const { made, patch } = await withPod()
   await Promise.all(['a', 'b', 'c'].map((key) => patch('merge', { metadata: { annotations: { [key]: 'x' } } })))
   const all = await patch('merge', { metadata: { annotations: { d: 'x' } } })
@@ -115,7 +115,7 @@ test('integers that a patch makes too large are cut to 32 bits, except by merge 
   assert.match(await refusalOf(cluster.api.patch(call, target, 'merge', huge)), /cannot unmarshal number 2147483648/)
 })
 
-test('a strategic patch words bad base64 in its own way', async () => {
+test('a strategic patch has its own message for invalid base64', async () => {
   const cluster = await testCluster()
   await cluster.create('v1/secrets', { metadata: { name: 's', namespace: 'default' } })
   const target = cluster.target('v1/secrets', 'default', 's')
@@ -129,7 +129,7 @@ test('a strategic patch words bad base64 in its own way', async () => {
   assert.match(await refusalOf(cluster.api.patch(call, target, 'merge', body)), new RegExp(`": ${why}$`))
 })
 
-test('a patch that takes the version away is refused where an update needs one', async () => {
+test('a patch that removes the resourceVersion is rejected where an update needs one', async () => {
   const cluster = await testCluster()
   const strip = { metadata: { $retainKeys: ['name', 'namespace', 'labels'], labels: { a: 'b' } } }
   await cluster.create('coordination.k8s.io/v1/leases', { metadata: { name: 'a', namespace: 'default' }, spec: {} })
@@ -148,7 +148,7 @@ test('a patch that takes the version away is refused where an update needs one',
   assert.deepEqual((await cluster.api.patch(call, map, 'strategic', strip)).object.metadata.labels, { a: 'b' })
 })
 
-test('a patch that cannot be read is refused after the object was found', async () => {
+test('a patch that cannot be read is rejected after the object was found', async () => {
   const { cluster, target } = await withPod()
   const unreadable = new Unreadable(errors.badRequest('no'))
   assert.equal(await refusalOf(cluster.api.patch(call, target, 'merge', unreadable)), '400 BadRequest: no')

@@ -5,7 +5,7 @@ import { patchedText } from './patched-text.ts'
 
 const PVC = typeTable.type('io.k8s.api.core.v1.PersistentVolumeClaim')
 
-test('what a patch went through is sorted, the rest stands in the order of its type, as Go writes it', () => {
+test('patched maps are sorted and the rest keeps the field order of its type, as in Go', () => {
   const after = {
     kind: 'Other',
     apiVersion: 'v1',

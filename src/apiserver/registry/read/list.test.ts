@@ -69,7 +69,7 @@ test('later pages show the revision of the first', async () => {
   assert.equal(second.resourceVersion, first.resourceVersion)
 })
 
-test('a page of a forgotten revision: 410 with a token that goes on', async () => {
+test('a page of a compacted revision returns 410 with a token to continue', async () => {
   const cluster = await withMaps(6)
   const first = await list(cluster, { limit: 2 }, 'default')
   await cluster.create('v1/configmaps', { metadata: { name: 'zz', namespace: 'default' } })
@@ -112,7 +112,7 @@ test('a revision that does not come: 504 with the cause that reflectors know', a
   ])
 })
 
-test('parameters that make no sense', async () => {
+test('invalid list parameters are rejected', async () => {
   const cluster = await withMaps(1)
   const said = (query: ListCall) => refusalOf(list(cluster, query))
   assert.match(
@@ -164,7 +164,7 @@ test('field selectors', async () => {
   assert.equal(nodes.entries.length, 1)
 })
 
-test('continue tokens survive the way out and back', () => {
+test('continue tokens survive a round trip', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1 }), fc.string({ minLength: 1 }), (revision, start) => {
       fc.pre(!start.split('/').some((part) => part === '.' || part === '..'))

@@ -17,7 +17,7 @@ const remove = (cluster: TestCluster, name: string) =>
 const patch = async (cluster: TestCluster, name: string, spec: object, asked = call) =>
   (await cluster.api.patch(asked, cluster.target('v1/services', 'default', name), 'merge', { spec })).object
 
-test('a service gets its address, family and ports with the answer', async () => {
+test('the response to a Service create contains its address, family and ports', async () => {
   const cluster = await testCluster()
   const { spec } = (await make(cluster, 'a', { type: 'NodePort' })) as unknown as { spec: Record<string, never> }
   assert.match(spec['clusterIP']!, /^10\.96\.\d+\.\d+$/)
@@ -31,7 +31,7 @@ test('a service gets its address, family and ports with the answer', async () =>
   assert.equal((await make(cluster, 'kubernetes'))['spec'].clusterIP, '10.96.0.1')
 })
 
-test('addresses are never given twice, also not in the same turn, until the range is full', async () => {
+test('addresses are never allocated twice, even in the same tick, until the range is full', async () => {
   const cluster = await testCluster({ serviceCidr: '10.0.0.0/27' })
   const made = await Promise.all(Array.from({ length: 29 }, (_, i) => make(cluster, `s${i}`)))
   assert.equal(new Set(made.map((s) => s['spec'].clusterIP)).size, 29)
@@ -78,7 +78,7 @@ test('chosen addresses and ports', async () => {
   )
 })
 
-test('in a dry run a port that is named must be free, and one that is not is made up', async () => {
+test('a dry run requires a specified port to be free and invents an unspecified one', async () => {
   const cluster = await testCluster()
   await make(cluster, 'a', { type: 'NodePort', ports: [{ port: 80, protocol: 'TCP', nodePort: 30_100 }] })
   const ports = (...nodePorts: (number | undefined)[]) => ({

@@ -48,7 +48,7 @@ async function fixture(): Promise<Fixture> {
   return { cluster, host, asked, ends, make, patch }
 }
 
-test('the answer to a creation has what the other cluster gave', async () => {
+test('the response to a create contains what the host allocated', async () => {
   const { cluster, asked, ends, make } = await fixture()
   const warnings: string[] = []
   const made = await cluster.create('v1/services', { metadata: { name: 'a', namespace: 'default' }, spec: { type: 'NodePort', ports: [{ port: 80, protocol: 'TCP' }] } }, { ...call, warnings }) // prettier-ignore
@@ -65,7 +65,7 @@ test('the answer to a creation has what the other cluster gave', async () => {
   assert.equal(asked.length, 1, 'nobody is asked for what needs nothing')
 })
 
-test('nobody is asked for what cannot be written, and what fails later is taken back', async () => {
+test('the host is not called for an invalid write, and a later failure is rolled back', async () => {
   const { cluster, asked, ends, make } = await fixture()
   assert.match(await refusalOf(make('wrong', { type: 'Odd' })), /^422/)
   await make('a')
@@ -82,7 +82,7 @@ test('nobody is asked for what cannot be written, and what fails later is taken 
   assert.equal(asked.at(-1)!.dryRun, true)
 })
 
-test('an update asks for what the Service does not have yet, and for nothing else', async () => {
+test('an update requests only the allocations that the Service lacks', async () => {
   const { asked, make, patch } = await fixture()
   const { spec } = (await make('a')) as KubeObject & { spec: { clusterIP: string } }
   const since = async (change: object): Promise<number> => {
@@ -109,7 +109,7 @@ test('an update asks for what the Service does not have yet, and for nothing els
   assert.match(await refusalOf(patch('a', { clusterIP: '172.30.3.3' })), /may not change once set/)
 })
 
-test('the syncer brings the other cluster’s word without asking it', async () => {
+test('the syncer writes host allocations without calling the host', async () => {
   const { asked, make, patch } = await fixture()
   const made = await make('a', { type: 'LoadBalancer', externalTrafficPolicy: 'Local' })
   const syncer: Call = { user: SYNCER_USER }

@@ -28,7 +28,7 @@ test('a new object gets what only the server sets', async () => {
   assert.deepEqual(JSON.parse(entry.bytes.toString()), objectOf(entry))
 })
 
-test('refusals have upstream words', async () => {
+test('rejections have upstream messages', async () => {
   const cluster = await testCluster()
   const map = (metadata: object) => ({ metadata, data: {} })
   await cluster.create('v1/configmaps', map({ name: 'a', namespace: 'default' }))
@@ -52,7 +52,7 @@ test('refusals have upstream words', async () => {
   assert.match(await said({ name: 'a/b' }), /^4(00|22)/)
 })
 
-test('a refusal shows empty lists and maps as they were sent', async () => {
+test('an error shows empty lists and maps as they were sent', async () => {
   const cluster = await testCluster()
   const template = { metadata: { labels: {} }, spec: { containers: [{ name: 'c', image: 'i' }] } }
   const sent = { metadata: { name: 'r' }, spec: { selector: { a: 'b' }, template } }
@@ -72,7 +72,7 @@ test('a refusal shows empty lists and maps as they were sent', async () => {
   )
 })
 
-test('what exists already is named as it was asked for', async () => {
+test('AlreadyExists uses the requested name', async () => {
   const cluster = await testCluster()
   const event = {
     metadata: { name: 'e', namespace: 'default' },
@@ -95,7 +95,7 @@ test('generated names: eight tries, then 409', async () => {
   )
 })
 
-test('two creates of one name in the same turn: one wins', async () => {
+test('of two creates of one name in the same tick, one wins', async () => {
   const cluster = await testCluster()
   const results = await Promise.all(
     [1, 2].map(() => refusalOf(cluster.create('v1/configmaps', { metadata: { name: 'a', namespace: 'default' } }))),
@@ -103,7 +103,7 @@ test('two creates of one name in the same turn: one wins', async () => {
   assert.deepEqual(results, ['no error', '409 AlreadyExists: configmaps "a" already exists'])
 })
 
-test('a dry run answers the object and writes nothing', async () => {
+test('a dry run returns the object and writes nothing', async () => {
   const cluster = await testCluster()
   const { range } = cluster.api
   const before = range.revision
@@ -119,7 +119,7 @@ test('a dry run answers the object and writes nothing', async () => {
   assert.equal((await cluster.create('v1/services', service))['spec'].clusterIP, '10.96.0.77')
 })
 
-test('nothing is made in a namespace that ends', async () => {
+test('nothing is created in a terminating namespace', async () => {
   const cluster = await testCluster()
   await cluster.create('v1/namespaces', { metadata: { name: 'n' } })
   await cluster.api.delete(call, cluster.target('v1/namespaces', '', 'n'), {})
@@ -164,7 +164,7 @@ test('a store that is overtaken is a 409', async () => {
   assert.equal(late, 'namespaces "default" already exists')
 })
 
-test('old events make room for new ones', async () => {
+test('creating an Event removes expired ones', async () => {
   const cluster = await testCluster()
   const make = (i: number) =>
     cluster.create('v1/events', {
@@ -181,7 +181,7 @@ test('old events make room for new ones', async () => {
   assert.equal(cluster.api.range.count('core/events/'), 57)
 })
 
-test('a pod of a new namespace waits for the account that a controller makes there', async () => {
+test('a pod in a new namespace waits for the default ServiceAccount', async () => {
   const cluster = await testCluster()
   await cluster.create('v1/namespaces', { metadata: { name: 'fresh' } })
   const pod = cluster.create('v1/pods', {

@@ -35,7 +35,7 @@ test('compare and swap by resourceVersion', async () => {
   assert.equal((await put({ ...map, metadata, data: { k: '4' } }))['data'].k, '4')
 })
 
-test('two updates of one state in the same turn: one wins; without a state both do', async () => {
+test('of two updates of one resourceVersion in the same tick, one wins; unconditional updates both succeed', async () => {
   const { map, put } = await withMap()
   const results = await Promise.all(['2', '3'].map((k) => refusalOf(put({ ...map, data: { k } }))))
   assert.deepEqual(results, ['no error', `409 Conflict: Operation cannot be fulfilled on configmaps "a": ${MODIFIED}`])
@@ -65,7 +65,7 @@ test('an update that changes nothing has no revision and no event', async () => 
   stop()
 })
 
-test('an unchanged answer waits for the write that it shows', async () => {
+test('a no-op update waits for the write that it returns', async () => {
   const { cluster, map, put } = await withMap()
   const changed = { ...map, data: { k: '9' } }
   const first = put(changed)
@@ -119,7 +119,7 @@ test('generation follows the spec, not status or metadata', async () => {
   assert.equal((await cluster.api.update(call, target, scaled)).object.metadata.generation, 2)
 })
 
-test('PUT of what is not there: 404, or made where the kind allows it', async () => {
+test('PUT of a missing object returns 404, or creates it if the kind allows that', async () => {
   const cluster = await testCluster()
   const map = { metadata: { name: 'z', namespace: 'default' } }
   assert.equal(
@@ -161,7 +161,7 @@ test('an update with an empty list of managers resets them', async () => {
   assert.equal(object.metadata.managedFields, undefined)
 })
 
-test('a dry run that makes what is missing answers with the version that was sent', async () => {
+test('a dry run that creates a missing object returns the version that was sent', async () => {
   const cluster = await testCluster()
   const target = cluster.target('coordination.k8s.io/v1/leases', 'default', 'a')
   const lease = { metadata: { name: 'a', namespace: 'default', resourceVersion: '7' }, spec: {} }
@@ -170,7 +170,7 @@ test('a dry run that makes what is missing answers with the version that was sen
   assert.equal((await cluster.api.update(call, target, lease)).created, true)
 })
 
-test('who names a uid means an object that was there, also where an update makes what is missing', async () => {
+test('an update with a uid requires an existing object, even for create-on-update kinds', async () => {
   const cluster = await testCluster()
   const role = { metadata: { name: 'gone', uid: 'x' }, rules: [] }
   const target = cluster.target('rbac.authorization.k8s.io/v1/clusterroles', '', 'gone')

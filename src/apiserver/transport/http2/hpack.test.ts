@@ -26,7 +26,7 @@ test('the requests of RFC 7541, appendix C.4', () => {
   ])
 })
 
-test('the answers of appendix C.6, whose table forgets', () => {
+test('the responses of appendix C.6, with table eviction', () => {
   const reader = new HeadReader(limits)
   // A table of 256 bytes.
   const first =

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import { TYPE } from './frame.ts'
 import { Outbox } from './outbox.ts'
 
-test('what is said behind the end takes nothing away that is on its way', async () => {
+test('frames after the goodbye do not discard in-flight data', async () => {
   const sent: number[] = []
   const socket = new Writable({
     write(chunk: Buffer, _, done) {

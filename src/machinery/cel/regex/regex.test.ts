@@ -39,7 +39,7 @@ const { pattern } = fc.letrec<{ pattern: string }>((tie) => ({
 }))
 const text = fc.string({ unit: fc.constantFrom('a', 'b', 'c', ' ', '\n', 'é', '😀', 'A', '_'), maxLength: 12 })
 
-test('texts match as re2js has it, and matches are those that it finds', () => {
+test('matching and finding agree with re2js', () => {
   fc.assert(
     fc.property(pattern, text, (source, subject) => {
       const ours = new Regex(source)
@@ -53,7 +53,7 @@ test('texts match as re2js has it, and matches are those that it finds', () => {
   )
 })
 
-test('a pattern that makes many states ends with the budget', () => {
+test('a pattern with many states stops at the budget', () => {
   const regex = new Regex('(?:a|b)*a(?:a|b){14}c')
   let seed = 1
   const bits = Array.from({ length: 200_000 }, () => {

@@ -7,7 +7,7 @@ const fails = (text: string, message: string | RegExp): void => {
   assert.throws(() => decodeYaml(text), { name: 'DecodeError', message })
 }
 
-test('scalars mean what go-yaml v2 makes of them', () => {
+test('scalars resolve as in go-yaml v2', () => {
   // What a real kube-apiserver 1.37 returned for the same documents.
   const text = 'y: "1"\n0x10: "2"\n1.50: x\na: 2020-01-01\n'
   assert.deepEqual(value(text), { true: '1', 16: '2', '1.5': 'x', a: '2020-01-01' })
@@ -85,7 +85,7 @@ test('anchors are values of their own, and bounded', () => {
   fails(bomb.join('\n'), 'yaml: document contains excessive aliasing')
 })
 
-test('syntax errors say the line', () => {
+test('syntax errors include the line', () => {
   fails('a: b\nc: [d\n', /^yaml: line \d+: /)
   fails('['.repeat(100_000), /^yaml: /)
 })

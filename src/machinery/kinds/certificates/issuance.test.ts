@@ -41,7 +41,7 @@ function mistakes(status: Json, most = 86_400): string[] {
 
 const chain = (detail: string): string[] => [`status.certificateChain: Invalid value: <chain>: ${detail}`]
 
-test('a chain whose leaf is for the key that was asked for, with its times', () => {
+test('a chain whose leaf is for the requested key is accepted with its times', () => {
   assert.deepEqual(mistakes({}), [])
   assert.deepEqual(mistakes({ certificateChain: GOOD.certificateChain + ca.certificate }), [])
 })
@@ -88,7 +88,7 @@ test('names in the leaf are names', () => {
   ])
 })
 
-test('times are the leaf’s, begin now and leave time to renew', () => {
+test('times must match the leaf, start now and leave time to renew', () => {
   const { certificateChain } = GOOD
   const without = { certificateChain, notBefore: undefined, notAfter: undefined, beginRefreshAt: undefined }
   assert.deepEqual(mistakes(without), [
@@ -114,7 +114,7 @@ test('times are the leaf’s, begin now and leave time to renew', () => {
   ])
 })
 
-test('the leaf lives an hour at least, and as long as was asked for at most', () => {
+test('the leaf is valid for at least an hour and at most the requested duration', () => {
   const short = { certificateChain: leaf(asked.request, NOW, 0.5), notAfter: text(NOW + HOUR / 2) }
   assert.deepEqual(mistakes(short), [
     'status.certificateChain: Invalid value: 1800000000000: leaf certificate lifetime must be >= 1 hour',

@@ -16,7 +16,7 @@ const bundle = (trustBundle: string, signerName?: string): KubeObject => ({
 const wrong = (text: string, old?: KubeObject): string[] =>
   (rules.validate?.(bundle(text), old) ?? []).map((e) => `${e.field}: ${e.message}`)
 
-test('a bundle holds authorities, each once', () => {
+test('a bundle holds distinct CA certificates', () => {
   const at = 'spec.trustBundle: Invalid value: "<value omitted>": '
   assert.deepEqual(wrong(ca.certificate + other.certificate), [])
   assert.deepEqual(wrong(`text around\n${ca.certificate}and behind`), [])
@@ -43,7 +43,7 @@ test('a bundle that does not change is not read again', () => {
   assert.deepEqual(wrong('nothing', bundle('nothing')), [])
 })
 
-test('the name begins with the signer', () => {
+test('the name starts with the signer', () => {
   const { name } = rules
   assert.ok(typeof name === 'function')
   const signed = bundle('', 'test.test/signer')

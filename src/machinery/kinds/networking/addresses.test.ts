@@ -18,7 +18,7 @@ test('an IPAddress is named by an address in canonical form', () => {
   assert.deepEqual(name('FE80::1', object({})), ['must be in canonical form ("fe80::1")'])
 })
 
-test('an IPAddress tells who has it', () => {
+test('an IPAddress references its parent', () => {
   const parentRef = { group: 'g', resource: 'rs', namespace: 'n', name: 'x' }
   assert.deepEqual(texts(ipAddressRules.validate?.(object({ parentRef }))), [])
   assert.deepEqual(texts(ipAddressRules.validate?.(object({}))), ['spec.parentRef: Required value'])

@@ -25,7 +25,7 @@ const CASES: readonly (readonly [string, Json, string])[] = [
 
 for (const [name, spec, wanted] of CASES) test(`QoS: ${name}`, () => assert.equal(qosClass(spec), wanted))
 
-test('sidecars count beside containers, init containers by their highest moment', () => {
+test('sidecars count with containers, and init containers by their peak', () => {
   const cpu = (amount: string): Json => ({ resources: { requests: { cpu: amount } } })
   const spec = {
     containers: [cpu('1'), cpu('1')],

@@ -24,7 +24,7 @@ test('the class of a request is counted in characters, that of an alternative in
   ])
 })
 
-test('of two ways to ask, the alternatives alone are looked at', () => {
+test('of the two request forms, only the alternatives are validated', () => {
   const why = 'exactly one of `exactly` or `firstAvailable` is required, but multiple fields are set'
   assert.deepEqual(said({ exactly: {}, firstAvailable: [{ name: 's', ...wanted, deviceClassName: '' }] }), [
     `: Invalid value: null: ${why}`,
@@ -32,7 +32,7 @@ test('of two ways to ask, the alternatives alone are looked at', () => {
   ])
 })
 
-test('of too many alternatives nothing else is told', () => {
+test('too many alternatives are reported without further errors', () => {
   const firstAvailable = Array.from({ length: 9 }, () => ({ name: 's', ...wanted }))
   assert.deepEqual(said({ firstAvailable }), ['.firstAvailable: Too many: 9: must have at most 8 items'])
   assert.equal(said({ firstAvailable: firstAvailable.slice(7) }).length, 1)

@@ -31,7 +31,7 @@ test('what selectors cost at most is what upstream estimates', () => {
   }
 })
 
-test('what is refused, and why', () => {
+test('invalid selectors are rejected with a reason', () => {
   assert.deepEqual(wrong('1'), [`${AT}: Invalid value: "1": must evaluate to bool or the unknown type, not int`])
   assert.deepEqual(wrong('device.foo'), [
     `${AT}: Invalid value: "device.foo": compilation failed: ERROR: <input>:1:7: undefined field 'foo'`,

@@ -14,7 +14,7 @@ function problems(change: object): string[] {
 
 const term = (...values: string[]) => ({ matchLabelExpressions: [{ key: 'zone', values }] })
 
-test('topologies that select the same are told once, whatever their order', () => {
+test('equivalent topologies are reported once, whatever their order', () => {
   assert.deepEqual(problems({ allowedTopologies: [term('a', 'b'), term('a')] }), [])
   const duplicate = (i: number) => `allowedTopologies[${i}].matchLabelExpressions: Duplicate value: ""`
   assert.deepEqual(problems({ allowedTopologies: [term('a', 'b'), term('b', 'a'), term('a', 'b')] }), [
@@ -30,7 +30,7 @@ test('many topologies take no time', () => {
   assert.ok(leastTime(1000, check) < 1000)
 })
 
-test('what a class is made of cannot change', () => {
+test('the defining fields of a class are immutable', () => {
   const [now, old]: Json[] = [{ parameters: { a: 'c' } }, { parameters: { a: 'b' } }]
   assert.deepEqual(
     rules.validateUpdate!(now, old).map(({ field, message }) => `${field}: ${message}`),

@@ -13,7 +13,7 @@ const onNodes = (key: string | undefined, values = ['a']): Json => ({
 const changed = (now: Json, old: Json): string[] =>
   persistentVolumeRules.validateUpdate!(now, old).map(({ field, message }) => `${field}: ${message.split(': ').at(-1)}`)
 
-test('the nodes of a volume stay; labels may give way to the stable ones', () => {
+test('the node affinity of a volume is immutable, except for switching to stable labels', () => {
   const zone = 'failure-domain.beta.kubernetes.io/zone'
   const refused = ['nodeAffinity: field is immutable, except for updating from beta label to GA']
   assert.deepEqual(changed(onNodes('topology.kubernetes.io/zone'), onNodes(zone)), [])
