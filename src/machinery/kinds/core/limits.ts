@@ -135,7 +135,7 @@ function limitsOf(item: Json, type: string, name: string, path: string, out: Err
 }
 
 export const limitRangeRules: KindRules = {
-  // A limit without a name gets a unique one.
+  // An object without a name gets a unique one.
   prepareCreate: (range) => {
     range.metadata.name ||= String(range.metadata.uid ?? '')
   },
