@@ -59,7 +59,7 @@ test('a terminated pod releases its quota and cannot run again', async () => {
   await status('Succeeded')
   assert.deepEqual(ledger.used, { pods: '0' })
   await cluster.create('v1/pods', pod('two', 'b'))
-  assert.match(await refusalOf(status('Running')), /"one" is forbidden: it has ended/)
+  assert.match(await refusalOf(status('Running')), /"one" is forbidden: the pod has ended/)
   await cluster.api.delete(call, cluster.target('v1/pods', 'b', 'two'), { gracePeriodSeconds: 0 })
   assert.deepEqual(ledger.used, { pods: '0' })
 })
