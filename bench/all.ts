@@ -7,7 +7,7 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { cpus, totalmem } from 'node:os'
 import { join } from 'node:path'
-import { format, met, type Result } from './report.ts'
+import { format, meetsGoal, type Result } from './report.ts'
 
 const RUNS = [
   { title: 'The API server beside kube-apiserver', command: ['bench/server.ts'] },
@@ -60,7 +60,9 @@ for (const { title, command } of RUNS) {
   text += `## ${title}\n\n\`node ${command.join(' ')}\` on ${taken}\n\n| what | measured | goal | beside it, in the same run |\n|---|---:|---|---|\n`
   for (const r of results) {
     const goal =
-      r.goal === undefined ? '' : `${r.goal.sign === '<=' ? '≤' : '≥'} ${r.goal.value} ${met(r) ? '' : '**missed**'}`
+      r.goal === undefined
+        ? ''
+        : `${r.goal.sign === '<=' ? '≤' : '≥'} ${r.goal.value} ${meetsGoal(r) ? '' : '**missed**'}`
     text += `| ${r.name} | ${format(r.value)} ${r.unit} | ${goal} | ${r.beside ?? ''} |\n`
   }
   text += '\n'

@@ -5,8 +5,8 @@
  * Usage: node bench/crds.ts [--count 1000] [--only memory,sqlite,real] [--prof DIR]
  */
 import { parseArgs } from 'node:util'
-import { pause, percentile, report, rssOf } from './report.ts'
-import { build, startServer, type Who } from './server/start.ts'
+import { pause, percentile, report, readRss } from './report.ts'
+import { build, startServer, type ServerKind } from './server/start.ts'
 import { Session } from '../test/support/session.ts'
 
 const { values } = parseArgs({
@@ -129,12 +129,12 @@ async function untilServed(session: Session, path: string): Promise<void> {
   }
 }
 
-async function measure(who: Who): Promise<Figures> {
+async function measure(who: ServerKind): Promise<Figures> {
   await using server = await startServer(who, flags)
   const session = new Session(server.kubeconfig)
   await session.must('/apis')
   await pause(1000)
-  const rss = (): number => server.pids.reduce((sum, pid) => sum + rssOf(pid), 0)
+  const rss = (): number => server.pids.reduce((sum, pid) => sum + readRss(pid), 0)
   const before = rss()
   const stop = new AbortController()
   const gets = neighbour(server.kubeconfig, stop.signal)
@@ -206,8 +206,8 @@ const LINES: readonly { of: keyof Figures; what: string; unit: string; most?: nu
 ]
 
 build()
-const results = new Map<Who, Figures>()
-for (const who of values.only.split(',') as Who[]) {
+const results = new Map<ServerKind, Figures>()
+for (const who of values.only.split(',') as ServerKind[]) {
   const figures = await measure(who)
   results.set(who, figures)
   process.stderr.write(`${who}: ${JSON.stringify(figures)}\n`)

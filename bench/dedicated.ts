@@ -11,8 +11,8 @@ import { join } from 'node:path'
 import { HttpsClient } from '../src/client/https.ts'
 import { parseKubeconfig } from '../src/client/kubeconfig.ts'
 import type * as Tenantry from '../src/index.ts'
-import { titled } from '../test/support/titled.ts'
-import { pause, percentile, report, rssOf } from './report.ts'
+import { findChildByTitle } from '../test/support/titled.ts'
+import { pause, percentile, report, readRss } from './report.ts'
 
 const ROUNDS = Number(process.argv[2] ?? 10)
 const SPARE = 'tenantry spare'
@@ -27,7 +27,7 @@ try {
   const times = { ahead: [] as number[], anew: [] as number[] }
   const sizes = { used: [] as number[], spare: [] as number[] }
   for (let i = 0; i <= 2 * ROUNDS; i++) {
-    const waiting = titled(SPARE)
+    const waiting = findChildByTitle(SPARE)
     // Every other one is as the first of a manager.
     if (waiting !== undefined && i % 2 === 0) process.kill(waiting, 'SIGKILL')
     await pause(200)
@@ -38,9 +38,9 @@ try {
     times[i % 2 === 0 ? 'anew' : 'ahead'].push(performance.now() - started)
     await client.close()
     await pause(2000)
-    while (titled(SPARE) === undefined) await pause(200)
-    sizes.used.push(rssOf(titled(`tenantry cluster tenantry/one-${i}`)!))
-    sizes.spare.push(rssOf(titled(SPARE)!))
+    while (findChildByTitle(SPARE) === undefined) await pause(200)
+    sizes.used.push(readRss(findChildByTitle(`tenantry cluster tenantry/one-${i}`)!))
+    sizes.spare.push(readRss(findChildByTitle(SPARE)!))
   }
   report({
     name: `virtual cluster created → first get answered, dedicated, p50 of ${ROUNDS}`,

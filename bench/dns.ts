@@ -9,11 +9,11 @@ import { createSocket } from 'node:dgram'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { questionOf } from '../src/dns/told.ts'
+import { buildQuery } from '../src/dns/told.ts'
 import { createCluster } from '../src/index.ts'
 import { findCoreDns, startCoreDns } from '../test/support/coredns.ts'
 import { fill, names } from './dns/cluster.ts'
-import { format, pause, report, rssOf } from './report.ts'
+import { format, pause, report, readRss } from './report.ts'
 
 const COUNT = Number(process.argv[2] ?? 100_000)
 /** Warm-up queries, which fill caches and let the JIT compiler finish. */
@@ -27,7 +27,7 @@ const LOST = 200
 /** A and AAAA queries for each name, as resolvers send them. */
 const questions = Array.from({ length: 1000 }, (_, i) => names(i))
   .flat()
-  .flatMap((name) => ['A', 'AAAA'].map((type) => questionOf(name, type)))
+  .flatMap((name) => ['A', 'AAAA'].map((type) => buildQuery(name, type)))
 
 interface Load {
   /** Per second of CPU time. */
@@ -75,7 +75,7 @@ async function load(port: number, pid: number): Promise<Load> {
   const before = await until(WARM)
   const first = answers
   const used = (await until(WARM + COUNT)) - before
-  const load = { answers: (1000 * (answers - first)) / used, memory: rssOf(pid) }
+  const load = { answers: (1000 * (answers - first)) / used, memory: readRss(pid) }
   isOver = true
   for (const close of sockets) close()
   return load

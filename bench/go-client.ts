@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { goProgram } from '../test/support/programs.ts'
 import { Session } from '../test/support/session.ts'
 import { percentile, report } from './report.ts'
-import { build, startServer, type Who } from './server/start.ts'
+import { build, startServer, type ServerKind } from './server/start.ts'
 import { prepare } from './server/work.ts'
 
 const PODS = process.argv[2] ?? '2000'
@@ -29,7 +29,7 @@ interface Figures {
 const program = goProgram('load')
 if (program === undefined) throw new Error('it needs Go')
 
-async function measure(who: Who): Promise<readonly Figures[]> {
+async function measure(who: ServerKind): Promise<readonly Figures[]> {
   await using server = await startServer(who)
   const session = new Session(server.kubeconfig)
   await prepare(session, NAMESPACES)

@@ -22,11 +22,11 @@ import {
   type TestCluster,
   type VirtualCluster,
 } from '../src/index.ts'
-import { restDecoded } from '../src/store/decoded.ts'
+import { shrinkDecoded } from '../src/store/decoded.ts'
 import { StoredRange, type Transaction } from '../src/store/range.ts'
-import { titled } from '../test/support/titled.ts'
+import { findChildByTitle } from '../test/support/titled.ts'
 import { deploy } from './place.ts'
-import { pause, rssOf } from './report.ts'
+import { pause, readRss } from './report.ts'
 
 /** By what is measured and how. */
 type Costs = Record<string, Record<string, number>>
@@ -55,7 +55,7 @@ StoredRange.prototype.committed = function (this: StoredRange, transaction: Tran
 
 /** Bytes that are in use once nothing is left to collect. */
 async function kept(): Promise<number> {
-  restDecoded(0)
+  shrinkDecoded(0)
   for (let i = 0; i < 3; i++) {
     gc!()
     await pause(20)
@@ -154,7 +154,7 @@ async function dedicated(host: HostCluster, costs: Costs): Promise<void> {
     await tenant.client.get(resources.namespaces, 'default')
     if (name === 'first') continue
     await pause(RESTING)
-    costs['a dedicated process'] = { 'MiB resident': rssOf(titled(`tenantry cluster tenantry/${name}`)!) }
+    costs['a dedicated process'] = { 'MiB resident': readRss(findChildByTitle(`tenantry cluster tenantry/${name}`)!) }
   }
 }
 

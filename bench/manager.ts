@@ -12,7 +12,7 @@ import { resources } from '../src/client/resources.ts'
 import type { KubeObject } from '../src/machinery/object.ts'
 import type { VirtualCluster } from '../src/manager/api/virtual-cluster.ts'
 import { end, Tenantry } from '../test/support/tenantry.ts'
-import { pause, report, rssOf } from './report.ts'
+import { pause, report, readRss } from './report.ts'
 
 const COUNT = Number(process.argv[2] ?? 100)
 const PODS = Number(process.argv[3] ?? 10)
@@ -153,5 +153,5 @@ async function taken(): Promise<Taken> {
   let requests = 0
   for (const [, labels, count] of metrics.matchAll(/^apiserver_request_total\{(.*)\} (\S+)$/gm))
     if (!labels!.includes('verb="WATCH"')) requests += Number(count)
-  return { processor: (Number(fields[11]) + Number(fields[12])) * 10, memory: rssOf(pid), read, requests }
+  return { processor: (Number(fields[11]) + Number(fields[12])) * 10, memory: readRss(pid), read, requests }
 }

@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable, Writable } from 'node:stream'
 import { open, type Connection } from './neighbours/connection.ts'
-import { openFloor } from './neighbours/floor.ts'
+import { startBaseline } from './neighbours/floor.ts'
 import { pause, percentile, report } from './report.ts'
 
 const ROUNDS = Number(process.argv[2] ?? 5)
@@ -56,7 +56,7 @@ let toldOfLoad = ''
 const server = new Program('server.ts')
 const load = new Program('load.ts')
 const echo = new Program('echo.ts')
-const floor = await openFloor(Number(await echo.line()))
+const floor = await startBaseline(Number(await echo.line()))
 try {
   const { loaded, ...others } = JSON.parse(await server.line()) as Record<'loaded' | 'quiet' | 'apart', string>
   const [connection, apart] = [open(others.quiet, 'h2'), open(others.apart, 'h2')]

@@ -11,14 +11,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { build } from 'esbuild'
-import { keyOf, type Rules } from '../src/dataplane/contract.ts'
-import { CLUSTER, hostService, hostSlice } from '../src/dataplane/fixture.ts'
+import { getRuleKey, type Rules } from '../src/dataplane/contract.ts'
+import { CLUSTER, buildHostService, buildHostSlice } from '../src/dataplane/fixture.ts'
 import { NetworkNamespace } from '../src/dataplane/namespace.ts'
-import { NODE_FLAGS } from '../src/install/node-services.ts'
+import { NODE_AGENT_V8_FLAGS } from '../src/install/node-services.ts'
 import { createCluster, resources } from '../src/index.ts'
 import type { KubeObject } from '../src/machinery/object.ts'
 import { build as buildProgram } from './server/start.ts'
-import { pause, percentile, report, rssOf } from './report.ts'
+import { pause, percentile, report, readRss } from './report.ts'
 
 const SANDBOXES = Number(process.argv[2] ?? 30)
 const SERVICES = 100
@@ -46,7 +46,7 @@ async function oneSandbox(): Promise<void> {
     Array.from({ length: SERVICES }, (_, i) => {
       const own = endpoints(i, 3).map(({ addresses }) => `${addresses[0]} 8080`)
       const rule = { address: `10.96.0.${i + 1}`, protocol: 'tcp', port: 80, endpoints: own, sticky: false } as const
-      return [keyOf(rule), rule]
+      return [getRuleKey(rule), rule]
     }),
   )
   const place = new NetworkNamespace(`/proc/${await sandbox()}/ns/net`, 'pod')
@@ -80,11 +80,11 @@ async function wholeNode(dir: string): Promise<void> {
     metadata: { ...object.metadata, labels: { ...object.metadata.labels, ...LED } },
   })
   for (let i = 0; i < SERVICES; i++) {
-    const service = marked(hostService(`s${i}`, [`10.96.1.${i + 1}`]))
+    const service = marked(buildHostService(`s${i}`, [`10.96.1.${i + 1}`]))
     await host.client.create(resources.services, service, where)
     await host.client.create(
       resources.endpointslices,
-      marked(hostSlice(`s${i}`, `s${i}`, endpoints(i, ENDPOINTS))),
+      marked(buildHostSlice(`s${i}`, `s${i}`, endpoints(i, ENDPOINTS))),
       where,
     )
   }
@@ -96,7 +96,7 @@ async function wholeNode(dir: string): Promise<void> {
   const outfile = join(import.meta.dirname, '../dist/cli/node-services.js')
   const entryPoints = [join(import.meta.dirname, 'node-services/program.ts')]
   await build({ entryPoints, outfile, bundle: true, platform: 'node', format: 'esm', packages: 'external' })
-  const program = run(process.execPath, [NODE_FLAGS, outfile, kubeconfig, ...pids.map(String)])
+  const program = run(process.execPath, [NODE_AGENT_V8_FLAGS, outfile, kubeconfig, ...pids.map(String)])
   let heard = 0
   let last = 0
   let all = Promise.withResolvers<void>()
@@ -125,7 +125,7 @@ async function wholeNode(dir: string): Promise<void> {
   })
   report({
     name: `resident memory with ${SERVICES * ENDPOINTS} endpoints of one tenant`,
-    value: rssOf(program.pid!),
+    value: readRss(program.pid!),
     unit: 'MiB',
     goal: { sign: '<=', value: 100 },
   })

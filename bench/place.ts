@@ -21,7 +21,7 @@ export async function deploy(client: Client, replicas: number): Promise<void> {
   await client.create(resources.deployments, { metadata: { name: 'many', namespace: 'default' }, spec })
 }
 
-export interface PlaceOptions {
+export interface PodTargetOptions {
   /** What pods are but for their names. @default a small one, as users write it */
   readonly like?: KubeObject
   /** Distinguishes these pods from others in the namespace. @default the namespace has no other pods */
@@ -31,16 +31,16 @@ export interface PlaceOptions {
 }
 
 /** Creates pods in a cluster and records when each is observed Running. */
-export class Place {
+export class PodTarget {
   readonly #client: Client
   readonly #like: KubeObject
-  readonly #where: Omit<PlaceOptions, 'like'> & { readonly namespace: string }
+  readonly #where: Omit<PodTargetOptions, 'like'> & { readonly namespace: string }
   readonly #started = new Map<string, number>()
   readonly #stop: () => void
   #waiting: { count: number; resolve: () => void } | undefined
   readonly latencies: number[] = []
 
-  constructor(client: Client, { like = POD, ...how }: PlaceOptions = {}) {
+  constructor(client: Client, { like = POD, ...how }: PodTargetOptions = {}) {
     this.#client = client
     this.#like = like
     this.#where = { ...how, namespace: like.metadata.namespace! }
@@ -82,7 +82,7 @@ export class Place {
 }
 
 /** Pods are rejected until their ServiceAccount exists. */
-export async function takesPods(client: Client): Promise<void> {
+export async function waitForServiceAccount(client: Client): Promise<void> {
   const accounts = client.informer(resources.serviceaccounts, { namespace: 'default' })
   while (accounts.list('default').length === 0) await pause(10)
 }

@@ -9,7 +9,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createCluster, createVirtualCluster, resources, type TestVirtualCluster } from '../src/index.ts'
-import { deploy, Place, takesPods } from './place.ts'
+import { deploy, PodTarget, waitForServiceAccount } from './place.ts'
 import { cpuSince, mean, pause, percentile, report } from './report.ts'
 
 async function tenants(count: number, prefix: string): Promise<TestVirtualCluster[]> {
@@ -17,7 +17,7 @@ async function tenants(count: number, prefix: string): Promise<TestVirtualCluste
   return Promise.all(
     names.map(async (name) => {
       const tenant = await createVirtualCluster({ host, name })
-      await takesPods(tenant.client)
+      await waitForServiceAccount(tenant.client)
       return tenant
     }),
   )
@@ -28,7 +28,7 @@ async function dispose(list: readonly TestVirtualCluster[]): Promise<void> {
 }
 
 /** `rate` pods a second, spread evenly over the places. */
-async function atRate(places: readonly Place[], count: number, rate: number): Promise<number[]> {
+async function atRate(places: readonly PodTarget[], count: number, rate: number): Promise<number[]> {
   const started = performance.now()
   const creations: Promise<void>[] = []
   for (let i = 0; i < count; i++) {
@@ -44,13 +44,13 @@ async function atRate(places: readonly Place[], count: number, rate: number): Pr
 
 async function steady(): Promise<void> {
   const all = await tenants(10, 'steady')
-  const warm = all.map((t) => new Place(t.client))
+  const warm = all.map((t) => new PodTarget(t.client))
   await atRate(warm, 100, 50)
   for (const place of warm) await place.clear()
-  const straight = new Place(host.client)
+  const straight = new PodTarget(host.client)
   const alone = await atRate([straight], 500, 50)
   await straight.clear()
-  const places = all.map((t) => new Place(t.client))
+  const places = all.map((t) => new PodTarget(t.client))
   const through = await atRate(places, 500, 50)
   for (const place of places) await place.clear()
   await dispose(all)
@@ -71,7 +71,7 @@ async function steady(): Promise<void> {
 }
 
 async function burstOn(
-  places: readonly Place[],
+  places: readonly PodTarget[],
   count: number,
 ): Promise<{ rate: number; p50: number; p99: number; cpu: number }> {
   const cpu = process.cpuUsage()
@@ -89,11 +89,11 @@ async function burstOn(
 }
 
 async function burst(count: number, over: number): Promise<void> {
-  const straight = new Place(host.client)
+  const straight = new PodTarget(host.client)
   const alone = await burstOn([straight], count)
   await straight.clear()
   const all = await tenants(over, `burst${count}`)
-  const places = all.map((t) => new Place(t.client))
+  const places = all.map((t) => new PodTarget(t.client))
   const through = await burstOn(places, count)
   for (const place of places) await place.clear()
   await dispose(all)
@@ -142,7 +142,7 @@ async function greedy(does: string, make: (tenant: TestVirtualCluster) => Promis
     const latencies: number[] = []
     await Promise.all(
       modest.map(async (tenant) => {
-        const place = new Place(tenant.client)
+        const place = new PodTarget(tenant.client)
         for (let i = 0; i < 10; i++) {
           await place.create(`${round}-${i}`)
           await place.seen(i + 1)
@@ -194,7 +194,7 @@ async function greedy(does: string, make: (tenant: TestVirtualCluster) => Promis
 const parts = process.argv.length > 2 ? process.argv.slice(2) : ['steady', 'burst', 'greedy']
 const dataDir = mkdtempSync(join(tmpdir(), 'tenantry-bench-'))
 const host = await createCluster({ store: 'sqlite', dataDir, nodes: 100 })
-await takesPods(host.client)
+await waitForServiceAccount(host.client)
 try {
   await host.manager()
   if (parts.includes('steady')) await steady()

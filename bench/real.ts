@@ -22,7 +22,7 @@ import { labels } from '../src/syncer/identity.ts'
 import { startControlPlane } from '../test/support/control-plane.ts'
 import { kubernetesDir } from '../test/support/kubernetes.ts'
 import { end, Tenantry } from '../test/support/tenantry.ts'
-import { Place, takesPods, type PlaceOptions } from './place.ts'
+import { PodTarget, waitForServiceAccount, type PodTargetOptions } from './place.ts'
 import { mean, pause, percentile, report } from './report.ts'
 
 const NODES = 100
@@ -49,7 +49,7 @@ try {
   await host.create(resources.namespaces, { metadata: { name: at.namespace } })
   await until(async () => (await host.list(resources.nodes)).items.filter(isReady).length === NODES)
   await until(async () => (await host.list(resources.virtualclusters).catch(() => undefined)) !== undefined)
-  await takesPods(host)
+  await waitForServiceAccount(host)
   const most = Math.max(...bursts.map(([, over = 1]) => over))
   const tenants = await Promise.all(Array.from({ length: most }, (_, i) => tenant(`t-${i}`)))
   await one(tenants[0]!, 'one pod, idle system, the first ones of a young manager')
@@ -104,14 +104,14 @@ async function tenant(name: string): Promise<Client> {
   })
   const { data } = await host.get(resources.secrets, `${name}-kubeconfig`, at)
   const client = new HttpsClient(parseKubeconfig(Buffer.from(data.kubeconfig as string, 'base64').toString()))
-  await takesPods(client)
+  await waitForServiceAccount(client)
   return client
 }
 
 /** Pods as the host gets them, with a label by which the manager does not know them. The one that they are like stays. */
-async function carried(): Promise<PlaceOptions> {
+async function carried(): Promise<PodTargetOptions> {
   const client = await tenant('model')
-  const place = new Place(client)
+  const place = new PodTarget(client)
   await place.create('model')
   await place.seen(1)
   await client.close()
@@ -126,7 +126,7 @@ async function carried(): Promise<PlaceOptions> {
 async function one(through: Client, name: string): Promise<void> {
   const times = async (client: Client): Promise<readonly number[]> => {
     await settled()
-    const place = new Place(client)
+    const place = new PodTarget(client)
     for (let i = 0; i < ALONE; i++) {
       await place.create(`one-${i}`)
       await place.seen(i + 1)
@@ -144,7 +144,7 @@ async function one(through: Client, name: string): Promise<void> {
   })
 }
 
-async function burst(count: number, clients: readonly Client[], copies: PlaceOptions): Promise<void> {
+async function burst(count: number, clients: readonly Client[], copies: PodTargetOptions): Promise<void> {
   const straight = await made(count, [host])
   const floor = count > FLOORED ? undefined : await made(count, [host], copies)
   const before = processorTime(manager.pid!)
@@ -191,9 +191,9 @@ interface Made {
 }
 
 /** All pods count as requested at the start, so slow admission adds to their latency. */
-async function made(count: number, clients: readonly Client[], how?: PlaceOptions): Promise<Made> {
+async function made(count: number, clients: readonly Client[], how?: PodTargetOptions): Promise<Made> {
   await settled()
-  const places = clients.map((client) => new Place(client, how))
+  const places = clients.map((client) => new PodTarget(client, how))
   const before = planeTime()
   const began = performance.now()
   let next = 0

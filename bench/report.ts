@@ -18,13 +18,13 @@ export function report(result: Result): void {
     return
   }
   const { name, value, unit, goal, beside } = result
-  const verdict = goal === undefined ? '' : `  goal ${goal.sign} ${goal.value} ${met(result) ? 'met' : 'MISSED'}`
+  const verdict = goal === undefined ? '' : `  goal ${goal.sign} ${goal.value} ${meetsGoal(result) ? 'met' : 'MISSED'}`
   process.stdout.write(
     `${name.padEnd(72)} ${format(value).padStart(10)} ${unit.padEnd(9)}${verdict}${beside === undefined ? '' : `  (${beside})`}\n`,
   )
 }
 
-export function met({ value, goal }: Result): boolean {
+export function meetsGoal({ value, goal }: Result): boolean {
   return goal === undefined || (goal.sign === '<=' ? value <= goal.value : value >= goal.value)
 }
 
@@ -58,7 +58,7 @@ export async function settledRss(): Promise<number> {
 }
 
 /** Resident MiB of another process. */
-export function rssOf(pid: number): number {
+export function readRss(pid: number): number {
   return Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024
 }
 

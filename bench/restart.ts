@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { HttpsClient } from '../src/client/https.ts'
 import { parseKubeconfig } from '../src/client/kubeconfig.ts'
 import { createCluster, createVirtualCluster, resources, type HostCluster, type VirtualCluster } from '../src/index.ts'
-import { Place } from './place.ts'
+import { PodTarget } from './place.ts'
 import { cpuSince, pause, report, settledRss } from './report.ts'
 
 const [TENANTS = 100, PODS = 100, IDLE = 10_000] = process.argv.slice(2).map(Number)
@@ -33,7 +33,7 @@ async function pods(start: () => Promise<HostCluster>): Promise<void> {
     const manager = await host.manager()
     const fill = async (_: unknown, i: number): Promise<void> => {
       const { client } = await createVirtualCluster({ host, name: `t-${i}` })
-      const place = new Place(client)
+      const place = new PodTarget(client)
       for (let k = 0; k < PODS; k++) await place.create(`p-${k}`)
       await place.seen(PODS)
     }
@@ -61,7 +61,7 @@ async function pods(start: () => Promise<HostCluster>): Promise<void> {
   const client = new HttpsClient(parseKubeconfig(Buffer.from(secret['data'].kubeconfig as string, 'base64').toString()))
   // Its control plane starts serving shortly afterwards.
   while (!(await client.get(resources.namespaces, 'default').catch(() => undefined))) await pause(10)
-  const place = new Place(client)
+  const place = new PodTarget(client)
   await place.create('new')
   await place.seen(1)
   report({

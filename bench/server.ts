@@ -6,8 +6,8 @@
  */
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { mean, pause, report, rssOf } from './report.ts'
-import { build, startServer, type Who } from './server/start.ts'
+import { mean, pause, report, readRss } from './report.ts'
+import { build, startServer, type ServerKind } from './server/start.ts'
 import { measure, type Figures } from './server/work.ts'
 
 const { values } = parseArgs({
@@ -20,7 +20,7 @@ const { values } = parseArgs({
   },
 })
 const flags = values.prof === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${values.prof}`]
-const who = values.only.split(',') as Who[]
+const who = values.only.split(',') as ServerKind[]
 
 interface Measured extends Figures {
   readonly ready: number
@@ -39,12 +39,12 @@ function cpuOf(pids: readonly number[]): number {
   return ticks / 100
 }
 
-async function course(name: Who): Promise<Measured> {
+async function course(name: ServerKind): Promise<Measured> {
   await using server = await startServer(name, flags)
   const figures = await measure(server.kubeconfig, Number(values.scale), () => cpuOf(server.pids))
   // What is left to do after the load is not rest.
   await pause(Number(values.idle) > 0 ? 20_000 : 500)
-  const rss = server.pids.reduce((sum, pid) => sum + rssOf(pid), 0)
+  const rss = server.pids.reduce((sum, pid) => sum + readRss(pid), 0)
   const before = cpuOf(server.pids)
   await pause(Number(values.idle) * 1000)
   const idle = Number(values.idle) > 0 ? ((cpuOf(server.pids) - before) / Number(values.idle)) * 100 : Number.NaN
@@ -55,7 +55,7 @@ build()
 // The compile cache is filled by the first start of an installation.
 for (const name of who) if (name !== 'real') await (await startServer(name))[Symbol.asyncDispose]()
 
-const all = new Map<Who, Measured[]>()
+const all = new Map<ServerKind, Measured[]>()
 for (let round = 0; round < Number(values.rounds); round++) {
   for (const name of who) {
     const measured = await course(name)
@@ -89,7 +89,8 @@ const LINES: readonly Line[] = [
   { what: 'start to ready', unit: 'ms', of: 'ready', goal: { sign: '<=', value: 0.1 } },
 ]
 
-const average = (name: Who, of: Exclude<keyof Measured, 'cost'>): number => mean(all.get(name)!.map((m) => m[of]))
+const average = (name: ServerKind, of: Exclude<keyof Measured, 'cost'>): number =>
+  mean(all.get(name)!.map((m) => m[of]))
 for (const name of who.filter((n) => n !== 'real')) {
   for (const { what, unit, of, goal } of LINES) {
     const own = average(name, of)

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { HttpsClient } from '../src/client/https.ts'
 import { parseKubeconfig } from '../src/client/kubeconfig.ts'
 import { createCluster, createVirtualCluster, resources, type HostCluster, type VirtualCluster } from '../src/index.ts'
-import { restDecoded } from '../src/store/decoded.ts'
+import { shrinkDecoded } from '../src/store/decoded.ts'
 import { StoredRange } from '../src/store/range.ts'
 import { cpuSince, pause, percentile, report, settledRss } from './report.ts'
 
@@ -128,7 +128,7 @@ async function inUse(): Promise<number> {
   // Events are written shortly after the change that they report.
   await pause(1000)
   for (const range of lasting.values()) range.compact(range.revision)
-  restDecoded(0)
+  shrinkDecoded(0)
   await settledRss()
   const { heapUsed, external } = process.memoryUsage()
   return (heapUsed + external) / 2 ** 20

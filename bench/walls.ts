@@ -17,7 +17,7 @@ import { images } from '../test/support/node/images.ts'
 import { adminKubeconfig, startManager, tenantryOn } from '../test/support/node/manager.ts'
 import { startNode, type RealNode } from '../test/support/node/node.ts'
 import { findTool } from '../test/support/node/requirements.ts'
-import { Place, takesPods } from './place.ts'
+import { PodTarget, waitForServiceAccount } from './place.ts'
 import { cpuSince, pause, percentile, report } from './report.ts'
 
 /** The number of rounds per profile. The first rounds are warm-up and are not counted. */
@@ -33,13 +33,13 @@ const BATCHES = 12
 const at = { namespace: 'default' }
 
 /** By profile. `dd` makes two system calls for each of `bytes`, which are as many as take about a second. */
-const WALLS = {
+const PROFILES = {
   trusted: { runtime: 'runc, no wall', bytes: 500_000 },
   shared: { runtime: 'runc', bytes: 500_000 },
   dedicated: { runtime: 'runc', bytes: 500_000 },
   sandboxed: { runtime: 'gVisor on ptrace', bytes: 5000 },
 } as const
-type Profile = keyof typeof WALLS
+type Profile = keyof typeof PROFILES
 
 class Tenant implements Disposable {
   readonly client: Client
@@ -113,12 +113,12 @@ async function ways(): Promise<Record<'shared' | 'trusted', number[]>> {
   await using shared = await createVirtualCluster({ host: cluster, name: 'shared', isolation: { profile: 'shared' } })
   await using trusted = await createVirtualCluster({ host: cluster, name: 'trusted', isolation: { profile: 'trusted' } }) // prettier-ignore
   const sides = { shared, trusted }
-  for (const { client } of [shared, trusted]) await takesPods(client)
+  for (const { client } of [shared, trusted]) await waitForServiceAccount(client)
   const took = { shared: [] as number[], trusted: [] as number[] }
   for (let batch = 0; batch < WARM + BATCHES; batch++) {
     const order = ['shared', 'trusted'] as const
     for (const side of batch % 2 === 0 ? order : order.toReversed()) {
-      const place = new Place(sides[side].client)
+      const place = new PodTarget(sides[side].client)
       const since = process.cpuUsage()
       for (let i = 0; i < BATCH; i++) await place.create(`b-${i}`)
       await place.seen(BATCH)
@@ -150,12 +150,12 @@ await startManager(node, ['--sandbox-class', 'gvisor'])
 using tenants = new DisposableStack()
 const host = tenants.use(new Tenant(node.kubeconfig))
 const places = new Map<Profile | 'host', Tenant>([['host', host]])
-for (const profile of Object.keys(WALLS) as Profile[]) {
+for (const profile of Object.keys(PROFILES) as Profile[]) {
   await tenantryOn(node, 'create', profile, '--set', `isolation.profile=${profile}`)
   places.set(profile, tenants.use(new Tenant(await adminKubeconfig(node, profile))))
 }
 const starts = new Map([...places.keys()].map((name) => [name, [] as number[]]))
-for (const { client } of places.values()) await takesPods(client)
+for (const { client } of places.values()) await waitForServiceAccount(client)
 for (let round = 0; round < ROUNDS; round++) {
   const order = [...places]
   // Nobody comes always after the same one.
@@ -166,7 +166,7 @@ for (let round = 0; round < ROUNDS; round++) {
   }
 }
 
-const walls = Object.entries(WALLS) as [Profile, (typeof WALLS)[Profile]][]
+const walls = Object.entries(PROFILES) as [Profile, (typeof PROFILES)[Profile]][]
 for (const [profile, { runtime }] of walls)
   report({
     name: `${profile} (${runtime}): pod created → Ready, p50`,

@@ -2,7 +2,7 @@ import { effect } from '@preact/signals'
 import { render } from 'preact'
 import { Cluster } from './cluster.tsx'
 import { Overview } from './overview.tsx'
-import { chosen, clusters, follow, host, link, troubleOf } from './state.ts'
+import { chosen, clusters, openEventStream, host, link, findTrouble } from './state.ts'
 
 function Page() {
   return (
@@ -24,7 +24,7 @@ const Reading = () => (
   </div>
 )
 
-const SAYS = { connecting: 'reading the host', live: 'live', lost: 'connection lost, retrying' }
+const LINK_LABELS = { connecting: 'reading the host', live: 'live', lost: 'connection lost, retrying' }
 
 function Header() {
   const { label, nodes = 0, nodesReady = 0, away = false } = host.value ?? {}
@@ -44,7 +44,7 @@ function Header() {
         </span>
       )}
       <span class={`live ${old ? 'lost' : link.value}`} role="status">
-        {old ? 'host unreachable' : SAYS[link.value]}
+        {old ? 'host unreachable' : LINK_LABELS[link.value]}
       </span>
     </header>
   )
@@ -60,7 +60,7 @@ const Mark = () => (
 )
 
 effect(() => {
-  const wrong = clusters.value.filter((row) => troubleOf(row) !== undefined).length
+  const wrong = clusters.value.filter((row) => findTrouble(row) !== undefined).length
   const name = chosen.value.split('/').at(-1)
   document.title = `${wrong > 0 ? `(${wrong}) ` : ''}${name ? `${name} · ` : ''}Tenantry`
 })
@@ -71,4 +71,4 @@ addEventListener('keydown', (event) => {
   field.focus()
 })
 render(<Page />, document.getElementById('page')!)
-follow()
+openEventStream()

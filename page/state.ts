@@ -18,16 +18,16 @@ export const now = signal(Date.now())
 
 export const host = computed<HostRow | undefined>(() => tables.value.host.get('host'))
 /** Clusters that need attention come first. */
-export const clusters = computed(() => listed(tables.value.clusters, (row) => troubleOf(row) !== undefined))
+export const clusters = computed(() => sortRows(tables.value.clusters, (row) => findTrouble(row) !== undefined))
 /** Undefined while the pods are loading. */
 export const pods = computed(() =>
-  fresh.value ? listed(tables.value.pods, (pod) => pod.problem !== undefined) : undefined,
+  fresh.value ? sortRows(tables.value.pods, (pod) => pod.problem !== undefined) : undefined,
 )
 export const events = computed<readonly EventRow[]>(() =>
   [...tables.value.events.values()].toSorted((a, b) => b.time - a.time),
 )
 
-function listed<Row extends ClusterRow | PodRow>(
+function sortRows<Row extends ClusterRow | PodRow>(
   rows: ReadonlyMap<string, Row>,
   isWrong: (row: Row) => boolean,
 ): readonly Row[] {
@@ -38,7 +38,7 @@ function listed<Row extends ClusterRow | PodRow>(
 }
 
 /** Returns why a virtual cluster needs attention. Being paused is intentional and does not count. */
-export function troubleOf({ phase, problem, ailing, quota = [] }: ClusterRow): string | undefined {
+export function findTrouble({ phase, problem, ailing, quota = [] }: ClusterRow): string | undefined {
   if (problem !== undefined) return phase === 'Paused' || phase === 'Pausing' ? undefined : problem
   if (ailing === undefined) {
     const full = quota.filter((row) => row.full).map(({ resource, used, limit }) => `${resource} ${used!} of ${limit}`)
@@ -51,7 +51,7 @@ export function troubleOf({ phase, problem, ailing, quota = [] }: ClusterRow): s
 let source: EventSource | undefined
 
 /** Opens the event stream for the current view and closes the previous one. */
-export function follow(): void {
+export function openEventStream(): void {
   source?.close()
   const query = chosen.value === '' ? '' : `?cluster=${encodeURIComponent(chosen.value)}`
   let first = true
@@ -63,7 +63,7 @@ export function follow(): void {
   }
   source.onmessage = ({ data }: MessageEvent<string>) => {
     const delta = JSON.parse(data) as Delta
-    tables.value = first ? applied(undefined, delta) : applied(tables.value, delta)
+    tables.value = first ? applyDelta(undefined, delta) : applyDelta(tables.value, delta)
     first = false
     fresh.value = true
     link.value = 'live'
@@ -73,7 +73,7 @@ export function follow(): void {
   }
 }
 
-function applied(before: All | undefined, delta: Delta): All {
+function applyDelta(before: All | undefined, delta: Delta): All {
   const table = <row>(
     rows: ReadonlyMap<string, row> | undefined,
     changes: Readonly<Record<string, row | null>> = {},
@@ -98,13 +98,13 @@ function hash(): string {
 }
 
 /** The scroll position of the overview when the user left it. */
-let left = 0
+let overviewScrollY = 0
 history.scrollRestoration = 'manual'
 addEventListener('hashchange', () => {
-  if (chosen.value === '') left = scrollY
+  if (chosen.value === '') overviewScrollY = scrollY
   chosen.value = hash()
-  follow()
-  const top = chosen.value === '' ? left : 0
+  openEventStream()
+  const top = chosen.value === '' ? overviewScrollY : 0
   // Scroll after the view has rendered.
   requestAnimationFrame(() => scrollTo({ top }))
 })

@@ -10,7 +10,7 @@ export interface Column<Row> {
   readonly by?: (row: Row) => string | number
   readonly number?: boolean
   /** Whether the first click sorts in descending order. @default the value of `number` */
-  readonly falls?: boolean
+  readonly descending?: boolean
   /** Whether the cell is self-explanatory, so that the list layout omits the column's name. */
   readonly plain?: boolean
   readonly cell: (row: Row) => ComponentChildren
@@ -22,7 +22,7 @@ type Order = Signal<{ readonly column: string; readonly turned: boolean } | unde
 export const order = (): Order => signal(undefined)
 
 /** The maximum number of rendered rows. */
-const MOST_ROWS = 500
+const MAX_ROWS = 500
 
 export function Table<Row>(props: {
   readonly columns: readonly Column<Row>[]
@@ -32,7 +32,7 @@ export function Table<Row>(props: {
   onChoose?(row: Row): void
 }) {
   const { columns, rows, keyOf, onChoose } = props
-  const shown = ordered(rows, columns, props.order.value).slice(0, MOST_ROWS)
+  const shown = sortRows(rows, columns, props.order.value).slice(0, MAX_ROWS)
   const choose = (row: Row) => () => {
     // Selecting text to copy it must not navigate away.
     if (getSelection()?.isCollapsed !== false) onChoose?.(row)
@@ -63,7 +63,7 @@ export function Table<Row>(props: {
           ))}
         </tbody>
       </table>
-      {rows.length > MOST_ROWS && <p class="quiet empty">{rows.length - MOST_ROWS} more are not shown.</p>}
+      {rows.length > MAX_ROWS && <p class="quiet empty">{rows.length - MAX_ROWS} more are not shown.</p>}
     </>
   )
 }
@@ -71,7 +71,7 @@ export function Table<Row>(props: {
 function Head<Row>({ column, order }: { column: Column<Row>; order: Order }) {
   const { name, title, by, number } = column
   const now = order.value?.column === name ? order.value : undefined
-  const falls = fallsBy(column) !== (now?.turned === true)
+  const falls = isDescending(column) !== (now?.turned === true)
   const next = () => {
     order.value =
       now === undefined ? { column: name, turned: false } : now.turned ? undefined : { ...now, turned: true }
@@ -94,15 +94,15 @@ function Head<Row>({ column, order }: { column: Column<Row>; order: Order }) {
   )
 }
 
-function ordered<Row>(rows: readonly Row[], columns: readonly Column<Row>[], order: Order['value']): readonly Row[] {
+function sortRows<Row>(rows: readonly Row[], columns: readonly Column<Row>[], order: Order['value']): readonly Row[] {
   const column = columns.find(({ name }) => name === order?.column)
   const { by } = column ?? {}
   if (by === undefined) return rows
-  const way = fallsBy(column!) === order!.turned ? 1 : -1
+  const way = isDescending(column!) === order!.turned ? 1 : -1
   return rows.toSorted((a, b) => way * compare(by(a), by(b)))
 }
 
-const fallsBy = <Row,>({ falls, number = false }: Column<Row>): boolean => falls ?? number
+const isDescending = <Row,>({ descending: falls, number = false }: Column<Row>): boolean => falls ?? number
 
 function compare(a: string | number, b: string | number): number {
   return typeof a === 'number' && typeof b === 'number'

@@ -9,7 +9,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runScenarios } from '../test/server/admission/run.ts'
 import { scenarios } from '../test/server/admission/scenario.ts'
-import { asker } from '../test/support/ask.ts'
+import { createRawSender } from '../test/support/ask.ts'
 import { startControlPlane } from '../test/support/control-plane.ts'
 import { kubernetesDir } from '../test/support/kubernetes.ts'
 
@@ -18,7 +18,7 @@ await using plane = await startControlPlane({
   controllers: false,
   apiserver: ['--enable-admission-plugins=NodeRestriction'],
 })
-using ask = asker(plane.kubeconfig)
+using ask = createRawSender(plane.kubeconfig)
 const all = scenarios()
 const answers = await runScenarios(ask, all)
 const file = join(import.meta.dirname, '../test/server/admission/answers.json')

@@ -18,12 +18,12 @@ import {
   application,
   closeAll,
   PODS,
-  take,
+  takeSnapshot,
   TENANTS,
   TOKEN,
   widget,
   widgets,
-  type Then,
+  type Recording,
 } from '../test/compatibility/tenants.ts'
 import { eventually } from '../test/support/eventually.ts'
 
@@ -63,7 +63,7 @@ async function record(name: string, signal: NodeJS.Signals): Promise<void> {
     let before = ''
     const picture = await eventually('all is quiet', async () => {
       await new Promise((resolve) => setTimeout(resolve, 2000))
-      const now = await take(host, clients)
+      const now = await takeSnapshot(host, clients)
       const same = before === JSON.stringify(now)
       before = JSON.stringify(now)
       return same && now
@@ -77,7 +77,7 @@ async function record(name: string, signal: NodeJS.Signals): Promise<void> {
     await host.close()
     up.kill(signal)
     await ended
-    const then: Then = { picture, kubeconfigs, tokens }
+    const then: Recording = { picture, kubeconfigs, tokens }
     writeFileSync(join(data, 'then.json'), JSON.stringify(then))
     const tar = execFileSync('tar', ['-C', data, '--exclude=compile-cache', '-c', '.'], { maxBuffer: 64 << 20 })
     // Pages of a database repeat far apart.

@@ -5,10 +5,10 @@
 import { startControlPlane } from '../test/support/control-plane.ts'
 import { kubernetesDir } from '../test/support/kubernetes.ts'
 import { writeGolden } from '../test/server/metrics/golden.ts'
-import { runStory, type Told } from '../test/server/metrics/story.ts'
+import { runStory, type MetricsResult } from '../test/server/metrics/story.ts'
 import { startWebhooks } from '../test/server/webhooks/server.ts'
 
-const runs: Told[] = []
+const runs: MetricsResult[] = []
 for (let i = 0; i < 2; i++) {
   await using plane = await startControlPlane({ programs: kubernetesDir(), controllers: false })
   await using hooks = await startWebhooks()

@@ -14,7 +14,7 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, write
 import { join } from 'node:path'
 import { cacheDir } from '../test/support/kubernetes.ts'
 import { startNode } from '../test/support/node/node.ts'
-import { obstacle } from '../test/support/node/requirements.ts'
+import { findMissingRequirement } from '../test/support/node/requirements.ts'
 
 interface State {
   /** Of the process that holds the node. */
@@ -53,7 +53,7 @@ function current(): State | undefined {
 
 async function up(): Promise<number> {
   if (current() !== undefined) return status()
-  const reason = obstacle()
+  const reason = findMissingRequirement()
   if (reason !== undefined) {
     say(`node: ${reason}`)
     return 1

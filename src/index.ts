@@ -11,16 +11,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { ReachOptions } from './apiserver/dial/reach.ts'
 import type { Client } from './client/contract.ts'
-import { nodesAreReady, podsCanBeMade } from './client/informer/found.ts'
+import { waitForReadyNodes, waitForDefaultServiceAccount } from './client/informer/found.ts'
 import { parseKubeconfig } from './client/kubeconfig.ts'
 import { resources } from './client/resources.ts'
 import { startHost, createManager } from './manager/setup.ts'
 import type { Cluster } from './cluster/contract.ts'
-import { silent } from './cluster/log.ts'
+import { silentLog } from './cluster/log.ts'
 import { Runtime } from './cluster/runtime/runtime.ts'
 import { openStore } from './cluster/storage/store.ts'
 import type { Log } from './controllers/contract.ts'
-import type { HostLoops } from './controllers/sets.ts'
+import type { HostControllerSet } from './controllers/sets.ts'
 import { isReason } from './machinery/status.ts'
 import type { HostRules } from './syncer/policy/host-rules.ts'
 import type { Manager } from './manager/manager.ts'
@@ -42,7 +42,7 @@ export interface CreateClusterOptions {
    * The controllers to run: 'all', 'nodes' (only the simulated nodes, for use with your own kube-controller-manager and
    * kube-scheduler) or 'none'. @default 'all'
    */
-  readonly controllers?: HostLoops
+  readonly controllers?: HostControllerSet
   /** 'sqlite' is persistent; 'memory' loses its data when the process exits. @default 'memory' */
   readonly store?: 'sqlite' | 'memory'
   /** The directory for stored data. @default a temporary directory, removed on close */
@@ -74,7 +74,7 @@ export interface TestCluster extends AsyncDisposable {
 
 /** Starts an embedded cluster with a scheduler and simulated nodes, and resolves when it is ready. */
 export async function createCluster(options: CreateClusterOptions = {}): Promise<HostCluster> {
-  const log = options.log ?? silent
+  const log = options.log ?? silentLog
   const store = options.store ?? 'memory'
   const temporary = options.dataDir === undefined
   const dataDir = options.dataDir ?? mkdtempSync(join(tmpdir(), 'tenantry-'))
@@ -93,8 +93,8 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
     ...(rules === undefined ? {} : { rules }),
   })
   try {
-    if (controllers !== 'none') await nodesAreReady(host.client, nodes)
-    if (controllers === 'all') await podsCanBeMade(host.client)
+    if (controllers !== 'none') await waitForReadyNodes(host.client, nodes)
+    if (controllers === 'all') await waitForDefaultServiceAccount(host.client)
   } catch (error) {
     await host[Symbol.asyncDispose]()
     throw error
@@ -179,7 +179,7 @@ export async function createVirtualCluster(options: CreateVirtualClusterOptions)
     { namespace },
   )
   const uid = made.metadata.uid!
-  const object = await settled(host.client, namespace, name, uid)
+  const object = await waitUntilRunning(host.client, namespace, name, uid)
   const plane = manager.controlPlane(uid)!
   const secret = await host.client.get(resources.secrets, object.status!.kubeconfigSecret!, { namespace })
   return {
@@ -190,15 +190,15 @@ export async function createVirtualCluster(options: CreateVirtualClusterOptions)
     kubeconfig: Buffer.from(secret['data'][KUBECONFIG_KEY] as string, 'base64').toString(),
     async [Symbol.asyncDispose]() {
       await host.client.delete(resources.virtualclusters, name, { namespace, preconditions: { uid } })
-      await gone(host.client, namespace, name)
+      await waitUntilDeleted(host.client, namespace, name)
       if (options.host === undefined) await host[Symbol.asyncDispose]()
     },
   }
 }
 
 /** Resolves with the VirtualCluster once it is Running. @throws Error with the reason if it fails */
-async function settled(client: Client, namespace: string, name: string, uid: string): Promise<VirtualCluster> {
-  return follow(client, namespace, name, (object) => {
+async function waitUntilRunning(client: Client, namespace: string, name: string, uid: string): Promise<VirtualCluster> {
+  return watchUntil(client, namespace, name, (object) => {
     if (object?.metadata.uid !== uid) return undefined
     if (object.status?.phase === 'Failed')
       throw new Error(
@@ -208,11 +208,11 @@ async function settled(client: Client, namespace: string, name: string, uid: str
   })
 }
 
-async function gone(client: Client, namespace: string, name: string): Promise<void> {
-  await follow(client, namespace, name, (object) => (object === undefined ? true : undefined))
+async function waitUntilDeleted(client: Client, namespace: string, name: string): Promise<void> {
+  await watchUntil(client, namespace, name, (object) => (object === undefined ? true : undefined))
 }
 
-function follow<T>(
+function watchUntil<T>(
   client: Client,
   namespace: string,
   name: string,

@@ -1,9 +1,9 @@
 /** Runs a DNS server and its API server in one process, as the manager does, and prints the DNS port. */
-import { zoneCluster } from '../../src/dns/fixture.ts'
+import { createZoneCluster } from '../../src/dns/fixture.ts'
 import { NameServers } from '../../src/dns/name-servers.ts'
 import { fill } from './cluster.ts'
 
-const cluster = await zoneCluster()
+const cluster = await createZoneCluster()
 await fill(cluster.open())
 const all = new NameServers({
   resolvers: [],

@@ -3,21 +3,21 @@ import { connect } from 'node:http2'
 import { Agent, request } from 'node:https'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 
-export interface Asked {
+export interface BenchRequest {
   readonly method: string
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string
 }
 
-export interface Answered {
+export interface BenchResponse {
   readonly status: number
   /** Bytes of the body as they came. */
   readonly bytes: number
 }
 
 export interface Connection {
-  ask(asked: Asked): Promise<Answered>
+  ask(asked: BenchRequest): Promise<BenchResponse>
   close(): void
 }
 

@@ -5,14 +5,14 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 
-export interface Floor {
+export interface Baseline {
   /** Milliseconds of each round trip for so many seconds, one at a time, of which the other side is busy for `busy`. */
   trips(seconds: number, busy: number): Promise<number[]>
   close(): void
 }
 
 /** @param port of `echo.ts` */
-export async function openFloor(port: number): Promise<Floor> {
+export async function startBaseline(port: number): Promise<Baseline> {
   const socket = connect({ host: '127.0.0.1', port, noDelay: true })
   await once(socket, 'connect')
   return {

@@ -6,7 +6,7 @@
 import { spawnSync } from 'node:child_process'
 import { setPriority } from 'node:os'
 import { createInterface } from 'node:readline'
-import { open, type Asked } from './connection.ts'
+import { open, type BenchRequest } from './connection.ts'
 
 const CONNECTIONS = 64
 /** 2,500 × 4 KiB: a list of 10 MB. */
@@ -89,7 +89,7 @@ async function work(i: number): Promise<void> {
   }
 }
 
-function choose(of100: number, which: number, own: string): [string, Asked] {
+function choose(of100: number, which: number, own: string): [string, BenchRequest] {
   const one = `${BASE}/large-${which}`
   if (of100 < 12) return ['list', { method: 'GET', path: BASE }]
   if (of100 < 16) return ['list gzip', { method: 'GET', path: BASE, headers: { 'accept-encoding': 'gzip' } }]

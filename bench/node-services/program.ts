@@ -7,14 +7,14 @@
 import { systemClock } from '../../src/client/clock.ts'
 import { openHost } from '../../src/cli/host.ts'
 import { NetworkNamespace } from '../../src/dataplane/namespace.ts'
-import { NodeServices } from '../../src/dataplane/node-services.ts'
-import type { Place } from '../../src/dataplane/place.ts'
+import { NodeAgent } from '../../src/dataplane/node-services.ts'
+import type { Sandbox } from '../../src/dataplane/place.ts'
 
 const [kubeconfig, ...processes] = process.argv.slice(2) as [string, ...string[]]
 const host = await openHost({ words: [], options: { kubeconfig }, rest: [] })
 const nothing = (): void => undefined
 
-function placeOf(pid: string): Place {
+function placeOf(pid: string): Sandbox {
   const place = new NetworkNamespace(`/proc/${pid}/ns/net`, pid)
   return {
     id: place.id,
@@ -27,7 +27,7 @@ function placeOf(pid: string): Place {
   }
 }
 
-new NodeServices({
+new NodeAgent({
   client: host.client,
   node: 'node',
   clock: systemClock,

@@ -12,7 +12,7 @@ import {
   writeFrame,
   writeNumber,
 } from '../../src/apiserver/transport/http2/frame.ts'
-import { HeadReader, headSize, writeFields } from '../../src/apiserver/transport/http2/hpack.ts'
+import { HpackDecoder, headerBlockSize, writeFields } from '../../src/apiserver/transport/http2/hpack.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import type { Answer, Send } from '../../test/support/session.ts'
 
@@ -34,7 +34,7 @@ interface Stream {
 export class Client {
   readonly #socket: TLSSocket
   readonly #host: string
-  readonly #reader = new HeadReader({ headerBytes: 1 << 20, headerCount: 1000 })
+  readonly #reader = new HpackDecoder({ headerBytes: 1 << 20, headerCount: 1000 })
   readonly #streams = new Map<number, Stream>()
   readonly #waiting: (() => void)[] = []
   #next = 1
@@ -101,7 +101,7 @@ export class Client {
     const list = [':method', method, ':scheme', 'https', ':authority', this.#host, ':path', path]
     list.push('accept', 'application/json', 'user-agent', 'bench')
     if (body !== undefined) list.push('content-type', type, 'content-length', String(body.length))
-    const head = Buffer.allocUnsafe(headSize(list))
+    const head = Buffer.allocUnsafe(headerBlockSize(list))
     const fields = head.subarray(0, writeFields(head, 0, list))
     this.#frame(TYPE.headers, FLAG.endHeaders | (body === undefined ? FLAG.endStream : 0), id, fields)
     if (body !== undefined) this.#frame(TYPE.data, FLAG.endStream, id, body)

@@ -10,7 +10,7 @@ import { Session } from '../../test/support/session.ts'
 const root = join(import.meta.dirname, '../..')
 
 /** A real kube-apiserver with etcd, or the embedded server on one of its stores. */
-export type Who = 'real' | 'sqlite' | 'memory'
+export type ServerKind = 'real' | 'sqlite' | 'memory'
 
 export interface Server extends AsyncDisposable {
   readonly kubeconfig: string
@@ -27,7 +27,7 @@ export function build(): void {
 }
 
 /** `flags`: more arguments for the embedded server's Node. */
-export function startServer(who: Who, flags: readonly string[] = []): Promise<Server> {
+export function startServer(who: ServerKind, flags: readonly string[] = []): Promise<Server> {
   return who === 'real' ? startReal() : startEmbedded(who, flags)
 }
 

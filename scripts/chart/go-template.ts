@@ -47,7 +47,7 @@ function members(object: Members, indent: string, root: Root): string[] {
 }
 
 function mergedBlock({ members: own, with: more }: Merged, indent: string, root: Root): string[] {
-  sure(Object.values(own), 'a merged object')
+  assertNeverEmpty(Object.values(own), 'a merged object')
   return [...members(own, indent, root), ...inserted(more, indent, root)]
 }
 
@@ -68,7 +68,7 @@ function member(key: string, value: Template, indent: string, root: Root): strin
   if (!isPart(value)) {
     const all = Object.values(value)
     if (all.length === 0) return [`${indent}${key}: {}`]
-    sure(all, key)
+    assertNeverEmpty(all, key)
     return [`${indent}${key}:`, ...block(value, `${indent}  `, root)]
   }
   switch (value.$) {
@@ -182,7 +182,7 @@ function scalar(value: Scalar): string {
 }
 
 /** Throws if all members of an object are conditional, because YAML reads an empty block as null. */
-function sure(parts: readonly Template[], name: string): void {
+function assertNeverEmpty(parts: readonly Template[], name: string): void {
   const certain = parts.some((part) => typeof part !== 'object' || isList(part) || !isPart(part) || part.$ !== 'when')
   if (!certain) throw new Error(`${name} may be empty: put a condition before it`)
 }

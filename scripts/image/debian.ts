@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import xz from 'xz-decompress'
-import { find, keep, sha256 } from './kept.ts'
+import { readCached, writeCached, sha256 } from './kept.ts'
 import { readTar, type Entry } from './tar.ts'
 
 export const ARCHITECTURES = ['amd64', 'arm64'] as const
@@ -40,7 +40,7 @@ export interface DebianPackage {
 export function debianPackages(architecture: Architecture, mirror?: string): Promise<DebianPackage[]> {
   return Promise.all(
     Object.entries(pins.packages).map(async ([name, { [architecture]: file }]) => {
-      const known = find(posix.basename(file.path))
+      const known = readCached(posix.basename(file.path))
       return { name, ...(await unpack(known ?? (await fetched(file, mirror)))) }
     }),
   )
@@ -55,7 +55,7 @@ async function fetched({ path, sha256: hash }: PinnedFile, mirror?: string): Pro
     try {
       const content = await download(url)
       if (sha256(content) !== hash) throw new Error('it is not the file that tools/image/debian.json pins')
-      keep(posix.basename(path), content)
+      writeCached(posix.basename(path), content)
       return content
     } catch (error) {
       failures.push(`${url}: ${reasonOf(error as Error)}`)

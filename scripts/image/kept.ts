@@ -11,7 +11,7 @@ export const sha256 = (content: Uint8Array): string => createHash('sha256').upda
 
 const directory = (): string => join(cacheDir(), 'image')
 
-export function find(name: string): Buffer | undefined {
+export function readCached(name: string): Buffer | undefined {
   mkdirSync(directory(), { recursive: true })
   for (const file of readdirSync(directory())) {
     if (!file.startsWith(`${name}.`)) continue
@@ -21,7 +21,7 @@ export function find(name: string): Buffer | undefined {
   return undefined
 }
 
-export function keep(name: string, content: Uint8Array): void {
+export function writeCached(name: string, content: Uint8Array): void {
   const file = join(directory(), `${name}.${sha256(content)}`)
   writeFileSync(`${file}.${process.pid}`, content)
   renameSync(`${file}.${process.pid}`, file)

@@ -4,7 +4,7 @@ import { join, relative } from 'node:path'
 import { build } from 'esbuild'
 import { programs } from '../build/program.ts'
 import { debianPackages, pins, type Architecture, type DebianPackage } from './debian.ts'
-import { librariesOf } from './libraries.ts'
+import { resolveLibraries } from './libraries.ts'
 import { npmPackages, production } from './npm.ts'
 import type { Entry } from './tar.ts'
 
@@ -73,7 +73,7 @@ function system(packages: readonly DebianPackage[], node: Uint8Array): Entry[] {
   const programs = PROGRAMS.map((program) => files.find(({ path }) => path === program)!)
   return [
     ...programs,
-    ...librariesOf([node, ...programs.map(({ content }) => content!)], files),
+    ...resolveLibraries([node, ...programs.map(({ content }) => content!)], files),
     // Licences, and what scanners read to know which packages the files are of.
     ...files.filter(
       ({ path, content, target }) =>

@@ -1,7 +1,7 @@
 /** Writes an image as one archive for registry tools, containerd and Docker: an OCI layout plus a Docker manifest. */
 import { gzip } from 'pako'
 import pako from 'pako/package.json' with { type: 'json' }
-import { find, keep, sha256 } from './kept.ts'
+import { readCached, writeCached, sha256 } from './kept.ts'
 import { writeTar, type Entry } from './tar.ts'
 import type { Layer } from './layers.ts'
 
@@ -81,9 +81,9 @@ export function layout(layers: readonly Layer[], options: ImageOptions): Image {
 function compressed(archive: Buffer): Uint8Array {
   if (archive.length < LARGE) return gzip(archive)
   const name = `${sha256(archive)}.pako-${pako.version}`
-  const known = find(name)
+  const known = readCached(name)
   if (known !== undefined) return known
   const made = gzip(archive)
-  keep(name, made)
+  writeCached(name, made)
   return made
 }

@@ -4,7 +4,7 @@ import { readElf } from './elf.ts'
 import type { Entry } from './tar.ts'
 
 /** Includes the loader and the symlinks to the files. @throws Error if no package provides a library */
-export function librariesOf(programs: readonly Uint8Array[], files: readonly Entry[]): Entry[] {
+export function resolveLibraries(programs: readonly Uint8Array[], files: readonly Entry[]): Entry[] {
   const byPath = new Map(files.map((entry) => [entry.path, entry]))
   const byName = new Map(
     files.filter(({ path }) => /^(usr\/)?lib/.test(path)).map((entry) => [posix.basename(entry.path), entry]),

@@ -5,7 +5,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { find, keep } from './kept.ts'
+import { readCached, writeCached } from './kept.ts'
 import { readTar, type Entry } from './tar.ts'
 
 interface Locked {
@@ -32,11 +32,11 @@ export const production = (): string[] =>
 
 /** The files of packages, by their paths in the lockfile. @throws Error for what cannot be fetched, or is another file */
 export function npmPackages(paths: readonly string[]): Map<string, Entry[]> {
-  const missing = paths.filter((path) => find(nameOf(path)) === undefined)
+  const missing = paths.filter((path) => readCached(nameOf(path)) === undefined)
   if (missing.length > 0) fetchAll(missing)
   return new Map(
     paths.map((path) => {
-      const entries = readTar(gunzipSync(find(nameOf(path))!))
+      const entries = readTar(gunzipSync(readCached(nameOf(path))!))
       // All is in one folder, mostly called `package`.
       return [path, entries.map((entry) => ({ ...entry, path: entry.path.slice(entry.path.indexOf('/') + 1) }))]
     }),
@@ -60,7 +60,7 @@ function fetchAll(paths: readonly string[]): void {
       const content = files.has(name) ? readFileSync(join(dir, name)) : Buffer.alloc(0)
       if (locked[path]!.integrity !== `sha512-${createHash('sha512').update(content).digest('base64')}`)
         throw new Error(`${name} is not the file that package-lock.json names`)
-      keep(name, content)
+      writeCached(name, content)
     }
   } finally {
     rmSync(dir, { recursive: true, force: true })

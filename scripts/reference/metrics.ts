@@ -10,8 +10,8 @@ import { Registry } from '../../src/apiserver/metrics/registry.ts'
 import { RequestMetrics } from '../../src/apiserver/metrics/requests.ts'
 import { waitMetrics } from '../../src/apiserver/metrics/waits.ts'
 import { WatchMetrics } from '../../src/apiserver/metrics/watches.ts'
-import { processMetrics } from '../../src/cluster/runtime/process-metrics.ts'
-import { queueMetrics } from '../../src/cluster/runtime/queue-metrics.ts'
+import { registerProcessMetrics } from '../../src/cluster/runtime/process-metrics.ts'
+import { registerQueueMetrics } from '../../src/cluster/runtime/queue-metrics.ts'
 import { createCluster } from '../../src/index.ts'
 import { budgetMetrics, syncerMetrics } from '../../src/manager/metrics.ts'
 
@@ -38,8 +38,8 @@ export function ofProcess(): readonly Metric[] {
   syncerMetrics(registry)
   budgetMetrics(registry, () => assert.fail('only names are read'))
   waitMetrics(registry)
-  queueMetrics(registry, () => 0)
-  processMetrics(registry)
+  registerQueueMetrics(registry, () => 0)
+  registerProcessMetrics(registry)
   return sorted(registry.metrics)
 }
 

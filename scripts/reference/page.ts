@@ -1,23 +1,29 @@
 /** Builds the generated pages of docs/reference from the tables that the program itself uses. */
 import { hostOptions, listVisibleOptions, outputOption, type Command, type Option } from '../../src/cli/command.ts'
 import { listAliases } from '../../src/cli/aliases.ts'
-import { everyCommand } from '../../src/cli/commands.ts'
-import { exitCodes, meanings } from '../../src/cli/errors.ts'
+import { loadAllCommands } from '../../src/cli/commands.ts'
+import { exitCodes, exitCodeDescriptions } from '../../src/cli/errors.ts'
 import { OPTIONS, type OptionSpec } from '../../src/install/options.ts'
-import { CLUSTER_API_RIGHTS, NODE_RIGHTS, OWN_RIGHTS, RIGHTS, type Right } from '../../src/install/rights.ts'
+import {
+  CLUSTER_API_PERMISSIONS,
+  NODE_AGENT_PERMISSIONS,
+  LEASE_PERMISSIONS,
+  MANAGER_PERMISSIONS,
+  type Permission,
+} from '../../src/install/rights.ts'
 import { EVENT_REASONS, REASONS } from '../../src/manager/api/reasons.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
-import { controlPlaneDefinitions } from '../../src/manager/cluster-api/definitions.ts'
-import { definition } from '../../src/manager/api/crd.ts'
+import { controlPlaneCrds } from '../../src/manager/cluster-api/definitions.ts'
+import { virtualClusterCrd } from '../../src/manager/api/crd.ts'
 import { CLAIM_FIELDS } from '../../src/syncer/resources/storage/claim.ts'
-import { DEVICE_CLAIM_FIELDS } from '../../src/syncer/resources/resource-claim.ts'
+import { RESOURCE_CLAIM_FIELDS } from '../../src/syncer/resources/resource-claim.ts'
 import { ENDPOINT_SLICE_FIELDS } from '../../src/syncer/resources/endpoint-slice.ts'
 import { INGRESS_FIELDS } from '../../src/syncer/resources/ingress.ts'
 import { NETWORK_POLICY_FIELDS } from '../../src/syncer/resources/network-policy.ts'
 import { POD_FIELDS } from '../../src/syncer/resources/pod/fields.ts'
 import { SERVICE_FIELDS } from '../../src/syncer/resources/service/service.ts'
 import type { Fields } from '../../src/syncer/policy/fields.ts'
-import { COMPLAINTS } from '../../src/syncer/engine/warning-events.ts'
+import { SYNCER_EVENT_REASONS } from '../../src/syncer/engine/warning-events.ts'
 import { limits } from './limits.ts'
 import { ofClusters, ofProcess, type Metric } from './metrics.ts'
 
@@ -50,10 +56,10 @@ export async function buildReferencePages(): Promise<Record<string, string>> {
 
 async function buildCliPage(): Promise<string> {
   const shared = { ...hostOptions, ...outputOption }
-  const commands = await everyCommand()
+  const commands = await loadAllCommands()
   const codes = Object.entries(exitCodes).map(([name, value]) => [
     String(value),
-    meanings[name as keyof typeof exitCodes],
+    exitCodeDescriptions[name as keyof typeof exitCodes],
   ])
   return `# CLI reference
 
@@ -72,7 +78,7 @@ ${table(['Code', 'Meaning'], codes)}`
 }
 
 function buildApiPage(): string {
-  const { schema } = (definition['spec'] as { versions: { schema: { openAPIV3Schema: Schema } }[] }).versions[0]!
+  const { schema } = (virtualClusterCrd['spec'] as { versions: { schema: { openAPIV3Schema: Schema } }[] }).versions[0]!
   const { spec, status } = schema.openAPIV3Schema.properties!
   const statusRows = fields('status', status!).map(([name, type, , meaning]) => [name!, type!, meaning!])
   return `# VirtualCluster reference
@@ -106,7 +112,7 @@ ${table(['Reason', 'Meaning'], Object.entries(EVENT_REASONS))}
 
 The syncer records these on the tenant's objects.
 
-${table(['Reason', 'Meaning'], Object.entries(COMPLAINTS))}
+${table(['Reason', 'Meaning'], Object.entries(SYNCER_EVENT_REASONS))}
 ## Fields that are not synced
 
 An object with one of these fields is rejected or stays off the host. The profile \`trusted\` allows the pod fields that give
@@ -125,10 +131,10 @@ ${table(['Option', 'Default', 'Meaning'], rows)}`
 }
 
 function buildPermissionsPage(): string {
-  const list = (rights: readonly Right[]): string =>
+  const list = (rights: readonly Permission[]): string =>
     table(
       ['API group', 'Resources', 'Verbs', 'Purpose'],
-      rights.map(({ group, resources, names, verbs, why, only }) => [
+      rights.map(({ group, resources, names, verbs, purpose: why, only }) => [
         group === '' ? 'core' : group,
         resources.join(', ') + (names === undefined ? '' : ` (only ${names.map(code).join(', ')})`),
         verbs.join(', '),
@@ -141,16 +147,16 @@ function buildPermissionsPage(): string {
 
 ## The manager, in all namespaces
 
-${list(RIGHTS)}
+${list(MANAGER_PERMISSIONS)}
 ## The manager, in its own namespace
 
-${list(OWN_RIGHTS)}
+${list(LEASE_PERMISSIONS)}
 ## The manager, on a host with the Cluster API
 
-${list(CLUSTER_API_RIGHTS)}
+${list(CLUSTER_API_PERMISSIONS)}
 ## The node agent
 
-${list(NODE_RIGHTS)}`
+${list(NODE_AGENT_PERMISSIONS)}`
 }
 
 function buildLimitsPage(): string {
@@ -177,14 +183,14 @@ ${metrics(await ofClusters())}`
 
 /** Without those of its VirtualCluster. */
 function controlPlaneFields(): string[][] {
-  const [{ spec: made }] = controlPlaneDefinitions as readonly [KubeObject]
+  const [{ spec: made }] = controlPlaneCrds as readonly [KubeObject]
   const { spec } = (made.versions as { schema: { openAPIV3Schema: Schema } }[])[0]!.schema.openAPIV3Schema.properties!
   return fields('spec', spec!)
     .filter(([name]) => !name!.startsWith('`spec.virtualCluster.'))
     .map(([name, values, , meaning]) => [name!, values!, meaning!])
 }
 
-function section({ name, summary, usage, options: all, more }: Command, shared: Command['options']): string {
+function section({ name, summary, usage, options: all, extraHelp: more }: Command, shared: Command['options']): string {
   const own = Object.fromEntries(Object.entries(all).filter(([key, option]) => shared[key] !== option))
   const rows = options(own)
   const aliases = listAliases(name).map((alias) => ` Alias: ${code(alias)}.`)
@@ -195,7 +201,7 @@ function section({ name, summary, usage, options: all, more }: Command, shared: 
 
 function options(all: Readonly<Record<string, Option>>): string[][] {
   return listVisibleOptions({ options: all }).map(
-    ([name, { short, value, description, default: standard = '', also = [] }]) => {
+    ([name, { short, value, description, default: standard = '', aliases: also = [] }]) => {
       const long = `--${name}${value === undefined ? '' : ` ${value}`}`
       const names = [short === undefined ? long : `-${short}, ${long}`, ...also.map((alias) => `--${alias}`)]
       return [names.map(code).join(', '), description, standard]
@@ -233,7 +239,7 @@ const KINDS: Readonly<Record<string, Fields>> = {
   NetworkPolicy: NETWORK_POLICY_FIELDS,
   Ingress: INGRESS_FIELDS,
   PersistentVolumeClaim: CLAIM_FIELDS,
-  ResourceClaim: DEVICE_CLAIM_FIELDS,
+  ResourceClaim: RESOURCE_CLAIM_FIELDS,
 }
 
 function refused(): string[][] {

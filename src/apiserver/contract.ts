@@ -113,7 +113,7 @@ export interface Call {
 }
 
 /** A patch that could not be decoded. The error is deferred, because NotFound takes precedence for a missing object. */
-export class Unreadable {
+export class UnreadablePatch {
   readonly why: StatusError
 
   constructor(why: StatusError) {
@@ -156,7 +156,7 @@ export interface ConversionInput {
 }
 
 /** Options for validating a custom resource. */
-export interface Validating {
+export interface CustomValidationOptions {
   /** The object before an update. Errors in unchanged fields are ratcheted (ignored). */
   readonly old?: KubeObject | undefined
   /** Only the status may have changed. */
@@ -185,7 +185,7 @@ export interface CustomResource {
   /** @param keepNulls keeps a null in a field that is not nullable and has no default, so that validation reports it */
   defaults(object: KubeObject, keepNulls?: boolean): void
   /** Returns all errors outside metadata. Returns a promise when the rules take so long that it must yield. */
-  validate(object: KubeObject, options: Validating): FieldError[] | Promise<FieldError[]>
+  validate(object: KubeObject, options: CustomValidationOptions): FieldError[] | Promise<FieldError[]>
   /** Unknown field paths, for fieldValidation. */
   unknownFields(object: KubeObject): string[]
   readonly hasStatus: boolean
@@ -209,7 +209,7 @@ export interface CustomResource {
 }
 
 /** An object that a verb returns: the stored bytes and, lazily, the decoded object. */
-export interface Stored {
+export interface StoredObject {
   readonly entry: Entry
   readonly object: KubeObject
 }
@@ -250,7 +250,7 @@ export interface DeleteOptions {
 export type PatchType = 'json' | 'merge' | 'strategic' | 'apply'
 
 /** A write's result; `created` decides between 200 and 201. */
-export interface Written extends Stored {
+export interface WriteResult extends StoredObject {
   readonly created: boolean
 }
 
@@ -260,7 +260,7 @@ export interface Api {
   readonly catalog: Catalog
   readonly authorizer: Authorizer
   /** @param at the minimum resource version; the result is always the latest state */
-  get(call: Call, target: Target, at?: string): Promise<Stored>
+  get(call: Call, target: Target, at?: string): Promise<StoredObject>
   list(call: Call, target: Target, query: ListCall): Promise<Listed>
   /**
    * Calls `listener` with each event until the returned function is called; `onEnd` is called once if the server ends
@@ -282,15 +282,15 @@ export interface Api {
     call: Call,
     target: Target,
     object: KubeObject,
-  ): Promise<Written | { readonly object: KubeObject; readonly created: boolean; readonly entry?: undefined }>
-  update(call: Call, target: Target, object: KubeObject): Promise<Written>
-  patch(call: Call, target: Target, type: PatchType, body: unknown, force?: boolean): Promise<Written>
+  ): Promise<WriteResult | { readonly object: KubeObject; readonly created: boolean; readonly entry?: undefined }>
+  update(call: Call, target: Target, object: KubeObject): Promise<WriteResult>
+  patch(call: Call, target: Target, type: PatchType, body: unknown, force?: boolean): Promise<WriteResult>
   /** Returns the object if it still exists (finalizers, grace period), otherwise the details for a success Status. */
   delete(
     call: Call,
     target: Target,
     options: DeleteOptions,
-  ): Promise<{ readonly pending?: Stored; readonly deleted?: { name: string; uid: string; last?: Stored } }>
+  ): Promise<{ readonly pending?: StoredObject; readonly deleted?: { name: string; uid: string; last?: StoredObject } }>
   /** Runs admission for a connection (exec, attach, port-forward, proxy). `options` is a PodExecOptions or similar. */
   admitConnection(call: Call, target: Target, options: KubeObject): Promise<void>
   deleteCollection(call: Call, target: Target, options: DeleteOptions, query: ListCall): Promise<readonly Entry[]>

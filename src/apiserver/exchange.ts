@@ -30,12 +30,12 @@ export interface Exchange {
   /** Sends the whole response. Content-Length is set here. */
   respond(status: number, headers: Record<string, string>, body: Buffer | string): void
   /** Sends the headers immediately and returns a stream for the body. */
-  stream(status: number, headers: Record<string, string>): AnswerStream
+  stream(status: number, headers: Record<string, string>): ResponseStream
   /** Takes over the raw socket of an upgrade request (HTTP/1.1 only). */
   upgrade?(): Duplex
 }
 
-export interface AnswerStream {
+export interface ResponseStream {
   /**
    * Queues a piece.
    *

@@ -4,21 +4,22 @@
  * that names such a node.
  */
 import type { KubeObject } from '../machinery/object.ts'
-import { SHOWN } from './allowance/contract.ts'
+import { VIEW_ANNOTATION } from './allowance/contract.ts'
 
 /** Label and taint of nodes that have joined a virtual cluster whose other pods are the host's. */
-export const NODES = 'tenantry.dev/nodes'
-export const OWN = 'own'
+export const NODES_LABEL = 'tenantry.dev/nodes'
+export const OWN_NODES = 'own'
 
 /** Whether a Node shows one of the host. */
-export const isView = ({ metadata }: KubeObject): boolean => metadata.annotations?.[SHOWN] !== undefined
+export const isMirroredNode = ({ metadata }: KubeObject): boolean =>
+  metadata.annotations?.[VIEW_ANNOTATION] !== undefined
 
-export const staysHome = (pod: KubeObject): boolean => pod['spec']?.nodeSelector?.[NODES] === OWN
+export const runsOnOwnNodes = (pod: KubeObject): boolean => pod['spec']?.nodeSelector?.[NODES_LABEL] === OWN_NODES
 
 /** @param nodeOf the cluster's Node of a name */
-export function isHome(pod: KubeObject, nodeOf: (name: string) => KubeObject | undefined): boolean {
-  if (staysHome(pod)) return true
+export function isBoundToOwnNodes(pod: KubeObject, nodeOf: (name: string) => KubeObject | undefined): boolean {
+  if (runsOnOwnNodes(pod)) return true
   const { nodeName = '' } = (pod['spec'] ?? {}) as { nodeName?: string }
   const node = nodeName === '' ? undefined : nodeOf(nodeName)
-  return node !== undefined && !isView(node)
+  return node !== undefined && !isMirroredNode(node)
 }

@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { JumpingClock } from '../client/clock-fixture.ts'
-import { keepShort } from './background.ts'
+import { rotateLog } from './background.ts'
 
 test('rotateLog truncates an open log and keeps its latest content', (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'tenantry-'))
   t.after(() => rmSync(dir, { recursive: true }))
   const log = join(dir, 'up.log')
   const clock = new JumpingClock(Date.now())
-  t.after(keepShort(log, clock))
+  t.after(rotateLog(log, clock))
   clock.jump(60_000)
   const writers = [openSync(log, 'a'), openSync(log, 'a')]
   const line = `${'x'.repeat(2 ** 20 - 1)}\n`

@@ -10,7 +10,7 @@ import { CliError } from './errors.ts'
  * @param log receives the child's output
  * @throws CliError with the child's error message if it exits before it is ready
  */
-export async function goOnBehind(words: readonly string[], log: string): Promise<string> {
+export async function runInBackground(words: readonly string[], log: string): Promise<string> {
   mkdirSync(dirname(log), { recursive: true, mode: 0o700 })
   closeSync(openSync(log, 'w', 0o600))
   // Append mode keeps writes at the end of the file after `rotateLog` has truncated it.
@@ -38,19 +38,19 @@ export async function goOnBehind(words: readonly string[], log: string): Promise
 }
 
 /** Sends the readiness message to the process that started this one in the background, if any. */
-export function announce(message: string): void {
+export function announceReady(message: string): void {
   process.send?.(message)
 }
 
 /** The size in bytes above which a log is rotated. */
-const LARGEST = 8 << 20
+const MAX_LOG_BYTES = 8 << 20
 /** Milliseconds between size checks. */
-const LOOK = 60_000
+const CHECK_INTERVAL_MS = 60_000
 
 /** Rotates an open log by copying it to `LOG.1` and truncating it. The returned function stops the rotation. */
-export function keepShort(log: string, clock: Clock): () => void {
-  return every(clock, LOOK, () => {
-    if ((statSync(log, { throwIfNoEntry: false })?.size ?? 0) <= LARGEST) return
+export function rotateLog(log: string, clock: Clock): () => void {
+  return every(clock, CHECK_INTERVAL_MS, () => {
+    if ((statSync(log, { throwIfNoEntry: false })?.size ?? 0) <= MAX_LOG_BYTES) return
     copyFileSync(log, `${log}.1`)
     truncateSync(log)
   })

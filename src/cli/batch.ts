@@ -1,5 +1,5 @@
-import { explain, type CliError } from './errors.ts'
-import { say } from './output.ts'
+import { toCliError, type CliError } from './errors.ts'
+import { printMessage } from './output.ts'
 
 /**
  * Runs an action for all names concurrently. A failure does not stop the others.
@@ -7,8 +7,10 @@ import { say } from './output.ts'
  */
 export async function runForEach(names: readonly string[], action: (name: string) => Promise<void>): Promise<void> {
   const results = await Promise.allSettled([...new Set(names)].map((name) => action(name)))
-  const errors = results.flatMap((result): CliError[] => (result.status === 'rejected' ? [explain(result.reason)] : []))
+  const errors = results.flatMap((result): CliError[] =>
+    result.status === 'rejected' ? [toCliError(result.reason)] : [],
+  )
   const last = errors.pop()
-  for (const { message } of errors) say(`tenantry: ${message}`)
+  for (const { message } of errors) printMessage(`tenantry: ${message}`)
   if (last !== undefined) throw last
 }

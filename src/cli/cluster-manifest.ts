@@ -1,14 +1,14 @@
 /** The VirtualCluster that `tenantry create` builds from its files and options. */
 import { SetError, type Values } from '../install/set.ts'
-import { gather } from '../install/values.ts'
+import { mergeSources } from '../install/values.ts'
 import { isRecord } from '../machinery/codec/user-file.ts'
 import { quoteQuantities } from '../manager/api/quantities.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
-import { integer, text, texts, type Input } from './command.ts'
+import { readInteger, readString, readStrings, type Input } from './command.ts'
 import { CliError, exitCodes } from './errors.ts'
-import { say } from './output.ts'
+import { printMessage } from './output.ts'
 import { describeFile, readDocuments } from './user-file.ts'
-import { namespaceOf } from './virtual-clusters.ts'
+import { readNamespace } from './virtual-clusters.ts'
 
 const API_VERSION = 'tenantry.dev/v1alpha1'
 const KIND = 'VirtualCluster'
@@ -20,7 +20,7 @@ const OBJECT_FIELDS = ['apiVersion', 'kind', 'metadata', 'spec', 'status']
  * @throws CliError
  */
 export function readManifest(given: Input): { readonly manifest: VirtualCluster; readonly input: Input } {
-  const files = gather({ files: texts(given, 'values').map(readObject) })
+  const files = mergeSources({ files: readStrings(given, 'values').map(readObject) })
   const { labels, annotations, ...identity } = (files['metadata'] ?? {}) as VirtualCluster['metadata']
   const name = choose('name', given.words[0], identity.name)
   if (name === undefined)
@@ -29,11 +29,11 @@ export function readManifest(given: Input): { readonly manifest: VirtualCluster;
       exitCodes.usage,
       'Run "tenantry create NAME", or pass a file that sets metadata.name with -f.',
     )
-  const namespace = choose('namespace', text(given, 'namespace'), identity.namespace)
+  const namespace = choose('namespace', readString(given, 'namespace'), identity.namespace)
   const input = { ...given, words: [name], options: { ...given.options, namespace } }
   const metadata = {
     name,
-    namespace: namespaceOf(input),
+    namespace: readNamespace(input),
     ...(labels && { labels }),
     ...(annotations && { annotations }),
   }
@@ -50,16 +50,18 @@ function choose(field: string, typed: string | undefined, inFile: unknown): stri
       exitCodes.usage,
     )
   if (typed !== undefined && typed !== inFile)
-    say(`using the ${field} "${typed}" from the command line instead of ${JSON.stringify(inFile)} from the file`)
+    printMessage(
+      `using the ${field} "${typed}" from the command line instead of ${JSON.stringify(inFile)} from the file`,
+    )
   return typed ?? (inFile as string)
 }
 
 function buildSpec(input: Input, fromFiles: Values = {}): object {
-  const weight = integer(input, 'weight', 1, 100)
-  const [engine, placement, nodeView] = ['engine', 'placement', 'node-view'].map((flag) => text(input, flag))
+  const weight = readInteger(input, 'weight', 1, 100)
+  const [engine, placement, nodeView] = ['engine', 'placement', 'node-view'].map((flag) => readString(input, flag))
   try {
     // Nested keys are joined first, so that both spellings of a quota name override the file's value.
-    const spec = gather({ files: [quoteQuantities(fromFiles)], set: texts(input, 'set') })
+    const spec = mergeSources({ files: [quoteQuantities(fromFiles)], set: readStrings(input, 'set') })
     return {
       ...spec,
       ...(engine && { engine }),
@@ -92,7 +94,9 @@ function readObject(file: string): Values {
   const { apiVersion = API_VERSION, kind = KIND, metadata, spec } = document
   if (kind !== KIND) throw reject(`has a ${JSON.stringify(kind)}, not a ${KIND}`)
   if (apiVersion !== API_VERSION)
-    say(`warning: ${describeFile(file)} has apiVersion ${JSON.stringify(apiVersion)}; it is read as ${API_VERSION}`)
+    printMessage(
+      `warning: ${describeFile(file)} has apiVersion ${JSON.stringify(apiVersion)}; it is read as ${API_VERSION}`,
+    )
   const stray = Object.keys(document).filter((field) => !OBJECT_FIELDS.includes(field))
   if (stray.length > 0)
     throw reject(

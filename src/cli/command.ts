@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util'
 import { goDuration } from '../machinery/duration.ts'
 import { CliError, exitCodes } from './errors.ts'
-import { similar } from './similar.ts'
+import { findSimilar } from './similar.ts'
 
 export interface Option {
   readonly type: 'string' | 'boolean'
@@ -15,13 +15,13 @@ export interface Option {
   /** Allowed values. */
   readonly choices?: readonly string[]
   /** Aliases, without the leading dashes. */
-  readonly also?: readonly string[]
+  readonly aliases?: readonly string[]
   /** Leaves the option out of help, completion and the reference. Only a manager passes such options. */
   readonly hidden?: boolean
-  /** May be given more than once: see {@link texts}. */
+  /** May be given more than once: see {@link readStrings}. */
   readonly multiple?: boolean
   /** The value that applies when the option is given without one. */
-  readonly bare?: string
+  readonly implicitValue?: string
 }
 
 export interface Command {
@@ -34,11 +34,11 @@ export interface Command {
   readonly words: readonly [number, number]
   readonly examples: readonly string[]
   /** Whether the positional arguments name existing virtual clusters, for shell completion. */
-  readonly names?: boolean
+  readonly completesClusterNames?: boolean
   /** Whether the command accepts arguments after `--`. */
-  readonly passes?: boolean
+  readonly acceptsTrailingArgs?: boolean
   /** A titled table that ends the command's help. */
-  readonly more?: readonly [title: string, rows: readonly (readonly [string, string])[]]
+  readonly extraHelp?: readonly [title: string, rows: readonly (readonly [string, string])[]]
   /** Whether the command runs until it is stopped. Its heap is then sized to its container. */
   readonly stays?: boolean
   run(input: Input): Promise<number>
@@ -62,7 +62,7 @@ export const hostOptions: Readonly<Record<string, Option>> = {
   'host-context': {
     type: 'string',
     value: 'NAME',
-    also: ['context', 'kube-context'],
+    aliases: ['context', 'kube-context'],
     description: 'context of the host in the kubeconfig',
     default: 'the current context, or its host if it belongs to a virtual cluster',
   },
@@ -96,12 +96,12 @@ export function listVisibleOptions({ options }: Pick<Command, 'options'>): [name
  *
  * @throws CliError with the usage exit code
  */
-export function read(command: Command, args: readonly string[]): Input {
+export function parseInput(command: Command, args: readonly string[]): Input {
   const split = args.indexOf('--')
   const own = split < 0 ? args : args.slice(0, split)
   const rest = split < 0 ? [] : args.slice(split + 1)
   const hint = `See "tenantry help ${command.name}".`
-  if (rest.length > 0 && command.passes !== true)
+  if (rest.length > 0 && command.acceptsTrailingArgs !== true)
     throw new CliError(`"${command.name}" accepts no arguments after "--"`, exitCodes.usage, hint)
   const options = Object.fromEntries(
     Object.entries({ ...command.options, help: { type: 'boolean' as const, short: 'h', description: '' } }).map(
@@ -114,9 +114,9 @@ export function read(command: Command, args: readonly string[]): Input {
   let parsed
   try {
     parsed = parseArgs({
-      args: withValues(
+      args: addImplicitValues(
         command,
-        own.map((word) => ownName(command, word)),
+        own.map((word) => resolveAlias(command, word)),
       ),
       options,
       allowPositionals: true,
@@ -125,8 +125,8 @@ export function read(command: Command, args: readonly string[]): Input {
   } catch (error) {
     const message = (error as Error).message.split('. To specify')[0]!.replace(/\.$/, '')
     const [, unknown = ''] = /^Unknown option '--([^']+)'/.exec(message) ?? []
-    const known = listVisibleOptions(command).flatMap(([name, { also = [] }]) => [name, ...also])
-    const meant = unknown === '' ? undefined : similar(unknown, known)
+    const known = listVisibleOptions(command).flatMap(([name, { aliases: also = [] }]) => [name, ...also])
+    const meant = unknown === '' ? undefined : findSimilar(unknown, known)
     throw new CliError(message, exitCodes.usage, meant === undefined ? hint : `Did you mean --${meant}? ${hint}`)
   }
   const [least, most] = command.words
@@ -147,23 +147,23 @@ export function read(command: Command, args: readonly string[]): Input {
 }
 
 /** Replaces an alias with the option's own name. */
-function ownName({ options }: Command, word: string): string {
+function resolveAlias({ options }: Command, word: string): string {
   const [, typed = '', value = ''] = /^--([^=]+)(=[^]*)?$/.exec(word) ?? []
   if (typed === '' || Object.hasOwn(options, typed)) return word
-  const name = Object.keys(options).find((one) => options[one]!.also?.includes(typed) === true)
+  const name = Object.keys(options).find((one) => options[one]!.aliases?.includes(typed) === true)
   return name === undefined ? word : `--${name}${value}`
 }
 
 /** Adds the implicit value to options that were given without one. */
-function withValues(command: Command, words: readonly string[]): string[] {
+function addImplicitValues(command: Command, words: readonly string[]): string[] {
   return words.map((word, index) => {
-    const { bare, choices } = (word.startsWith('--') && command.options[word.slice(2)]) || {}
+    const { implicitValue: bare, choices } = (word.startsWith('--') && command.options[word.slice(2)]) || {}
     return bare === undefined || choices?.includes(words[index + 1] ?? '') === true ? word : `${word}=${bare}`
   })
 }
 
 /** Formats an input as arguments again, leaving out the options that the command does not have. */
-export function wordsOf(command: Command, { words, options }: Input): string[] {
+export function formatArguments(command: Command, { words, options }: Input): string[] {
   const given = Object.keys(command.options).flatMap((name) => {
     const value = options[name]
     if (value === undefined || value === false) return []
@@ -173,7 +173,7 @@ export function wordsOf(command: Command, { words, options }: Input): string[] {
 }
 
 /** A whole number from an option. */
-export function integer(input: Input, name: string, least: number, most: number): number | undefined {
+export function readInteger(input: Input, name: string, least: number, most: number): number | undefined {
   const text = input.options[name]
   if (text === undefined) return undefined
   const value = Number(text)
@@ -187,8 +187,8 @@ export function integer(input: Input, name: string, least: number, most: number)
 }
 
 /** Whole seconds, as a number or as `90s`, `5m`. */
-export function seconds(input: Input, name: string, most = 86_400): number | undefined {
-  const given = text(input, name)
+export function readSeconds(input: Input, name: string, most = 86_400): number | undefined {
+  const given = readString(input, name)
   if (given === undefined) return undefined
   const value = /^[0-9]+$/.test(given) ? Number(given) : (goDuration(given) ?? Number.NaN) / 1000
   if (value >= 1 && value <= most) return Math.ceil(value)
@@ -198,11 +198,11 @@ export function seconds(input: Input, name: string, most = 86_400): number | und
   )
 }
 
-export function text(input: Input, name: string): string | undefined {
+export function readString(input: Input, name: string): string | undefined {
   return input.options[name] as string | undefined
 }
 
 /** All values of an option that may be given more than once. */
-export function texts(input: Input, name: string): readonly string[] {
+export function readStrings(input: Input, name: string): readonly string[] {
   return (input.options[name] as readonly string[] | undefined) ?? []
 }

@@ -43,7 +43,7 @@ export const commandGroups: Readonly<Record<string, Loaders>> = {
     nodes: () => import('./commands/nodes.ts'),
   },
   'Other commands': {
-    completion: async () => ({ command: (await import('./commands/completion.ts')).createCommand(everyCommand) }),
+    completion: async () => ({ command: (await import('./commands/completion.ts')).createCommand(loadAllCommands) }),
     version: () => import('./commands/version.ts'),
   },
 }
@@ -58,6 +58,6 @@ export async function loadCommand(name: string): Promise<Command | undefined> {
   return (await loaders.get(aliases.get(name) ?? name)?.())?.command
 }
 
-export function everyCommand(): Promise<Command[]> {
+export function loadAllCommands(): Promise<Command[]> {
   return Promise.all([...loaders.values()].map(async (load) => (await load()).command))
 }

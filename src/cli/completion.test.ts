@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, suite, test } from 'node:test'
-import { everyCommand } from './commands.ts'
-import { completionOf, type Shell } from './completion.ts'
+import { loadAllCommands } from './commands.ts'
+import { buildCompletionScript, type Shell } from './completion.ts'
 
 const there = (shell: string) => spawnSync(shell, ['-c', 'true']).status === 0
 
@@ -22,7 +22,7 @@ suite('completionOf', () => {
   /** Returns the completions that a shell offers for the last word of a line. */
   async function offers(shell: Shell, line: string): Promise<string[]> {
     const file = join(dir, shell)
-    writeFileSync(file, completionOf(shell, await everyCommand()))
+    writeFileSync(file, buildCompletionScript(shell, await loadAllCommands()))
     const words = line.split(' ').map((word) => `'${word}'`)
     const script =
       shell === 'fish'

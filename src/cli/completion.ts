@@ -5,14 +5,14 @@ import { listVisibleOptions, type Command, type Option } from './command.ts'
 export const SHELLS = ['bash', 'zsh', 'fish'] as const
 export type Shell = (typeof SHELLS)[number]
 
-const NAMES = 'tenantry list --output name 2>/dev/null'
+const LIST_NAMES_COMMAND = 'tenantry list --output name 2>/dev/null'
 /** Whether the option's value is a path. */
 const isPath = ({ value }: Option): boolean => value === 'FILE' || value === 'DIR'
 
 /** Returns a copy of the command for each of its names, with aliases of options added and hidden options removed. */
 function expandAliases(command: Command): Command[] {
   const options = listVisibleOptions(command).flatMap(([name, option]): [string, Option][] => {
-    const { short: _, also = [], ...long } = option
+    const { short: _, aliases: also = [], ...long } = option
     return [[name, option], ...also.map((alias): [string, Option] => [alias, long])]
   })
   return [command.name, ...listAliases(command.name)].map((name) => ({
@@ -22,17 +22,21 @@ function expandAliases(command: Command): Command[] {
   }))
 }
 
-export function completionOf(shell: Shell, definitions: readonly Command[]): string {
+export function buildCompletionScript(shell: Shell, definitions: readonly Command[]): string {
   const commands = definitions.flatMap(expandAliases)
-  return shell === 'fish' ? fish(commands) : shell === 'bash' ? bash(commands) : `${ZSH}${bash(commands)}`
+  return shell === 'fish'
+    ? buildFishScript(commands)
+    : shell === 'bash'
+      ? buildBashScript(commands)
+      : `${ZSH_PREAMBLE}${buildBashScript(commands)}`
 }
 
 /** Lets zsh use the bash completion script. */
-const ZSH = `(( $+functions[compdef] )) || { autoload -U +X compinit && compinit }
+const ZSH_PREAMBLE = `(( $+functions[compdef] )) || { autoload -U +X compinit && compinit }
 autoload -U +X bashcompinit && bashcompinit
 `
 
-function bash(commands: readonly Command[]): string {
+function buildBashScript(commands: readonly Command[]): string {
   const values = commands.flatMap(({ name, options }) =>
     Object.entries(options)
       .filter(([, option]) => option.type === 'string')
@@ -46,7 +50,7 @@ function bash(commands: readonly Command[]): string {
   const options = commands.map(
     ({ name, options: all }) => `      ${name}) words='${Object.keys(all).map((one) => `--${one}`).join(' ')}' ;;`, // prettier-ignore
   )
-  const named = commands.filter(({ names }) => names === true).map(({ name }) => name)
+  const named = commands.filter(({ completesClusterNames: names }) => names === true).map(({ name }) => name)
   return `_tenantry() {
   local current="\${COMP_WORDS[COMP_CWORD]}" before="\${COMP_WORDS[COMP_CWORD-1]}" command="\${COMP_WORDS[1]}"
   local words='' files='' none=''
@@ -72,7 +76,7 @@ ${options.join('\n')}
       ;;
     *)
       case "$command" in
-      ${named.join('|')}) words="$(${NAMES})" ;;
+      ${named.join('|')}) words="$(${LIST_NAMES_COMMAND})" ;;
       esac
       ;;
     esac
@@ -83,13 +87,13 @@ complete -F _tenantry tenantry
 `
 }
 
-function fish(commands: readonly Command[]): string {
+function buildFishScript(commands: readonly Command[]): string {
   const quoted = (text: string): string => `'${text.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`
-  const lines = commands.flatMap(({ name, summary, options, names }) => {
+  const lines = commands.flatMap(({ name, summary, options, completesClusterNames: names }) => {
     const there = `complete -c tenantry -n '__fish_seen_subcommand_from ${name}'`
     return [
       `complete -c tenantry -n __fish_use_subcommand -a ${name} -d ${quoted(summary)}`,
-      ...(names === true ? [`${there} -a '(${NAMES})'`] : []),
+      ...(names === true ? [`${there} -a '(${LIST_NAMES_COMMAND})'`] : []),
       ...Object.entries(options).map(([option, { type, choices, short, description, ...rest }]) =>
         [
           `${there} -l ${option}`,

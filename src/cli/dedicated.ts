@@ -3,23 +3,23 @@
  * file, which Node loads in two thirds of the time. A manager may start it before a cluster needs it
  * (`manager/engines/processes.ts`), so its options arrive over the IPC channel.
  */
-import type { Orders } from '../manager/engines/processes.ts'
-import { read } from './command.ts'
-import { command, optimize } from './commands/cluster.ts'
-import { conclude } from './errors.ts'
+import type { Assignment } from '../manager/engines/processes.ts'
+import { parseInput } from './command.ts'
+import { command, setOptimizing } from './commands/cluster.ts'
+import { runAndSetExitCode } from './errors.ts'
 import { grantedMemory } from './serving/granted-memory.ts'
 
 // Only the IPC channel keeps the process alive, so it exits if the manager disconnects before sending options.
-const ordered = new Promise<Orders>((resolve) => process.once('message', resolve))
+const ordered = new Promise<Assignment>((resolve) => process.once('message', resolve))
 grantedMemory.listen()
-void conclude(async () => {
+void runAndSetExitCode(async () => {
   if (process.argv.includes('--ahead')) {
-    const { rehearse } = await import('./serving/rehearsal.ts')
-    optimize(false)
+    const { warmUp: rehearse } = await import('./serving/rehearsal.ts')
+    setOptimizing(false)
     await rehearse()
     process.title = 'tenantry spare'
   }
   const { of, args } = await ordered
   process.title = `tenantry cluster ${of}`
-  return command.run(read(command, [...args]))
+  return command.run(parseInput(command, [...args]))
 })

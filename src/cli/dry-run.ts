@@ -5,7 +5,7 @@ import { parseJson } from '../machinery/codec/json.ts'
 import { StatusError } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes } from './errors.ts'
-import { print, say } from './output.ts'
+import { print, printMessage } from './output.ts'
 import { createUnknownFieldsError, findUnknownFields } from './unknown-fields.ts'
 import type { Host } from './virtual-clusters.ts'
 
@@ -14,7 +14,7 @@ export function runClientDryRun(object: VirtualCluster, format: string | undefin
   const unknown = findUnknownFields(object.spec)
   if (unknown.length > 0) throw createUnknownFieldsError(object.metadata.name!, unknown)
   printManifest(object, format)
-  say('dry run: nothing was created; use --dry-run=server to have the host validate the values')
+  printMessage('dry run: nothing was created; use --dry-run=server to have the host validate the values')
 }
 
 /** Prints the object as the host would store it. @throws StatusError when the host rejects it */
@@ -37,7 +37,7 @@ export async function runServerDryRun(host: Host, object: VirtualCluster, format
       'A dry run does not create the namespace. Create it first, or use --dry-run=client.',
     )
   }
-  say('dry run: the host accepts the virtual cluster; nothing was created')
+  printMessage('dry run: the host accepts the virtual cluster; nothing was created')
 }
 
 function printManifest(object: VirtualCluster, format: string | undefined): void {

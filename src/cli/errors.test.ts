@@ -3,18 +3,18 @@ import { test } from 'node:test'
 import { ConnectionError } from '../client/errors.ts'
 import { invalid } from '../machinery/field.ts'
 import { errors } from '../machinery/status.ts'
-import { explain } from './errors.ts'
+import { toCliError } from './errors.ts'
 
 test('toCliError prints the message of an object-level validation rule without a field path', () => {
   const kind = { group: 'tenantry.dev', kind: 'VirtualCluster' }
   const long = errors.invalid(kind, 'a', [invalid('<nil>', 'object', 'a name has at most 40 characters')])
   const tried = 'cannot create virtual cluster "a"'
-  assert.equal(explain(long, tried).message, `${tried}: a name has at most 40 characters`)
+  assert.equal(toCliError(long, tried).message, `${tried}: a name has at most 40 characters`)
   const field = errors.invalid(kind, 'a', [invalid('spec.weight', 0, 'must be greater than 0')])
-  assert.match(explain(field, tried).message, /spec\.weight: Invalid value: 0: must be greater than 0$/)
+  assert.match(toCliError(field, tried).message, /spec\.weight: Invalid value: 0: must be greater than 0$/)
 })
 
 test('toCliError reports a server that accepts connections but never responds', () => {
   const silent = new ConnectionError('https://x', { code: 'UND_ERR_HEADERS_TIMEOUT', message: 'Headers Timeout Error' })
-  assert.equal(explain(silent).message, 'https://x does not answer: it accepted the connection but sent no response')
+  assert.equal(toCliError(silent).message, 'https://x does not answer: it accepted the connection but sent no response')
 })

@@ -1,10 +1,10 @@
 /** How a command fails: with a message for a person and an exit code for a script. */
-import { OUTDATED_EXIT } from '../cluster/storage/revision-check.ts'
-import { ConnectionError, ForeignAnswer } from '../client/errors.ts'
+import { STALE_STATE_EXIT_CODE } from '../cluster/storage/revision-check.ts'
+import { ConnectionError, NotKubernetesError } from '../client/errors.ts'
 import { StatusError, type Status } from '../machinery/status.ts'
 import { escapeForTerminal, escapeMessage } from './terminal-text.ts'
 
-/** Exit codes. {@link meanings} documents them. */
+/** Exit codes. {@link exitCodeDescriptions} documents them. */
 export const exitCodes = {
   ok: 0,
   failed: 1,
@@ -12,10 +12,10 @@ export const exitCodes = {
   notFound: 3,
   timeout: 4,
   unreachable: 5,
-  outdated: OUTDATED_EXIT,
+  outdated: STALE_STATE_EXIT_CODE,
 } as const
 
-export const meanings: Readonly<Record<keyof typeof exitCodes, string>> = {
+export const exitCodeDescriptions: Readonly<Record<keyof typeof exitCodes, string>> = {
   ok: 'done',
   failed: 'failed',
   usage: 'wrong usage',
@@ -50,11 +50,11 @@ export class NotAHostError extends StatusError {
 }
 
 /** Sets the exit code that the work returns. If the work fails, prints the reason and sets the error's exit code. */
-export async function conclude(work: () => Promise<number>): Promise<void> {
+export async function runAndSetExitCode(work: () => Promise<number>): Promise<void> {
   try {
     process.exitCode = await work()
   } catch (error) {
-    const { message, hint, code } = explain(error)
+    const { message, hint, code } = toCliError(error)
     const advice = hint === undefined ? '' : `${escapeForTerminal(hint, { keepNewlines: true })}\n`
     process.stderr.write(`tenantry: ${escapeMessage(message)}\n${advice}`)
     process.exitCode = code
@@ -67,10 +67,10 @@ export function isUnserved(error: unknown): boolean {
 }
 
 /** Converts any error to a CliError. `doing` names the failed action and its object: `cannot create virtual cluster "a"`. */
-export function explain(error: unknown, doing?: string): CliError {
+export function toCliError(error: unknown, doing?: string): CliError {
   if (error instanceof CliError) return error
   const why = (message: string): string => (doing === undefined ? message : `${doing}: ${message}`)
-  if (error instanceof ForeignAnswer || error instanceof ConnectionError)
+  if (error instanceof NotKubernetesError || error instanceof ConnectionError)
     return new CliError(
       why(error.message),
       exitCodes.unreachable,
@@ -90,7 +90,7 @@ export function explain(error: unknown, doing?: string): CliError {
     )
   if (error instanceof StatusError)
     return new CliError(
-      why(ruled(error) ?? error.message),
+      why(readRuleMessages(error) ?? error.message),
       error.reason === 'NotFound' ? exitCodes.notFound : exitCodes.failed,
       suggestNamespace(error),
     )
@@ -104,7 +104,7 @@ function suggestNamespace({ reason, message }: StatusError): string | undefined 
 }
 
 /** Returns the messages of validation rules for the whole object, which are clear without a field path. */
-function ruled({ status }: StatusError): string | undefined {
+function readRuleMessages({ status }: StatusError): string | undefined {
   const causes = status.details?.causes ?? []
   if (causes.length === 0 || causes.some(({ field }) => field !== '<nil>')) return undefined
   return causes.map(({ message = '' }) => message.replace(/^Invalid value: ("[^"]*": )?/, '')).join('; ')

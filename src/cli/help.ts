@@ -2,12 +2,12 @@
 import { listVisibleOptions, type Command, type Option } from './command.ts'
 import { listAliases } from './aliases.ts'
 import { commandGroups } from './commands.ts'
-import { exitCodes, meanings } from './errors.ts'
+import { exitCodes, exitCodeDescriptions } from './errors.ts'
 
 /** Only a manager sees the exit code `outdated`, from the processes that it starts. */
 const { outdated: _, ...publicExitCodes } = exitCodes
 
-export function overview(commands: readonly Command[]): string {
+export function formatOverview(commands: readonly Command[]): string {
   const width = Math.max(...commands.map(({ name }) => name.length))
   const formatRow = (name: string): string => {
     const { summary } = commands.find((command) => command.name === name)!
@@ -29,27 +29,27 @@ Examples:
 Run "tenantry help COMMAND" for the options and examples of a command.
 
 Exit codes: ${Object.entries(publicExitCodes)
-    .map(([name, code]) => `${code} ${meanings[name as keyof typeof publicExitCodes]}`)
+    .map(([name, code]) => `${code} ${exitCodeDescriptions[name as keyof typeof publicExitCodes]}`)
     .join(' · ')}
 `
 }
 
-export function help(command: Command): string {
+export function formatHelp(command: Command): string {
   const rows = listVisibleOptions(command).map(([name, option]) => formatOption(name, option))
   const aliases = listAliases(command.name)
   return [
     `${command.summary[0]!.toUpperCase()}${command.summary.slice(1)}.\n`,
     `Usage: tenantry ${command.usage}\n`,
     ...(aliases.length === 0 ? [] : [`Aliases: ${aliases.join(', ')}\n`]),
-    ...(rows.length === 0 ? [] : [`Options:\n${twoColumns(rows)}`]),
+    ...(rows.length === 0 ? [] : [`Options:\n${formatColumns(rows)}`]),
     ...(command.examples.length === 0 ? [] : [`Examples:\n${command.examples.map((line) => `  ${line}\n`).join('')}`]),
-    ...(command.more === undefined ? [] : [`${command.more[0]}:\n${twoColumns(command.more[1])}`]),
+    ...(command.extraHelp === undefined ? [] : [`${command.extraHelp[0]}:\n${formatColumns(command.extraHelp[1])}`]),
   ].join('\n')
 }
 
 function formatOption(
   name: string,
-  { short, value, description, default: fallback, also = [] }: Option,
+  { short, value, description, default: fallback, aliases: also = [] }: Option,
 ): [string, string] {
   return [
     `${short === undefined ? '    ' : `-${short}, `}--${name}${value === undefined ? '' : ` ${value}`}`,
@@ -61,7 +61,7 @@ function formatAliases(aliases: readonly string[]): string {
   return aliases.length === 0 ? '' : ` (also: ${aliases.join(', ')})`
 }
 
-function twoColumns(rows: readonly (readonly [string, string])[]): string {
+function formatColumns(rows: readonly (readonly [string, string])[]): string {
   const width = Math.max(...rows.map(([first]) => first.length))
   return rows.map(([first, second]) => `  ${first.padEnd(width)}  ${second}\n`).join('')
 }

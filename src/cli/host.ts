@@ -1,19 +1,19 @@
 /** Selects and opens the host cluster that a command acts on. */
 import { delimiter, resolve } from 'node:path'
-import { trustSystem } from '../client/credentials/authorities.ts'
+import { trustSystemCas } from '../client/credentials/authorities.ts'
 import type { Connection, ContextSource } from '../client/connection.ts'
 import type { Client } from '../client/contract.ts'
-import { isAway } from '../client/errors.ts'
+import { isUnavailable } from '../client/errors.ts'
 import { HttpsClient } from '../client/https.ts'
 import { kubeconfigPaths, loadContext, type Context, type LoadOptions } from '../client/kubeconfig.ts'
 import { Transport } from '../client/transport.ts'
-import { text, type Input } from './command.ts'
-import { markIn } from './connect/contexts.ts'
+import { readString, type Input } from './command.ts'
+import { readMark } from './connect/contexts.ts'
 import { CliError, exitCodes } from './errors.ts'
-import { say } from './output.ts'
+import { printMessage } from './output.ts'
 import { readState } from './state.ts'
 import { TenantCheckWire } from './tenant-check.ts'
-import { ToldWire } from './told.ts'
+import { SlowRequestWire } from './told.ts'
 
 export interface OpenHost extends AsyncDisposable {
   readonly client: Client
@@ -41,15 +41,15 @@ export async function openHost(input: Input): Promise<OpenHost> {
 
 /** Returns the virtual cluster of the user's current context, if that virtual cluster runs on the given host. */
 async function findCurrentCluster({ kubeconfig }: ContextSource): Promise<string | undefined> {
-  const mark = markIn((await loadContext({}).catch(() => undefined))?.fields)
+  const mark = readMark((await loadContext({}).catch(() => undefined))?.fields)
   return mark?.host?.kubeconfig === kubeconfig ? mark.cluster : undefined
 }
 
 /** The cluster of `--kubeconfig` and `--context`, as kubectl finds it; never a running `up`. */
 export async function openCluster(input: Input): Promise<OpenHost> {
-  const kubeconfig = text(input, 'kubeconfig')
-  const context = text(input, 'context')
-  return open(given(kubeconfig, context), input)
+  const kubeconfig = readString(input, 'kubeconfig')
+  const context = readString(input, 'context')
+  return open(chooseKubeconfig(kubeconfig, context), input)
 }
 
 interface Choice {
@@ -61,7 +61,7 @@ interface Choice {
   readonly embedded?: boolean
 }
 
-function given(kubeconfig: string | undefined, context: string | undefined): Choice {
+function chooseKubeconfig(kubeconfig: string | undefined, context: string | undefined): Choice {
   const source = [kubeconfig ?? 'current kubeconfig', ...(context === undefined ? [] : [`context ${context}`])].join(
     ', ',
   )
@@ -69,38 +69,41 @@ function given(kubeconfig: string | undefined, context: string | undefined): Cho
 }
 
 /** The maximum number of distinct watch errors that are printed. */
-const MAX_COMPLAINTS = 100
+const MAX_WATCH_ERRORS = 100
 /** The request timeout in milliseconds. It leaves time for the host's admission webhooks. */
-const TIMEOUT = 35_000
+const REQUEST_TIMEOUT_MS = 35_000
 
 async function open(choice: Choice, input: Input): Promise<OpenHost> {
   const { source, way, cluster, ...found } = await find(choice)
   const connection: Connection = { ...found.connection, source: way }
   const label = `${connection.server} (${source})`
-  say(`host: ${label}`)
-  if (connection.ca === undefined) trustSystem()
-  const wire = new ToldWire(new TenantCheckWire(new Transport(connection, { timeout: TIMEOUT }), connection), say)
-  const client = new HttpsClient(wire, { reflector: { onError: complaints(connection.server) } })
+  printMessage(`host: ${label}`)
+  if (connection.ca === undefined) trustSystemCas()
+  const wire = new SlowRequestWire(
+    new TenantCheckWire(new Transport(connection, { timeout: REQUEST_TIMEOUT_MS }), connection),
+    printMessage,
+  )
+  const client = new HttpsClient(wire, { reflector: { onError: createWatchErrorPrinter(connection.server) } })
   return {
     client,
     connection,
     label,
     way,
     ...(cluster !== undefined && { cluster }),
-    again: (words, without) => commandLine(words, input, without),
+    again: (words, without) => formatCommandLine(words, input, without),
     [Symbol.asyncDispose]: () => client.close(),
   }
 }
 
 /** Prints each permanent watch error once. */
-function complaints(server: string): (error: unknown) => void {
+function createWatchErrorPrinter(server: string): (error: unknown) => void {
   const printed = new Set<string>()
   return (error) => {
     const why = error instanceof Error ? error.message : String(error)
     // The informer retries while the host is unavailable.
-    if (isAway(error) || printed.has(why) || printed.size >= MAX_COMPLAINTS) return
+    if (isUnavailable(error) || printed.has(why) || printed.size >= MAX_WATCH_ERRORS) return
     printed.add(why)
-    say(`${server}: ${why}`)
+    printMessage(`${server}: ${why}`)
   }
 }
 
@@ -114,7 +117,7 @@ interface Found {
 async function find({ source: named, kubeconfig, context }: Choice): Promise<Found> {
   const options = { ...(kubeconfig !== undefined && { path: kubeconfig }), ...(context !== undefined && { context }) }
   const { connection, name, fields } = await load(options)
-  const mark = markIn(fields)
+  const mark = readMark(fields)
   // An explicit context is used as it is, even if it belongs to a virtual cluster.
   if (mark?.cluster === undefined || context !== undefined) {
     const files = kubeconfig === undefined ? kubeconfigPaths() : [kubeconfig]
@@ -147,15 +150,15 @@ async function load(options: LoadOptions): Promise<Context> {
 }
 
 function choose(input: Input): Choice {
-  const kubeconfig = text(input, 'kubeconfig')
-  const context = text(input, 'host-context')
-  const dataDir = text(input, 'data-dir')
+  const kubeconfig = readString(input, 'kubeconfig')
+  const context = readString(input, 'host-context')
+  const dataDir = readString(input, 'data-dir')
   if ((kubeconfig ?? context) !== undefined && dataDir !== undefined)
     throw new CliError(
       `--${kubeconfig === undefined ? 'host-context' : 'kubeconfig'} and --data-dir cannot be used together`,
       exitCodes.usage,
     )
-  if (kubeconfig !== undefined || context !== undefined) return given(kubeconfig, context)
+  if (kubeconfig !== undefined || context !== undefined) return chooseKubeconfig(kubeconfig, context)
   const state = readState(dataDir)
   if (state !== undefined)
     return { kubeconfig: state.kubeconfig, source: `tenantry up, ${state.dataDir}`, embedded: true }
@@ -166,15 +169,15 @@ function choose(input: Input): Choice {
       `Start it with "tenantry up --data-dir ${dataDir}".`,
     )
   }
-  return given(undefined, undefined)
+  return chooseKubeconfig(undefined, undefined)
 }
 
 /** The options that select the host and the namespace. */
-const PLACE = ['kubeconfig', 'host-context', 'data-dir', 'namespace'] as const
+const HOST_OPTION_NAMES = ['kubeconfig', 'host-context', 'data-dir', 'namespace'] as const
 
-function commandLine(words: string, input: Input, without?: string): string {
-  const options = PLACE.flatMap((name) => {
-    const value = text(input, name)
+function formatCommandLine(words: string, input: Input, without?: string): string {
+  const options = HOST_OPTION_NAMES.flatMap((name) => {
+    const value = readString(input, name)
     return value === undefined || name === without
       ? []
       : [`--${name} ${/^[\w@%+=:,./~-]+$/.test(value) ? value : `'${value}'`}`]

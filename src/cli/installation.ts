@@ -3,8 +3,8 @@ import { isRecord } from '../machinery/codec/user-file.ts'
 import { parseImage } from '../install/image.ts'
 import { OPTIONS, optionNames } from '../install/options.ts'
 import { SetError, type Values } from '../install/set.ts'
-import { checked, gather, OptionError, type Options } from '../install/values.ts'
-import { text, texts, type Command, type Input } from './command.ts'
+import { resolveOptions, mergeSources, OptionError, type Options } from '../install/values.ts'
+import { readString, readStrings, type Command, type Input } from './command.ts'
 import { CliError, exitCodes } from './errors.ts'
 import { describeFile, readSettings } from './user-file.ts'
 
@@ -38,7 +38,7 @@ export const valueOptions: Command['options'] = {
 }
 
 /** Every option with its default, for help. */
-export const valueHelp: NonNullable<Command['more']> = [
+export const valueHelp: NonNullable<Command['extraHelp']> = [
   'Keys of --set and of values files',
   optionNames.map((name) => {
     const standard = OPTIONS[name].default
@@ -48,15 +48,17 @@ export const valueHelp: NonNullable<Command['more']> = [
 ]
 
 /** @throws CliError if a value is invalid */
-export function optionsOf(input: Input): Options {
-  const image = text(input, 'image')
+export function readInstallOptions(input: Input): Options {
+  const image = readString(input, 'image')
   try {
-    const given = gather({
-      files: texts(input, 'values').map(valuesIn),
-      set: texts(input, 'set'),
-      setString: texts(input, 'set-string'),
+    const given = mergeSources({
+      files: readStrings(input, 'values').map(readValuesFile),
+      set: readStrings(input, 'set'),
+      setString: readStrings(input, 'set-string'),
     })
-    return checked(image === undefined ? given : gather({ files: [given, { image: { ...parseImage(image) } }] }))
+    return resolveOptions(
+      image === undefined ? given : mergeSources({ files: [given, { image: { ...parseImage(image) } }] }),
+    )
   } catch (error) {
     if (error instanceof OptionError || error instanceof SetError)
       throw new CliError(error.message, exitCodes.usage, 'Run "tenantry help install" to list all options.')
@@ -65,7 +67,7 @@ export function optionsOf(input: Input): Options {
 }
 
 /** The values in a file, or on standard input for `-`. @throws CliError */
-export function valuesIn(file: string): Values {
+export function readValuesFile(file: string): Values {
   const values = readSettings(file)
   if (isRecord(values)) return values as Values
   throw new CliError(

@@ -1,17 +1,17 @@
 /** The `tenantry` command: finds the subcommand, parses its arguments, and turns a failure into a message and an exit code. */
-import { read, type Command } from './command.ts'
-import { commandNames, everyCommand, loadCommand } from './commands.ts'
-import { CliError, conclude, exitCodes } from './errors.ts'
+import { parseInput, type Command } from './command.ts'
+import { commandNames, loadAllCommands, loadCommand } from './commands.ts'
+import { CliError, runAndSetExitCode, exitCodes } from './errors.ts'
 import { fitHeap } from './serving/heap.ts'
-import { help, overview } from './help.ts'
-import { endWhenAsked } from './signals.ts'
-import { similar } from './similar.ts'
+import { formatHelp, formatOverview } from './help.ts'
+import { exitOnSignalAsInit } from './signals.ts'
+import { findSimilar } from './similar.ts'
 
 /** @throws CliError that suggests a similar command */
 async function find(name: string): Promise<Command> {
   const command = await loadCommand(name === '--version' ? 'version' : name)
   if (command !== undefined) return command
-  const meant = similar(name, commandNames)
+  const meant = findSimilar(name, commandNames)
   throw new CliError(
     `there is no command "${name}"`,
     exitCodes.usage,
@@ -22,19 +22,19 @@ async function find(name: string): Promise<Command> {
 async function main(args: readonly string[]): Promise<number> {
   const [name, ...rest] = args
   if (name === undefined || name === 'help' || name === '--help' || name === '-h') {
-    const text = rest[0] === undefined ? overview(await everyCommand()) : help(await find(rest[0]))
+    const text = rest[0] === undefined ? formatOverview(await loadAllCommands()) : formatHelp(await find(rest[0]))
     process.stdout.write(text)
     return name === undefined ? exitCodes.usage : exitCodes.ok
   }
   const command = await find(name)
-  const input = read(command, rest)
+  const input = parseInput(command, rest)
   if (input.options['help'] === true) {
-    process.stdout.write(help(command))
+    process.stdout.write(formatHelp(command))
     return exitCodes.ok
   }
   if (command.stays === true) fitHeap()
   return command.run(input)
 }
 
-endWhenAsked()
-await conclude(() => main(process.argv.slice(2)))
+exitOnSignalAsInit()
+await runAndSetExitCode(() => main(process.argv.slice(2)))

@@ -6,9 +6,9 @@ import type { Client, Resource } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
-import { text, type Input } from './command.ts'
+import { readString, type Input } from './command.ts'
 import type { OpenHost } from './host.ts'
-import { say } from './output.ts'
+import { printMessage } from './output.ts'
 import { DEFAULT_NAMESPACE } from './virtual-clusters.ts'
 
 const ACCESS_REVIEWS: Resource = {
@@ -21,11 +21,13 @@ const ACCESS_REVIEWS: Resource = {
 
 /** Returns the namespace of the virtual clusters that a command names. */
 export async function resolveNamespace({ client, connection }: OpenHost, input: Input): Promise<string> {
-  const given = text(input, 'namespace')
+  const given = readString(input, 'namespace')
   if (given !== undefined) return given
   const { namespace = DEFAULT_NAMESPACE } = connection
   if (namespace === DEFAULT_NAMESPACE || (await hasAccess(client, DEFAULT_NAMESPACE))) return DEFAULT_NAMESPACE
-  say(`using namespace "${namespace}" of the context: no permission for virtual clusters in "${DEFAULT_NAMESPACE}"`)
+  printMessage(
+    `using namespace "${namespace}" of the context: no permission for virtual clusters in "${DEFAULT_NAMESPACE}"`,
+  )
   return namespace
 }
 
@@ -52,7 +54,7 @@ async function hasAccess(client: Client, namespace: string): Promise<boolean> {
  * asked for them with --all-namespaces, gets the namespace of the context.
  */
 export async function listVirtualClusters(host: OpenHost, input: Input): Promise<readonly VirtualCluster[]> {
-  const labelSelector = text(input, 'selector')
+  const labelSelector = readString(input, 'selector')
   const list = async (namespace: string | undefined): Promise<readonly VirtualCluster[]> => {
     const query = {
       ...(namespace !== undefined && { namespace }),
@@ -61,7 +63,7 @@ export async function listVirtualClusters(host: OpenHost, input: Input): Promise
     return (await host.client.list<VirtualCluster>(resources.virtualclusters, query)).items
   }
   if (input.options['all-namespaces'] === true) return list(undefined)
-  const given = text(input, 'namespace')
+  const given = readString(input, 'namespace')
   if (given !== undefined) return list(given)
   try {
     return await list(undefined)
@@ -70,7 +72,7 @@ export async function listVirtualClusters(host: OpenHost, input: Input): Promise
     for (const namespace of new Set([host.connection.namespace ?? DEFAULT_NAMESPACE, DEFAULT_NAMESPACE])) {
       const items = await list(namespace).catch(() => undefined)
       if (items === undefined) continue
-      say(`showing namespace "${namespace}" only: no permission to list virtual clusters in all namespaces`)
+      printMessage(`showing namespace "${namespace}" only: no permission to list virtual clusters in all namespaces`)
       return items
     }
     throw error

@@ -1,40 +1,40 @@
 /** Creates a VirtualCluster on a host, tolerating lost responses. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { ConnectionError, isAway } from '../client/errors.ts'
+import { ConnectionError, isUnavailable } from '../client/errors.ts'
 import { queryString, resourcePath } from '../client/path.ts'
 import { resources } from '../client/resources.ts'
 import { equalJson } from '../machinery/equality.ts'
 import { isReason } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
-import { say } from './output.ts'
+import { printMessage } from './output.ts'
 import type { Host } from './virtual-clusters.ts'
 
 /** An object younger than this may have been created by this command. The value allows for clock skew. */
-const RECENT = 10 * 60_000
+const MAX_OWN_AGE_MS = 10 * 60_000
 /** The delay between attempts while the host is unavailable. */
-const AGAIN = 1000
+const RETRY_DELAY_MS = 1000
 
 /**
  * Creates the VirtualCluster, and its namespace if the user may.
  * @param seconds how long to retry while the host is unavailable
  * @throws StatusError, ConnectionError
  */
-export async function putOnHost(host: Host, object: VirtualCluster, seconds: number): Promise<void> {
+export async function createOnHost(host: Host, object: VirtualCluster, seconds: number): Promise<void> {
   const until = performance.now() + seconds * 1000
-  await persistently(until, () => ensureNamespace(host, object.metadata.namespace!))
-  await persistently(until, (again) => createOnce(host, object, again))
+  await retryUntil(until, () => ensureNamespace(host, object.metadata.namespace!))
+  await retryUntil(until, (again) => createOnce(host, object, again))
 }
 
 /** Retries until the deadline while the host is temporarily unavailable. A refused connection fails at once. */
-async function persistently(until: number, run: (again: boolean) => Promise<void>): Promise<void> {
+async function retryUntil(until: number, run: (again: boolean) => Promise<void>): Promise<void> {
   for (let again = false; ; again = true) {
     try {
       return await run(again)
     } catch (error) {
       const refused = error instanceof ConnectionError && !error.broken
-      if (!isAway(error) || refused || performance.now() + AGAIN > until) throw error
-      if (!again) say(`the host is unavailable, retrying: ${(error as Error).message}`)
-      await delay(AGAIN)
+      if (!isUnavailable(error) || refused || performance.now() + RETRY_DELAY_MS > until) throw error
+      if (!again) printMessage(`the host is unavailable, retrying: ${(error as Error).message}`)
+      await delay(RETRY_DELAY_MS)
     }
   }
 }
@@ -61,6 +61,6 @@ async function createOnce({ client }: Host, object: VirtualCluster, again: boole
     const there = await client.get<VirtualCluster>(resources.virtualclusters, name, { namespace })
     const asked = Object.entries(object.spec).every(([field, value]) => equalJson(there.spec[field as 'engine'], value))
     const age = Date.now() - Date.parse(there.metadata.creationTimestamp!)
-    if (!asked || age > RECENT) throw error
+    if (!asked || age > MAX_OWN_AGE_MS) throw error
   }
 }

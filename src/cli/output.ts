@@ -3,14 +3,14 @@
  * function here escapes control characters, so commands need not know which text came from a tenant.
  */
 import { dump } from 'js-yaml'
-import { jsonLog } from '../cluster/log.ts'
+import { createJsonLog } from '../cluster/log.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 import { escapeForTerminal, escapeMessage } from './terminal-text.ts'
 
 const escapeLines = (text: string): string => escapeForTerminal(text, { keepNewlines: true })
 
 /** Pads columns to their widest cell, with three spaces between them, as kubectl does. */
-export function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
+export function formatTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
   const all = [header, ...rows].map((row) => row.map((cell) => escapeForTerminal(cell)))
   const widths = header.map((_, column) => all.reduce((width, row) => Math.max(width, row[column]!.length), 0))
   return (
@@ -42,11 +42,11 @@ function formatYaml(value: unknown): string {
 }
 
 /** Prints a message for people on standard error. */
-export function say(line: string): void {
+export function printMessage(line: string): void {
   process.stderr.write(`${escapeMessage(line)}\n`)
 }
 
 /** Creates the JSON log of a long-running command, on standard error. */
-export function createStderrLog(level: 'info' | 'warn'): ReturnType<typeof jsonLog> {
-  return jsonLog((line) => process.stderr.write(escapeLines(line)), level)
+export function createStderrLog(level: 'info' | 'warn'): ReturnType<typeof createJsonLog> {
+  return createJsonLog((line) => process.stderr.write(escapeLines(line)), level)
 }

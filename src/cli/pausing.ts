@@ -2,12 +2,12 @@
 import { resources } from '../client/resources.ts'
 import type { Phase, VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { runForEach } from './batch.ts'
-import { seconds, type Input } from './command.ts'
-import { CliError, exitCodes, explain } from './errors.ts'
+import { readSeconds, type Input } from './command.ts'
+import { CliError, exitCodes, toCliError } from './errors.ts'
 import { openHost } from './host.ts'
 import { resolveNamespace } from './namespace.ts'
-import { say } from './output.ts'
-import { silenceOn } from './silence.ts'
+import { printMessage } from './output.ts'
+import { checkManagerLease } from './silence.ts'
 import { getVirtualCluster, waitFor, type Host } from './virtual-clusters.ts'
 
 /** A pause waits for the pods, whose grace period the manager limits to 600 s. */
@@ -15,7 +15,7 @@ export const PAUSE_TIMEOUT_SECONDS = 660
 
 /** Sets `spec.paused` of each named virtual cluster and waits for `phase`. */
 export async function setPaused(input: Input, paused: boolean, phase: Phase): Promise<number> {
-  const timeout = seconds(input, 'timeout') ?? (paused ? PAUSE_TIMEOUT_SECONDS : 60)
+  const timeout = readSeconds(input, 'timeout') ?? (paused ? PAUSE_TIMEOUT_SECONDS : 60)
   await using host = await openHost(input)
   const namespace = await resolveNamespace(host, input)
   await runForEach(input.words, (name) => setOnePaused(host, { namespace, name, paused, phase, timeout }))
@@ -38,13 +38,13 @@ async function setOnePaused(host: Host, { namespace, name, paused, phase, timeou
       throw new CliError(`cannot pause virtual cluster "${name}": its data is stored only in memory and would be lost`)
     const body = { metadata: { uid }, spec: { paused: paused || null } }
     const { metadata } = await host.client.patch<VirtualCluster>(resources.virtualclusters, name, { type: 'merge', body }, { namespace }) // prettier-ignore
-    const silence = await silenceOn(host.client)
-    if (silence !== undefined) say(silence)
+    const silence = await checkManagerLease(host.client)
+    if (silence !== undefined) printMessage(silence)
     await waitFor(host, {
       namespace,
       name,
       seconds: timeout,
-      doing: `virtual cluster "${name}"`,
+      subject: `virtual cluster "${name}"`,
       done(now) {
         // The status may still describe the previous generation.
         if ((now?.status?.observedGeneration ?? 0) < metadata.generation!) return undefined
@@ -54,9 +54,9 @@ async function setOnePaused(host: Host, { namespace, name, paused, phase, timeou
       },
     })
   } catch (error) {
-    throw explain(error, `cannot ${paused ? 'pause' : 'resume'} virtual cluster "${name}"`)
+    throw toCliError(error, `cannot ${paused ? 'pause' : 'resume'} virtual cluster "${name}"`)
   }
-  say(
+  printMessage(
     paused
       ? `virtual cluster "${name}" is paused; resume it with "${host.again(`resume ${name}`)}"`
       : `virtual cluster "${name}" is running; its pods are starting again`,

@@ -6,7 +6,7 @@ import { CliError } from './errors.ts'
 
 const SIGNALS = ['SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGHUP'] as const
 /** Repeats of a signal within this window count once: signalling a process group may reach its leader twice. */
-const ONCE = 100
+const DUPLICATE_WINDOW_MS = 100
 
 /** Returns the exit code, or 128 plus the number of the terminating signal, as shells do. @throws CliError */
 export async function runProgram([program = '', ...args]: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
@@ -16,14 +16,15 @@ export async function runProgram([program = '', ...args]: readonly string[], env
     const before = receivedAt.get(signal) ?? Number.NEGATIVE_INFINITY
     receivedAt.set(signal, performance.now())
     // A terminal already sends its signals to both processes.
-    if (performance.now() - before > ONCE && (signal === 'SIGTERM' || !inForeground())) child?.kill(signal)
+    if (performance.now() - before > DUPLICATE_WINDOW_MS && (signal === 'SIGTERM' || !isInForeground()))
+      child?.kill(signal)
   }
   // Install the handlers first, so that a signal cannot orphan the child.
   for (const signal of SIGNALS) process.on(signal, pass)
   try {
     child = spawn(program, args, { stdio: 'inherit', env })
     return await new Promise<number>((resolve, reject) => {
-      child!.on('error', (error: NodeJS.ErrnoException) => reject(notRun(program, error)))
+      child!.on('error', (error: NodeJS.ErrnoException) => reject(toSpawnError(program, error)))
       child!.on('exit', (code, signal) => resolve(signal === null ? code! : 128 + constants.signals[signal]))
     })
   } finally {
@@ -32,13 +33,13 @@ export async function runProgram([program = '', ...args]: readonly string[], env
 }
 
 /** Uses the exit codes of shells: 127 for not found, 126 for not executable. */
-function notRun(program: string, error: NodeJS.ErrnoException): Error {
+function toSpawnError(program: string, error: NodeJS.ErrnoException): Error {
   if (error.code === 'ENOENT') return new CliError(`program "${program}" was not found on PATH`, 127)
   return error.code === 'EACCES' ? new CliError(`"${program}" is not executable`, 126) : error
 }
 
 /** Whether this process is in the terminal's foreground group, which receives Ctrl-C and hangups. */
-function inForeground(): boolean {
+function isInForeground(): boolean {
   try {
     // The name may contain any character. It is followed by state, parent, group, session, terminal, foreground group.
     const fields = readFileSync('/proc/self/stat', 'latin1').split(') ').at(-1)!.split(' ')

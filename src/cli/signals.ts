@@ -4,26 +4,26 @@ import { constants } from 'node:os'
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 /** Returns the exit code that a shell reports for a process that the signal has terminated. */
-const codeOf = (signal: (typeof SIGNALS)[number]): number => 128 + constants.signals[signal]
+const toExitCode = (signal: (typeof SIGNALS)[number]): number => 128 + constants.signals[signal]
 
 /**
  * Exits on termination signals while no other listener handles them. The kernel does not deliver unhandled signals to
  * process 1 of a container. Call it before any slow work.
  */
-export function endWhenAsked(): void {
+export function exitOnSignalAsInit(): void {
   if (process.pid !== 1) return
   for (const signal of SIGNALS)
     process.on(signal, () => {
-      if (process.listenerCount(signal) === 1) process.exit(codeOf(signal))
+      if (process.listenerCount(signal) === 1) process.exit(toExitCode(signal))
     })
 }
 
 /** Prints a line about unfinished work if a signal terminates this process. Returns a function that cancels this. */
-export function lastWords(line: () => string): () => void {
+export function printOnSignal(line: () => string): () => void {
   const stops = SIGNALS.map((signal) => {
     const end = (): void => {
       process.stderr.write(`\n${line()}\n`)
-      process.exit(codeOf(signal))
+      process.exit(toExitCode(signal))
     }
     process.on(signal, end)
     return () => process.off(signal, end)
@@ -32,7 +32,7 @@ export function lastWords(line: () => string): () => void {
 }
 
 /** Resolves when the IPC channel to the parent process closes. */
-export function parentEnded(): Promise<void> {
+export function waitForParentExit(): Promise<void> {
   if (process.connected === false) return Promise.resolve()
   return new Promise((resolve) => process.once('disconnect', () => resolve()))
 }
@@ -41,12 +41,12 @@ export function parentEnded(): Promise<void> {
  * Resolves on the first signal. A second signal exits immediately. Call it before starting anything that needs a
  * graceful shutdown.
  */
-export function interrupted(): Promise<void> {
+export function waitForSignal(): Promise<void> {
   return new Promise((resolve) => {
     let asked = false
     for (const signal of SIGNALS) {
       process.on(signal, () => {
-        if (asked) process.exit(codeOf(signal))
+        if (asked) process.exit(toExitCode(signal))
         asked = true
         resolve()
       })

@@ -2,22 +2,22 @@
 import type { Client } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { humanDuration } from '../machinery/duration.ts'
-import { LEASE, type Lease } from '../manager/leader-election/elector.ts'
+import { MANAGER_LEASE_NAME, type Lease } from '../manager/leader-election/elector.ts'
 
 /** Milliseconds by which this machine's clock may differ from the managers'. */
-const SKEW = 60_000
+const CLOCK_SKEW_MS = 60_000
 
 /**
  * Returns a warning if no manager is running. Returns undefined if one is, or if that is unknown: the user may not list
  * Leases, or the manager is of a version without one.
  * @param now milliseconds since the epoch
  */
-export async function silenceOn(host: Client, now = Date.now()): Promise<string | undefined> {
-  const query = { fieldSelector: `metadata.name=${LEASE}` }
+export async function checkManagerLease(host: Client, now = Date.now()): Promise<string | undefined> {
+  const query = { fieldSelector: `metadata.name=${MANAGER_LEASE_NAME}` }
   const { items } = await host.list<Lease>(resources.leases, query).catch(() => ({ items: [] }))
   const leases = items.map(({ spec }) => {
     const renewed = Date.parse((spec as { renewTime?: string }).renewTime ?? '')
-    const good = (spec.holderIdentity ?? '') === '' ? 0 : (spec.leaseDurationSeconds ?? 0) * 1000 + SKEW
+    const good = (spec.holderIdentity ?? '') === '' ? 0 : (spec.leaseDurationSeconds ?? 0) * 1000 + CLOCK_SKEW_MS
     return { renewed, works: now - renewed < good }
   })
   if (leases.length === 0 || leases.some(({ works }) => works)) return undefined

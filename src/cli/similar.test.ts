@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { similar } from './similar.ts'
+import { findSimilar } from './similar.ts'
 
 test('findSimilar suggests a word for a typo, but not for an unrelated word', () => {
   const words = ['create', 'connect', 'disconnect', 'list', 'up', 'delete', 'down']
@@ -12,6 +12,6 @@ test('findSimilar suggests a word for a typo, but not for an unrelated word', ()
     con: 'connect',
     disconect: 'disconnect',
   }
-  for (const [typed, word] of Object.entries(meant)) assert.equal(similar(typed, words), word)
-  for (const typed of ['nope', 'apply', 'x', 'kubectl']) assert.equal(similar(typed, words), undefined, typed)
+  for (const [typed, word] of Object.entries(meant)) assert.equal(findSimilar(typed, words), word)
+  for (const typed of ['nope', 'apply', 'x', 'kubectl']) assert.equal(findSimilar(typed, words), undefined, typed)
 })

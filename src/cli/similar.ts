@@ -1,7 +1,7 @@
 /** Finds "did you mean" suggestions. */
 
 /** The edit distance, counting insertions, deletions, substitutions and transpositions. */
-function distance(a: string, b: string): number {
+function computeEditDistance(a: string, b: string): number {
   let before: number[] = []
   let last = Array.from({ length: b.length + 1 }, (_, j) => j)
   for (let i = 1; i <= a.length; i++) {
@@ -19,9 +19,9 @@ function distance(a: string, b: string): number {
 }
 
 /** Returns the closest candidate, or undefined if more than a third of the letters differ for all of them. */
-export function similar(word: string, words: readonly string[]): string | undefined {
+export function findSimilar(word: string, words: readonly string[]): string | undefined {
   const near = words
-    .map((one) => ({ one, far: one.startsWith(word) && word.length > 1 ? 0 : distance(word, one) }))
+    .map((one) => ({ one, far: one.startsWith(word) && word.length > 1 ? 0 : computeEditDistance(word, one) }))
     .filter(({ one, far }) => far <= Math.max(1, Math.floor(one.length / 3)))
   return near.sort((a, b) => a.far - b.far)[0]?.one
 }

@@ -1,7 +1,7 @@
 /** The state files by which other commands find a running `up`. */
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { say } from './output.ts'
+import { printMessage } from './output.ts'
 import { pointerFile, stateFile } from './paths.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 
@@ -22,22 +22,22 @@ interface Pointer extends UpState {
 
 /** Writes the state into the data directory and points this user's commands to it. */
 export function writeState(state: Omit<UpState, 'began'>): void {
-  const began = startOf(state.pid)
+  const began = readStartTime(state.pid)
   const whole: UpState = { ...state, ...(began !== undefined && { began }) }
   write(stateFile(state.dataDir), whole)
-  point(
+  writePointer(
     whole,
-    running().filter((other) => other.dataDir !== state.dataDir),
+    listRunning().filter((other) => other.dataDir !== state.dataDir),
   )
 }
 
-function point(state: UpState, others: readonly UpState[]): void {
+function writePointer(state: UpState, others: readonly UpState[]): void {
   const pointer: Pointer = { ...state, others: others.map(({ dataDir }) => dataDir) }
   try {
     write(pointerFile(), pointer)
   } catch (error) {
     // A container's user may have no writable home directory.
-    say(`other commands need --data-dir ${state.dataDir} to find this cluster: ${(error as Error).message}`)
+    printMessage(`other commands need --data-dir ${state.dataDir} to find this cluster: ${(error as Error).message}`)
   }
 }
 
@@ -52,24 +52,24 @@ function write(file: string, state: UpState): void {
 export function removeState({ dataDir, pid }: Pick<UpState, 'dataDir' | 'pid'>): void {
   rmSync(stateFile(dataDir), { force: true })
   if (parse(pointerFile())?.pid !== pid) return
-  const [next, ...others] = running().filter((other) => other.pid !== pid)
+  const [next, ...others] = listRunning().filter((other) => other.pid !== pid)
   if (next === undefined) rmSync(pointerFile(), { force: true })
-  else point(next, others)
+  else writePointer(next, others)
 }
 
 /** Returns the state of the running `up` in this data directory, or else of the one that this user started last. */
 export function readState(dataDir: string | undefined): UpState | undefined {
-  if (dataDir === undefined) return running()[0]
+  if (dataDir === undefined) return listRunning()[0]
   const state = parse(stateFile(dataDir))
-  return state !== undefined && runs(state) ? state : undefined
+  return state !== undefined && isRunning(state) ? state : undefined
 }
 
 /** Returns this user's running `up` processes, newest first. */
-function running(): UpState[] {
+function listRunning(): UpState[] {
   const pointer = parse(pointerFile())
   if (pointer === undefined) return []
   const others = (pointer.others ?? []).map((dataDir) => parse(stateFile(dataDir)))
-  return [pointer, ...others].filter((state) => state !== undefined && runs(state)) as UpState[]
+  return [pointer, ...others].filter((state) => state !== undefined && isRunning(state)) as UpState[]
 }
 
 function parse(file: string): Pointer | undefined {
@@ -80,17 +80,17 @@ function parse(file: string): Pointer | undefined {
   }
 }
 
-export function runs({ pid, began }: UpState): boolean {
+export function isRunning({ pid, began }: UpState): boolean {
   try {
     process.kill(pid, 0)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EPERM') return false
   }
-  return began === undefined || startOf(pid) === began
+  return began === undefined || readStartTime(pid) === began
 }
 
 /** Returns the start time of a process, in clock ticks since boot. */
-function startOf(pid: number): string | undefined {
+function readStartTime(pid: number): string | undefined {
   try {
     // The fields follow the process name, which may contain any character.
     const fields = readFileSync(`/proc/${pid}/stat`, 'latin1').split(') ').at(-1)!.split(' ')

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { test } from 'node:test'
 import { load } from 'js-yaml'
-import { table } from './output.ts'
+import { formatTable } from './output.ts'
 import { escapeForTerminal, escapeMessage } from './terminal-text.ts'
 
 const range = (first: number, last: number) =>
@@ -44,7 +44,7 @@ test('escapeMessage indents continuation lines', () => {
 })
 
 test('table keeps each row on one line and aligns the escaped cells', () => {
-  assert.equal(table(['A', 'B'], [['x\ny', '\u001b']]), 'A      B\nx\\ny   \\u001b\n')
+  assert.equal(formatTable(['A', 'B'], [['x\ny', '\u001b']]), 'A      B\nx\\ny   \\u001b\n')
 })
 
 test('print escapes JSON and YAML without changing keys or values', () => {

@@ -2,18 +2,18 @@
 import type { Call, Wire } from '../client/transport.ts'
 
 /** Milliseconds after which the notice is printed. */
-const LONG = 3000
+const NOTICE_DELAY_MS = 3000
 
-export class ToldWire implements Wire {
+export class SlowRequestWire implements Wire {
   readonly #wire: Wire
-  readonly #say: (line: string) => void
-  readonly #long: number
-  #told = false
+  readonly #print: (line: string) => void
+  readonly #delayMs: number
+  #noticePrinted = false
 
-  constructor(wire: Wire, say: (line: string) => void, long = LONG) {
+  constructor(wire: Wire, say: (line: string) => void, long = NOTICE_DELAY_MS) {
     this.#wire = wire
-    this.#say = say
-    this.#long = long
+    this.#print = say
+    this.#delayMs = long
   }
 
   get server(): string {
@@ -21,23 +21,23 @@ export class ToldWire implements Wire {
   }
 
   call(call: Call): Promise<string> {
-    return this.#tell(this.#wire.call(call))
+    return this.#noticeIfSlow(this.#wire.call(call))
   }
 
   open(call: Call): Promise<AsyncIterable<Uint8Array>> {
-    return this.#tell(this.#wire.open(call))
+    return this.#noticeIfSlow(this.#wire.open(call))
   }
 
   close(): Promise<void> {
     return this.#wire.close()
   }
 
-  async #tell<T>(answer: Promise<T>): Promise<T> {
+  async #noticeIfSlow<T>(answer: Promise<T>): Promise<T> {
     const timer = setTimeout(() => {
       // One notice covers all requests.
-      if (!this.#told) this.#say(`waiting for ${this.server} to respond …`)
-      this.#told = true
-    }, this.#long)
+      if (!this.#noticePrinted) this.#print(`waiting for ${this.server} to respond …`)
+      this.#noticePrinted = true
+    }, this.#delayMs)
     try {
       return await answer
     } finally {

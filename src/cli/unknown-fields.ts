@@ -1,8 +1,8 @@
 /** Explains the fields of a VirtualCluster that its schema does not have, with the field that was probably meant. */
 import { StatusError } from '../machinery/status.ts'
-import { definition } from '../manager/api/crd.ts'
+import { virtualClusterCrd } from '../manager/api/crd.ts'
 import { CliError, exitCodes } from './errors.ts'
-import { similar } from './similar.ts'
+import { findSimilar } from './similar.ts'
 
 interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>
@@ -11,7 +11,7 @@ interface Schema {
   readonly 'x-kubernetes-preserve-unknown-fields'?: boolean
 }
 
-const SPEC = (definition['spec'] as { versions: { schema: { openAPIV3Schema: Schema } }[] }).versions[0]!.schema
+const SPEC = (virtualClusterCrd['spec'] as { versions: { schema: { openAPIV3Schema: Schema } }[] }).versions[0]!.schema
   .openAPIV3Schema.properties!['spec']!
 
 /** Returns the paths that a strict decoding error of the API server names, or none for any other error. */
@@ -58,7 +58,7 @@ function suggestField(path: string): string {
     if (schema.additionalProperties !== undefined) return ` (did you mean ${prefix}${keys.slice(index).join('\\.')}?)`
     const field = getField(schema, key.replace(/\[\d+\]$/, ''))
     if (field === undefined) {
-      const sibling = similar(key, Object.keys(schema.properties ?? {}))
+      const sibling = findSimilar(key, Object.keys(schema.properties ?? {}))
       const meant = sibling === undefined ? findFieldNamed(key) : `${prefix}${sibling}`
       return meant === undefined ? '' : ` (did you mean ${meant}?)`
     }

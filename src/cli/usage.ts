@@ -7,7 +7,7 @@ import { isReason } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { annotations, identityOf, labels } from '../syncer/identity.ts'
 import type { Used } from '../ui/contract.ts'
-import { amountsOf, podUsage, requestsOf } from '../ui/measures.ts'
+import { toAmounts, fetchPodUsage, getRequests } from '../ui/measures.ts'
 
 export interface PodUsage {
   /** `namespace/name` of the virtual cluster. */
@@ -29,14 +29,14 @@ export interface Usage {
 }
 
 /** Returns the usage of the pods of these virtual clusters, except for pods that have terminated. */
-export async function usageOn(host: Client, clusters: readonly VirtualCluster[]): Promise<Usage> {
+export async function readUsage(host: Client, clusters: readonly VirtualCluster[]): Promise<Usage> {
   const wanted = new Set(clusters.map(({ metadata }) => `${metadata.namespace!}/${metadata.name!}`))
-  const [items, used] = await Promise.all([listActivePods(host, clusters), podUsage(host, labels.cluster)])
+  const [items, used] = await Promise.all([listActivePods(host, clusters), fetchPodUsage(host, labels.cluster)])
   const pods = items.flatMap((pod) => {
     const identity = identityOf(pod)
     const owner = pod.metadata.annotations?.[annotations.cluster]
     if (identity === undefined || owner === undefined || !wanted.has(owner)) return []
-    return [rowOf(pod, owner, identity, used?.get(`${pod.metadata.namespace!}/${pod.metadata.name!}`))]
+    return [toPodUsage(pod, owner, identity, used?.get(`${pod.metadata.namespace!}/${pod.metadata.name!}`))]
   })
   return { pods, measured: used !== undefined }
 }
@@ -54,7 +54,7 @@ async function listActivePods(host: Client, clusters: readonly VirtualCluster[])
   }
 }
 
-function rowOf(
+function toPodUsage(
   pod: KubeObject,
   cluster: string,
   { namespace, name }: { readonly namespace: string; readonly name: string },
@@ -67,8 +67,8 @@ function rowOf(
     namespace,
     name,
     host: { namespace: metadata.namespace!, name: metadata.name!, ...(node !== undefined && { node }) },
-    requests: requestsOf(pod),
-    limits: amountsOf(podLimits(pod)),
+    requests: getRequests(pod),
+    limits: toAmounts(podLimits(pod)),
     ...(used !== undefined && { used }),
   }
 }

@@ -8,8 +8,8 @@ import { parseKubeconfig } from '../client/kubeconfig.ts'
 import { readManifest } from './cluster-manifest.ts'
 import type { Input } from './command.ts'
 import type { CliError } from './errors.ts'
-import { optionsOf, valuesIn } from './installation.ts'
-import { rulesOf } from './serving/rules.ts'
+import { readInstallOptions, readValuesFile } from './installation.ts'
+import { readPolicyFlags } from './serving/rules.ts'
 import { clearUnlessKubeconfig } from './user-file.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'tenantry-files-'))
@@ -33,9 +33,9 @@ const WHOLE =
 
 const READERS: Record<string, [valid: string, read: (file: string) => unknown]> = {
   'create -f': ['paused: yes', (file) => readManifest(inputOf({ values: [file] }, 'a')).manifest],
-  'install -f': ['rights: {install: no}', valuesIn],
-  '--rules': ['exclusiveHosts: yes', (file) => rulesOf(inputOf({ rules: file }))],
-  '--isolation': ['quota: {requests.cpu: 2.5}', (file) => rulesOf(inputOf({ isolation: file }))],
+  'install -f': ['rights: {install: no}', readValuesFile],
+  '--rules': ['exclusiveHosts: yes', (file) => readPolicyFlags(inputOf({ rules: file }))],
+  '--isolation': ['quota: {requests.cpu: 2.5}', (file) => readPolicyFlags(inputOf({ isolation: file }))],
 }
 
 for (const [name, [valid, read]] of Object.entries(READERS)) {
@@ -86,9 +86,12 @@ test('readManifest rejects files of which it would drop a part', () => {
 })
 
 test('an option of the wrong type gets advice that fits a file', async () => {
-  assert.throws(() => optionsOf(inputOf({ values: [save('image: {tag: 1234567}')] })), /image\.tag .* put it in quotes/)
+  assert.throws(
+    () => readInstallOptions(inputOf({ values: [save('image: {tag: 1234567}')] })),
+    /image\.tag .* put it in quotes/,
+  )
   await assert.rejects(
-    rulesOf(inputOf({ rules: save('storageClasses:\n# - fast\n') })),
+    readPolicyFlags(inputOf({ rules: save('storageClasses:\n# - fast\n') })),
     /storageClasses is empty; it must be a list/,
   )
 })

@@ -3,7 +3,7 @@ import { constants, copyFileSync, readFileSync, truncateSync } from 'node:fs'
 import { KubeconfigError, readConfig } from '../client/kubeconfig.ts'
 import { decodeUserFile } from '../machinery/codec/user-file.ts'
 import { CliError, exitCodes } from './errors.ts'
-import { say } from './output.ts'
+import { printMessage } from './output.ts'
 
 /**
  * The documents of a file, or of standard input for `-`. An empty file sets nothing, as in Helm, and gets a warning,
@@ -17,7 +17,7 @@ export function readDocuments(file: string): unknown[] {
   } catch (error) {
     throw new CliError(`cannot read ${describeFile(file)}: ${(error as Error).message}`, exitCodes.usage)
   }
-  if (documents.length === 0) say(`warning: ${describeFile(file)} is empty and sets nothing`)
+  if (documents.length === 0) printMessage(`warning: ${describeFile(file)} is empty and sets nothing`)
   return documents
 }
 
@@ -44,6 +44,6 @@ export function clearUnlessKubeconfig(file: string): void {
     const copy = `${file}.${Date.now()}.bak`
     copyFileSync(file, copy, constants.COPYFILE_EXCL)
     truncateSync(file)
-    say(`warning: ${file} is not a valid kubeconfig and is replaced; its content is saved in ${copy}`)
+    printMessage(`warning: ${file} is not a valid kubeconfig and is replaced; its content is saved in ${copy}`)
   }
 }

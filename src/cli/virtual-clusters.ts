@@ -3,15 +3,15 @@ import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
 import { humanDuration } from '../machinery/duration.ts'
 import { KUBECONFIG_KEY, kubeconfigSecretName, type VirtualCluster } from '../manager/api/virtual-cluster.ts'
-import { text, type Input } from './command.ts'
+import { readString, type Input } from './command.ts'
 import { CliError, exitCodes, isUnserved } from './errors.ts'
 import type { OpenHost } from './host.ts'
-import { say } from './output.ts'
+import { printMessage } from './output.ts'
 
 export const DEFAULT_NAMESPACE = 'tenantry'
 
-export function namespaceOf(input: Input): string {
-  return text(input, 'namespace') ?? DEFAULT_NAMESPACE
+export function readNamespace(input: Input): string {
+  return readString(input, 'namespace') ?? DEFAULT_NAMESPACE
 }
 
 /** The client of a host, and the formatter of command lines for hints. */
@@ -45,7 +45,7 @@ async function findNamespaces({ client, connection }: Host, name: string): Promi
 }
 
 /** The admin kubeconfig of a running virtual cluster. */
-export async function kubeconfigOf(host: Host, object: VirtualCluster): Promise<string> {
+export async function readAdminKubeconfig(host: Host, object: VirtualCluster): Promise<string> {
   const { name, namespace } = object.metadata
   if (object.status?.phase !== 'Running') {
     throw new CliError(
@@ -71,7 +71,7 @@ export function age(object: VirtualCluster, now = Date.now()): string {
 }
 
 /** Returns the fields of a virtual cluster that `--output json` and `yaml` print. */
-export function summary(object: VirtualCluster): Record<string, unknown> {
+export function summarizeCluster(object: VirtualCluster): Record<string, unknown> {
   return {
     name: object.metadata.name,
     namespace: object.metadata.namespace,
@@ -83,33 +83,36 @@ export function summary(object: VirtualCluster): Record<string, unknown> {
   }
 }
 
-export interface Wanted<T> {
+export interface WaitOptions<T> {
   readonly namespace: string
   readonly name: string
   readonly seconds: number
   /** The subject of the wait, for messages: `deletion of virtual cluster "a"`. */
-  readonly doing: string
+  readonly subject: string
   /** Returns a value once the object is in the wanted state. The argument is undefined when the object does not exist. */
   done(object: VirtualCluster | undefined): T | undefined
 }
 
 /** Milliseconds after which the reason for waiting is printed, and then each change of it. */
-const LONG = 3000
+const NOTICE_DELAY_MS = 3000
 
 /** Watches a virtual cluster until `done` returns a value. @throws CliError on timeout */
-export async function waitFor<T>(host: Host, { namespace, name, seconds, doing, done }: Wanted<T>): Promise<T> {
+export async function waitFor<T>(
+  host: Host,
+  { namespace, name, seconds, subject: doing, done }: WaitOptions<T>,
+): Promise<T> {
   const fieldSelector = `metadata.name=${name}`
   const informer = host.client.informer<VirtualCluster>(resources.virtualclusters, { namespace, fieldSelector })
-  const why = (): string => reasonOf(informer.get(namespace, name))
+  const why = (): string => describeState(informer.get(namespace, name))
   let lastReason: string | undefined
   const printReason = (): void => {
-    if (lastReason !== why()) say(`waiting for ${doing}: ${(lastReason = why())}`)
+    if (lastReason !== why()) printMessage(`waiting for ${doing}: ${(lastReason = why())}`)
   }
   let stop: (() => void) | undefined
   const timers: NodeJS.Timeout[] = []
   try {
     return await new Promise<T>((resolve, reject) => {
-      timers.push(setTimeout(printReason, LONG))
+      timers.push(setTimeout(printReason, NOTICE_DELAY_MS))
       const late = (): void => {
         const hint = `See "${host.again(`status ${name}`)}" for details.`
         reject(new CliError(`timed out after ${seconds} s waiting for ${doing}: ${why()}`, exitCodes.timeout, hint))
@@ -136,7 +139,7 @@ export async function waitFor<T>(host: Host, { namespace, name, seconds, doing, 
 }
 
 /** Describes the state of a virtual cluster for a message. */
-function reasonOf(object: VirtualCluster | undefined): string {
+function describeState(object: VirtualCluster | undefined): string {
   if (object === undefined) return 'it does not exist yet'
   if (object.status === undefined) return 'no manager has reconciled it yet'
   const { phase, conditions = [] } = object.status

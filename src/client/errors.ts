@@ -7,10 +7,10 @@ import { parseJson } from '../machinery/codec/json.ts'
  * The codes of an established connection that broke, for example because the server stopped or a load balancer closed
  * it.
  */
-const BROKEN = new Set(['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'])
+const BROKEN_CONNECTION_CODES = new Set(['ECONNRESET', 'EPIPE', 'UND_ERR_SOCKET'])
 
 /** Explanations for error codes whose own message does not name the cause. */
-const SAID: Readonly<Record<string, string>> = {
+const CODE_EXPLANATIONS: Readonly<Record<string, string>> = {
   UND_ERR_HEADERS_TIMEOUT: 'it accepted the connection but sent no response',
   UND_ERR_BODY_TIMEOUT: 'it stopped in the middle of a response',
 }
@@ -26,7 +26,7 @@ export class ConnectionError extends Error {
   constructor(server: string, cause: unknown) {
     const { code, message } = cause as { code?: unknown; message?: unknown }
     const known = typeof code === 'string' ? code : ''
-    const why = SAID[known] ?? (typeof message === 'string' && message !== '' ? message : known)
+    const why = CODE_EXPLANATIONS[known] ?? (typeof message === 'string' && message !== '' ? message : known)
     super(`${server} does not answer: ${why}`, { cause })
     this.name = 'ConnectionError'
     this.code = known
@@ -34,12 +34,12 @@ export class ConnectionError extends Error {
 
   /** Whether an established connection broke. */
   get broken(): boolean {
-    return BROKEN.has(this.code)
+    return BROKEN_CONNECTION_CODES.has(this.code)
   }
 }
 
 /** The response did not come from a Kubernetes API server, but from a login page or another program. */
-export class ForeignAnswer extends Error {
+export class NotKubernetesError extends Error {
   constructor(server: string, text: string) {
     const start = text.trim().replace(/\s+/g, ' ').slice(0, 60)
     super(`${server} is not a Kubernetes API server: it returned ${start === '' ? 'nothing' : JSON.stringify(start)}`)
@@ -48,12 +48,12 @@ export class ForeignAnswer extends Error {
 }
 
 /** Whether the server or a proxy is temporarily unavailable, so that a retry may succeed. */
-export function isAway(error: unknown): boolean {
+export function isUnavailable(error: unknown): boolean {
   return error instanceof ConnectionError || (error instanceof StatusError && [429, 502, 503, 504].includes(error.code))
 }
 
 /** Returns the result of the request, or undefined if the object or its namespace does not exist. */
-export async function ifThere<T>(call: Promise<T>): Promise<T | undefined> {
+export async function ignoreNotFound<T>(call: Promise<T>): Promise<T | undefined> {
   try {
     return await call
   } catch (error) {
@@ -84,7 +84,7 @@ function isStatus(value: unknown): value is Status {
 }
 
 /** Returns the error of a failed response: the server's Status, or one that is derived from the status code. */
-export function failureOf(code: number, body: string, retryAfter: number | undefined): StatusError {
+export function toStatusError(code: number, body: string, retryAfter: number | undefined): StatusError {
   let parsed: unknown
   try {
     parsed = parseJson(body)
@@ -110,7 +110,7 @@ export function failureOf(code: number, body: string, retryAfter: number | undef
 }
 
 /** Parses a `Retry-After` header, a number or a date, into seconds. `now` is in milliseconds since the epoch. */
-export function secondsOf(header: string | string[] | undefined, now: number): number | undefined {
+export function parseRetryAfter(header: string | string[] | undefined, now: number): number | undefined {
   const text = Array.isArray(header) ? header[0] : header
   if (text === undefined) return undefined
   if (/^[0-9]{1,9}$/.test(text)) return Number(text)

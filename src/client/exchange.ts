@@ -2,7 +2,7 @@
 import type { Dispatcher } from 'undici'
 import type { Guard } from './contract.ts'
 
-export interface Answer {
+export interface BufferedResponse {
   readonly code: number
   /** A protobuf body is decoded as latin1, one character per byte. */
   readonly text: string
@@ -10,7 +10,7 @@ export interface Answer {
 }
 
 /** No connection could be established, so the request was not sent. */
-export class NotSent extends Error {
+export class NotSentError extends Error {
   readonly code: string | undefined
 
   constructor(cause: Error & { readonly code?: string }) {
@@ -20,7 +20,7 @@ export class NotSent extends Error {
 }
 
 /** The request's guard threw, so the request was not sent. */
-export class Withheld extends Error {
+export class GuardRejectedError extends Error {
   constructor(cause: unknown) {
     super('the request was stopped by its guard', { cause })
   }
@@ -36,7 +36,7 @@ export function exchange(
   options: Dispatcher.DispatchOptions,
   signal: AbortSignal | undefined,
   guard?: Guard,
-): Promise<Answer> {
+): Promise<BufferedResponse> {
   if (signal?.aborted === true) return Promise.reject(signal.reason as Error)
   return new Promise((resolve, reject) => {
     dispatcher.dispatch(options, new Collector(resolve, reject, signal, guard))
@@ -44,26 +44,26 @@ export function exchange(
 }
 
 /** The prefix of every protobuf response. */
-export const MESSAGE = 'k8s\0'
+export const PROTOBUF_MAGIC = 'k8s\0'
 
-export function textOf(bytes: Buffer): string {
-  return bytes.toString(bytes.toString('latin1', 0, MESSAGE.length) === MESSAGE ? 'latin1' : 'utf8')
+export function decodeBody(bytes: Buffer): string {
+  return bytes.toString(bytes.toString('latin1', 0, PROTOBUF_MAGIC.length) === PROTOBUF_MAGIC ? 'latin1' : 'utf8')
 }
 
 class Collector implements Dispatcher.DispatchHandler {
-  readonly #resolve: (answer: Answer) => void
+  readonly #resolve: (answer: BufferedResponse) => void
   readonly #reject: (reason: unknown) => void
   readonly #signal: AbortSignal | undefined
   readonly #abort: (() => void) | undefined
   readonly #guard: Guard | undefined
-  #withheld: Withheld | undefined
+  #guardError: GuardRejectedError | undefined
   #controller: Dispatcher.DispatchController | undefined
   #code = 0
-  #headers: Answer['headers'] = {}
+  #headers: BufferedResponse['headers'] = {}
   readonly #chunks: Buffer[] = []
 
   constructor(
-    resolve: (answer: Answer) => void,
+    resolve: (answer: BufferedResponse) => void,
     reject: (reason: unknown) => void,
     signal: AbortSignal | undefined,
     guard: Guard | undefined,
@@ -86,13 +86,13 @@ class Collector implements Dispatcher.DispatchHandler {
     try {
       this.#guard?.()
     } catch (error) {
-      throw (this.#withheld = new Withheld(error))
+      throw (this.#guardError = new GuardRejectedError(error))
     }
     this.#controller = controller
     if (this.#signal?.aborted === true) this.#abort?.()
   }
 
-  onResponseStart(_: Dispatcher.DispatchController, code: number, headers: Answer['headers']): void {
+  onResponseStart(_: Dispatcher.DispatchController, code: number, headers: BufferedResponse['headers']): void {
     this.#code = code
     this.#headers = headers
   }
@@ -104,14 +104,14 @@ class Collector implements Dispatcher.DispatchHandler {
   onResponseEnd(): void {
     this.#release()
     const whole = this.#chunks.length === 1 ? this.#chunks[0]! : Buffer.concat(this.#chunks)
-    this.#resolve({ code: this.#code, text: textOf(whole), headers: this.#headers })
+    this.#resolve({ code: this.#code, text: decodeBody(whole), headers: this.#headers })
   }
 
   onResponseError(_: Dispatcher.DispatchController, error: Error): void {
     this.#release()
-    if (this.#withheld !== undefined) this.#reject(this.#withheld)
+    if (this.#guardError !== undefined) this.#reject(this.#guardError)
     else if (this.#signal?.aborted === true) this.#reject(this.#signal.reason)
-    else this.#reject(this.#controller === undefined ? new NotSent(error) : error)
+    else this.#reject(this.#controller === undefined ? new NotSentError(error) : error)
   }
 
   #release(): void {

@@ -1,7 +1,7 @@
 /** The fair work queue: deficit round robin over flows, with one heap and one timer for all delayed keys. */
 import { systemClock, type Clock } from './clock.ts'
 import type { FairQueue, Taken } from './queue.ts'
-import { Rounds, type RoundsFlow, type RoundsKey } from './rounds.ts'
+import { DeficitRoundRobin, type RoundsFlow, type RoundsKey } from './rounds.ts'
 
 export interface FairQueueOptions {
   /** @default the system clock */
@@ -30,7 +30,7 @@ interface Key<K> extends RoundsKey<Key<K>> {
   /** When the key became or becomes due. */
   due: number
   /** The key's index in the heap, or -1. */
-  place: number
+  heapIndex: number
   /** Tie-breaker among equal due times. */
   order: number
 }
@@ -51,9 +51,9 @@ interface Waiter<K> {
 const MIN_WEIGHT = 0.1
 const MAX_WEIGHT = 1000
 /** While both kinds are waiting, one in this many keys that are handed out is an old one. */
-const OLD = 8
+const OLD_KEY_INTERVAL = 8
 /** The longest delay that `setTimeout` accepts. */
-const MAX_TIMER = 2 ** 31 - 1
+const MAX_TIMER_MS = 2 ** 31 - 1
 
 /** Creates a fair queue. `queue.ts` lists its guarantees. */
 export function createFairQueue<K>(options: FairQueueOptions = {}): FairQueue<K> {
@@ -69,8 +69,8 @@ class DeficitQueue<K> implements FairQueue<K> {
   readonly #retryBurst: number
   readonly #flows = new Map<string, Flow<K>>()
   readonly #weights = new Map<string, number>()
-  readonly #news: Rounds<Key<K>>
-  readonly #old: Rounds<Key<K>>
+  readonly #new: DeficitRoundRobin<Key<K>>
+  readonly #old: DeficitRoundRobin<Key<K>>
   /** The number of keys that were handed out. */
   #handed = 0
   readonly #heap: Key<K>[] = []
@@ -92,15 +92,15 @@ class DeficitQueue<K> implements FairQueue<K> {
     this.#retryBurst = options.retryBurst ?? 100
     const most = options.flowConcurrency ?? Infinity
     const weightOf = (flow: string): number => this.#weights.get(flow) ?? 1
-    this.#news = new Rounds(0, most, weightOf)
+    this.#new = new DeficitRoundRobin(0, most, weightOf)
     // Old keys get half of a flow's concurrency, which leaves capacity for new ones.
-    this.#old = new Rounds(1, Math.max(1, Math.floor(most / 2)), weightOf)
+    this.#old = new DeficitRoundRobin(1, Math.max(1, Math.floor(most / 2)), weightOf)
   }
 
   add(flow: string, name: string, item: K): void {
     if (this.#closed) return
     const key = this.#key(flow, name, item)
-    if (key.state === 'waiting') return this.#hurry(key)
+    if (key.state === 'waiting') return this.#promote(key)
     if (key.state === 'delayed') this.#removeDelayed(key)
     this.#wait(key, false)
     this.#serve()
@@ -141,7 +141,7 @@ class DeficitQueue<K> implements FairQueue<K> {
     const key = this.#flows.get(flow)?.keys.get(name)
     if (key === undefined) return
     key.failures = 0
-    this.#tidy(key)
+    this.#prune(key)
   }
 
   take(signal?: AbortSignal): Promise<Taken<K> | undefined> {
@@ -202,7 +202,7 @@ class DeficitQueue<K> implements FairQueue<K> {
     this.#cancelTimer?.()
     this.#cancelTimer = undefined
     this.#flows.clear()
-    this.#news.clear()
+    this.#new.clear()
     this.#old.clear()
     this.#heap.length = 0
     this.#waiting = 0
@@ -236,7 +236,7 @@ class DeficitQueue<K> implements FairQueue<K> {
         working: false,
         failures: 0,
         due: 0,
-        place: -1,
+        heapIndex: -1,
         order: 0,
       }
       flow.keys.set(name, key)
@@ -246,8 +246,8 @@ class DeficitQueue<K> implements FairQueue<K> {
     return key
   }
 
-  #roundsOf(key: Key<K>): Rounds<Key<K>> {
-    return key.old ? this.#old : this.#news
+  #roundsOf(key: Key<K>): DeficitRoundRobin<Key<K>> {
+    return key.old ? this.#old : this.#new
   }
 
   /** Makes a key due now. If a worker has it, it is not handed out before `done`. */
@@ -260,12 +260,12 @@ class DeficitQueue<K> implements FairQueue<K> {
   }
 
   /** Promotes an old key to normal priority. */
-  #hurry(key: Key<K>): void {
+  #promote(key: Key<K>): void {
     if (!key.old) return
     if (key.rank !== undefined) this.#old.leave(key)
     key.old = false
     key.due = this.#now()
-    if (!key.working) this.#news.enter(key)
+    if (!key.working) this.#new.enter(key)
   }
 
   #serve(): void {
@@ -277,14 +277,15 @@ class DeficitQueue<K> implements FairQueue<K> {
   }
 
   #next(): Taken<K> | undefined {
-    const [first, second] = this.#handed % OLD === OLD - 1 ? [this.#old, this.#news] : [this.#news, this.#old]
+    const [first, second] =
+      this.#handed % OLD_KEY_INTERVAL === OLD_KEY_INTERVAL - 1 ? [this.#old, this.#new] : [this.#new, this.#old]
     const key = first.next() ?? second.next()
     if (key === undefined) return undefined
     this.#handed++
-    return this.#hand(key)
+    return this.#handOut(key)
   }
 
-  #hand(key: Key<K>): Taken<K> {
+  #handOut(key: Key<K>): Taken<K> {
     enter(key, 'idle')
     key.working = true
     this.#waiting--
@@ -308,16 +309,16 @@ class DeficitQueue<K> implements FairQueue<K> {
     key.flow.working--
     if (this.#closed) return
     if (key.state === 'waiting') this.#roundsOf(key).enter(key)
-    this.#news.activate(key.flow)
+    this.#new.activate(key.flow)
     this.#old.activate(key.flow)
-    this.#tidy(key)
+    this.#prune(key)
     this.#settle(key.flow.name)
     this.#serve()
   }
 
   #isSettled(name: string): boolean {
     const flow = this.#flows.get(name)
-    return flow === undefined || (flow.working === 0 && !this.#news.has(flow) && !this.#old.has(flow))
+    return flow === undefined || (flow.working === 0 && !this.#new.has(flow) && !this.#old.has(flow))
   }
 
   #settle(name: string): void {
@@ -328,7 +329,7 @@ class DeficitQueue<K> implements FairQueue<K> {
   }
 
   /** Deletes an idle key without failures, and its flow if that becomes empty. */
-  #tidy(key: Key<K>): void {
+  #prune(key: Key<K>): void {
     if (key.state !== 'idle' || key.working || key.failures > 0) return
     key.flow.keys.delete(key.name)
     if (key.flow.keys.size === 0 && this.#flows.get(key.flow.name) === key.flow) this.#flows.delete(key.flow.name)
@@ -350,7 +351,7 @@ class DeficitQueue<K> implements FairQueue<K> {
     this.#cancelTimer = undefined
     this.#timerDue = due
     if (due === Infinity) return
-    const delay = Math.min(Math.max(0, Math.ceil(due - this.#now())), MAX_TIMER)
+    const delay = Math.min(Math.max(0, Math.ceil(due - this.#now())), MAX_TIMER_MS)
     this.#cancelTimer = this.#clock.after(delay, () => {
       this.#cancelTimer = undefined
       this.#timerDue = Infinity
@@ -366,21 +367,21 @@ class DeficitQueue<K> implements FairQueue<K> {
 
   #removeDelayed(key: Key<K>): void {
     const heap = this.#heap
-    const { place } = key
+    const { heapIndex: place } = key
     const last = heap.pop()!
-    key.place = -1
+    key.heapIndex = -1
     enter(key, 'idle')
     if (last === key) return
     heap[place] = last
-    last.place = place
+    last.heapIndex = place
     this.#up(place)
-    this.#down(last.place)
+    this.#down(last.heapIndex)
   }
 
   #push(key: Key<K>): void {
-    key.place = this.#heap.length
+    key.heapIndex = this.#heap.length
     this.#heap.push(key)
-    this.#up(key.place)
+    this.#up(key.heapIndex)
   }
 
   #up(from: number): void {
@@ -413,7 +414,7 @@ class DeficitQueue<K> implements FairQueue<K> {
 
   #set(place: number, key: Key<K>): void {
     this.#heap[place] = key
-    key.place = place
+    key.heapIndex = place
   }
 }
 

@@ -7,7 +7,7 @@ import { decodeUserFile } from '../machinery/codec/user-file.ts'
 import type { Connection } from './connection.ts'
 import { homeDirectory } from './credentials/home.ts'
 import { KubeconfigError } from './kubeconfig-error.ts'
-import { commandIn, execOf } from './credentials/exec.ts'
+import { resolveCommand, parseExecPlugin } from './credentials/exec.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 
 export { KubeconfigError } from './kubeconfig-error.ts'
@@ -48,7 +48,12 @@ export function readConfig(content: string | Uint8Array, source: string): Config
   return config
 }
 
-function entry(list: Named[] | null | undefined, name: string, part: string, what: string): Record<string, unknown> {
+function findEntry(
+  list: Named[] | null | undefined,
+  name: string,
+  part: string,
+  what: string,
+): Record<string, unknown> {
   const found = list?.find((one) => one?.name === name)
   if (found === undefined) throw new KubeconfigError(`${what} ${JSON.stringify(name)} does not exist`)
   return (found[part] ?? {}) as Record<string, unknown>
@@ -90,14 +95,14 @@ export interface ParseOptions {
   readonly directory?: string
 }
 
-function connectionOf(config: Config, { context, directory = '.' }: ParseOptions): Connection {
+function buildConnection(config: Config, { context, directory = '.' }: ParseOptions): Connection {
   const chosen = context ?? config['current-context']
   if (chosen === undefined || chosen === '') throw new KubeconfigError('no current context is set')
-  const fields = entry(config.contexts, chosen, 'context', 'context')
-  const cluster = entry(config.clusters, stringOf(fields, 'cluster') ?? '', 'cluster', 'cluster')
+  const fields = findEntry(config.contexts, chosen, 'context', 'context')
+  const cluster = findEntry(config.clusters, stringOf(fields, 'cluster') ?? '', 'cluster', 'cluster')
   const userName = stringOf(fields, 'user')
-  const user = userName === undefined ? {} : entry(config.users, userName, 'user', 'user')
-  refuseUnsupported(user, cluster, `user ${JSON.stringify(userName)}`)
+  const user = userName === undefined ? {} : findEntry(config.users, userName, 'user', 'user')
+  rejectUnsupported(user, cluster, `user ${JSON.stringify(userName)}`)
   const server = stringOf(cluster, 'server')
   if (server === undefined || !URL.canParse(server)) {
     throw new KubeconfigError(`the cluster of context ${JSON.stringify(chosen)} has no server address`)
@@ -119,7 +124,7 @@ function connectionOf(config: Config, { context, directory = '.' }: ParseOptions
     clientCertificate: fileOf(user, 'client-certificate', directory),
     clientKey: fileOf(user, 'client-key', directory),
   })
-  const exec = execOf(user['exec'], `user ${JSON.stringify(userName)}`, cluster, fieldsOf.ca, directory)
+  const exec = parseExecPlugin(user['exec'], `user ${JSON.stringify(userName)}`, cluster, fieldsOf.ca, directory)
   return {
     server,
     ...defined(fieldsOf),
@@ -137,7 +142,7 @@ function defined<K extends string>(fields: Readonly<Record<K, string | undefined
 }
 
 /** Rejects settings that, if ignored, would change the user's identity or the route to the server. */
-function refuseUnsupported(user: Record<string, unknown>, cluster: Record<string, unknown>, who: string): void {
+function rejectUnsupported(user: Record<string, unknown>, cluster: Record<string, unknown>, who: string): void {
   const of = (what: string) => new KubeconfigError(`${who} ${what}, which is not supported`)
   if ((user['auth-provider'] ?? null) !== null) throw of('uses an auth-provider')
   if (['as', 'as-uid', 'as-groups', 'as-user-extra'].some((field) => (user[field] ?? null) !== null))
@@ -147,7 +152,7 @@ function refuseUnsupported(user: Record<string, unknown>, cluster: Record<string
 
 /** Returns the connection of a context in a kubeconfig. @throws KubeconfigError */
 export function parseKubeconfig(text: string, options: ParseOptions = {}): Connection {
-  return connectionOf(readConfig(text, 'the kubeconfig'), options)
+  return buildConnection(readConfig(text, 'the kubeconfig'), options)
 }
 
 export interface LoadOptions {
@@ -185,7 +190,7 @@ export function kubeconfigPaths(
 }
 
 /** Makes paths absolute before files are merged, because a relative path refers to the directory of its own file. */
-function absolute(config: Config, directory: string): Config {
+function resolvePaths(config: Config, directory: string): Config {
   const fix = (list: Named[] | null | undefined, part: string, names: readonly string[]): Named[] =>
     (list ?? []).map((one) => {
       const fields = { ...(one[part] as Record<string, unknown>) }
@@ -199,13 +204,13 @@ function absolute(config: Config, directory: string): Config {
   for (const { user } of users as unknown as { user: Record<string, unknown> }[]) {
     const exec = user['exec'] as Record<string, unknown> | null | undefined
     const command = stringOf(exec ?? {}, 'command')
-    if (command !== undefined) user['exec'] = { ...exec, command: commandIn(command, directory) }
+    if (command !== undefined) user['exec'] = { ...exec, command: resolveCommand(command, directory) }
   }
   return { ...config, clusters: fix(config.clusters, 'cluster', ['certificate-authority']), users }
 }
 
 /** The first entry with a given name wins, and so does the first current context. */
-function merged(configs: readonly Config[]): Config {
+function mergeConfigs(configs: readonly Config[]): Config {
   const current = configs.map((config) => config['current-context']).find((name) => name !== undefined && name !== '')
   return {
     clusters: configs.flatMap((config) => config.clusters ?? []),
@@ -240,17 +245,17 @@ export async function loadContext({ path, context, env = process.env }: LoadOpti
       if (path === undefined && (error as { code?: string }).code === 'ENOENT') continue
       throw new KubeconfigError(`cannot read ${file}: ${(error as Error).message}`, error)
     }
-    configs.push(absolute(readConfig(text, file), dirname(file)))
+    configs.push(resolvePaths(readConfig(text, file), dirname(file)))
   }
   if (configs.length === 0) {
     const own = inCluster(env)
     if (own !== undefined) return { connection: own }
     throw new KubeconfigError(`there is no kubeconfig (looked for ${paths.join(', ')})`)
   }
-  const config = merged(configs)
+  const config = mergeConfigs(configs)
   const name = context ?? config['current-context'] ?? ''
-  const connection = connectionOf(config, { context: name })
-  return { connection, name, fields: entry(config.contexts, name, 'context', 'context') }
+  const connection = buildConnection(config, { context: name })
+  return { connection, name, fields: findEntry(config.contexts, name, 'context', 'context') }
 }
 
 /** A kubeconfig with one context of this name. */

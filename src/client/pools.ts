@@ -16,9 +16,9 @@ export interface PoolOptions {
 }
 
 /** Shorter than kube-apiserver's 90 s, so that no request uses a connection that the server is closing. */
-const IDLE = 55_000
+const KEEP_ALIVE_MS = 55_000
 /** The maximum response size, just below V8's limit on the length of a string. */
-const MAX_ANSWER = 511 * 1024 * 1024
+const MAX_RESPONSE_BYTES = 511 * 1024 * 1024
 
 /** Requests share keep-alive connections. Streams have a separate pool, so that no request waits behind a stream. */
 export class Pools {
@@ -49,12 +49,12 @@ export class Pools {
       ...(secureContext === undefined ? {} : { secureContext }),
       ...(connection.tlsServerName === undefined ? {} : { servername: connection.tlsServerName }),
     }
-    const common = { allowH2: false, connect, headersTimeout: timeout, keepAliveTimeout: IDLE }
+    const common = { allowH2: false, connect, headersTimeout: timeout, keepAliveTimeout: KEEP_ALIVE_MS }
     this.calls = new (undici().Pool)(origin, {
       ...common,
       connections,
       bodyTimeout: timeout,
-      maxResponseSize: MAX_ANSWER,
+      maxResponseSize: MAX_RESPONSE_BYTES,
     })
     this.#multiplex = multiplex
     // No pings are needed: multiplexing is for local servers, where no proxy drops idle connections.

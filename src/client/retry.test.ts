@@ -4,8 +4,8 @@ import type { KubeObject } from '../machinery/object.ts'
 import { errors } from '../machinery/status.ts'
 import type { Client } from './contract.ts'
 import { resources } from './resources.ts'
-import { ConnectionError, failureOf } from './errors.ts'
-import { insist, updateWithRetry } from './retry.ts'
+import { ConnectionError, toStatusError } from './errors.ts'
+import { retryTransient, updateWithRetry } from './retry.ts'
 
 function server(conflicts: number) {
   let version = 1
@@ -52,11 +52,11 @@ test('retryTransient retries while a gateway reports the server as unavailable',
   const answers = [502, 504, 503, 429]
   const step = async () => {
     const code = answers.shift()
-    if (code !== undefined) throw failureOf(code, '<html>Bad Gateway</html>', undefined)
+    if (code !== undefined) throw toStatusError(code, '<html>Bad Gateway</html>', undefined)
     return 'done'
   }
   const slept = async (milliseconds: number) => void waits.push(milliseconds)
-  assert.equal(await insist(step, { sleep: slept, random: () => 0.5 }), 'done')
+  assert.equal(await retryTransient(step, { sleep: slept, random: () => 0.5 }), 'done')
   assert.deepEqual(waits, [200, 400, 800, 1600])
 })
 
@@ -67,9 +67,9 @@ test('retryTransient throws permanent errors, connection errors, and the last tr
       count++
       throw error
     }
-    return assert.rejects(insist(run, { sleep, attempts: 3 }), error).then(() => count)
+    return assert.rejects(retryTransient(run, { sleep, attempts: 3 }), error).then(() => count)
   }
-  assert.equal(await failing(failureOf(403, '', undefined)), 1)
+  assert.equal(await failing(toStatusError(403, '', undefined)), 1)
   assert.equal(await failing(new ConnectionError('https://127.0.0.1:1', { code: 'ECONNREFUSED' })), 1)
-  assert.equal(await failing(failureOf(502, '', undefined)), 3)
+  assert.equal(await failing(toStatusError(502, '', undefined)), 3)
 })

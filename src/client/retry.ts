@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { KubeObject } from '../machinery/object.ts'
 import { isReason, StatusError } from '../machinery/status.ts'
 import type { Client, Resource, WriteQuery } from './contract.ts'
-import { isAway } from './errors.ts'
+import { isUnavailable } from './errors.ts'
 
 export interface RetryOptions {
   /** The maximum number of attempts. @default 5 for conflicts, 8 for an unavailable server */
@@ -20,13 +20,13 @@ export interface RetryOptions {
  *
  * @throws the error of `run`, including a transient one after the last attempt
  */
-export async function insist<T>(run: () => Promise<T>, options: RetryOptions = {}): Promise<T> {
+export async function retryTransient<T>(run: () => Promise<T>, options: RetryOptions = {}): Promise<T> {
   const { attempts = 8, sleep = (milliseconds) => delay(milliseconds), random = Math.random } = options
   for (let attempt = 1; ; attempt++) {
     try {
       return await run()
     } catch (error) {
-      if (!(error instanceof StatusError) || !isAway(error) || attempt >= attempts) throw error
+      if (!(error instanceof StatusError) || !isUnavailable(error) || attempt >= attempts) throw error
       await sleep(100 * 2 ** attempt * (0.5 + random()))
     }
   }

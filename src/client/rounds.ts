@@ -1,7 +1,7 @@
 /** Deficit round robin over the flows that have ready keys. */
 
 /** The ready keys of a flow, in FIFO order. */
-interface Line<K> {
+interface FlowQueue<K> {
   keys: K[]
   /** The index of the first element of `keys` that was not consumed. */
   head: number
@@ -17,7 +17,7 @@ export interface RoundsFlow<K> {
   /** The number of keys that are being processed. */
   working: number
   /** Indexed by the scheduler's rank. */
-  readonly lines: (Line<K> | undefined)[]
+  readonly lines: (FlowQueue<K> | undefined)[]
 }
 
 export interface RoundsKey<K> {
@@ -26,10 +26,10 @@ export interface RoundsKey<K> {
   rank: number | undefined
 }
 
-export class Rounds<K extends RoundsKey<K>> {
+export class DeficitRoundRobin<K extends RoundsKey<K>> {
   readonly #rank: number
   /** The number of keys of one flow that may be processed concurrently. */
-  readonly #most: number
+  readonly #maxConcurrency: number
   readonly #weightOf: (flow: string) => number
   /** The flows with ready keys, in the order in which they are served, starting at `#head`. */
   #ring: RoundsFlow<K>[] = []
@@ -37,7 +37,7 @@ export class Rounds<K extends RoundsKey<K>> {
 
   constructor(rank: number, most: number, weightOf: (flow: string) => number) {
     this.#rank = rank
-    this.#most = most
+    this.#maxConcurrency = most
     this.#weightOf = weightOf
   }
 
@@ -62,7 +62,7 @@ export class Rounds<K extends RoundsKey<K>> {
   /** Puts a flow into the ring if it has ready keys and is below its concurrency limit. */
   activate(flow: RoundsFlow<K>): void {
     const line = flow.lines[this.#rank]
-    if (line === undefined || line.active || line.size === 0 || flow.working >= this.#most) return
+    if (line === undefined || line.active || line.size === 0 || flow.working >= this.#maxConcurrency) return
     line.active = true
     this.#ring.push(flow)
   }
@@ -72,7 +72,7 @@ export class Rounds<K extends RoundsKey<K>> {
     while (this.#head < this.#ring.length) {
       const flow = this.#ring[this.#head]!
       const line = flow.lines[this.#rank]!
-      if (line.size === 0 || flow.working >= this.#most) {
+      if (line.size === 0 || flow.working >= this.#maxConcurrency) {
         this.#advance()
         line.active = false
         line.deficit = 0
@@ -105,7 +105,7 @@ export class Rounds<K extends RoundsKey<K>> {
     this.#head = 0
   }
 
-  #shift(line: Line<K>): K {
+  #shift(line: FlowQueue<K>): K {
     let key = line.keys[line.head++]!
     while (key.rank !== this.#rank) key = line.keys[line.head++]!
     key.rank = undefined

@@ -1,5 +1,5 @@
 /** Limits CPU-bound work to a time budget per event-loop tick, so that other work can run in between. */
-export class Stretches {
+export class TimeBudget {
   readonly #length: number
   readonly #elapsed: () => number
   /** The end of this tick's budget, and a promise for the next tick. */
@@ -16,7 +16,7 @@ export class Stretches {
   }
 
   /** Returns undefined if the budget allows more work, and otherwise a promise for the next tick. */
-  full(): Promise<void> | undefined {
+  waitIfExhausted(): Promise<void> | undefined {
     const now = this.#elapsed()
     if (this.#next === undefined) {
       this.#until = now + this.#length

@@ -6,9 +6,9 @@ import type { Guard } from './contract.ts'
 import { systemClock, type Clock } from './clock.ts'
 import { Credentials } from './credentials/credentials.ts'
 import type { Credential } from './credentials/credentials.ts'
-import { exchange, MESSAGE, NotSent, textOf, Withheld } from './exchange.ts'
-import type { Answer } from './exchange.ts'
-import { ConnectionError, failureOf, secondsOf } from './errors.ts'
+import { exchange, PROTOBUF_MAGIC, NotSentError, decodeBody, GuardRejectedError } from './exchange.ts'
+import type { BufferedResponse } from './exchange.ts'
+import { ConnectionError, toStatusError, parseRetryAfter } from './errors.ts'
 import { Pools } from './pools.ts'
 import type { PoolOptions } from './pools.ts'
 
@@ -54,19 +54,19 @@ export interface Call {
 }
 
 /** With a longer Retry-After, the request fails instead of waiting. */
-const MAX_WAIT = 10
+const MAX_RETRY_AFTER_SECONDS = 10
 /** The methods that are retried after a 5xx response with Retry-After. */
-const ASKED: ReadonlySet<string> = new Set(['GET', 'PUT', 'DELETE'])
+const RETRY_AFTER_METHODS: ReadonlySet<string> = new Set(['GET', 'PUT', 'DELETE'])
 /** The status codes of a gateway or server that is temporarily unavailable. */
-const PASSING = new Set([502, 503, 504])
+const TRANSIENT_CODES = new Set([502, 503, 504])
 /** The initial back-off when there is no Retry-After. It triples with each retry. */
-const PAUSE = 200
+const INITIAL_BACKOFF_MS = 200
 /** The response for a retried delete whose object is already gone. */
-const DONE = '{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Success"}'
+const DELETED_STATUS = '{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Success"}'
 
 /** Converts a protobuf error response to JSON, and returns any other response unchanged. */
-async function readable(text: string): Promise<string> {
-  if (!text.startsWith(MESSAGE)) return text
+async function toJsonError(text: string): Promise<string> {
+  if (!text.startsWith(PROTOBUF_MAGIC)) return text
   const { decodeObject } = await import('./protobuf.ts')
   return JSON.stringify(decodeObject(Buffer.from(text, 'latin1')))
 }
@@ -144,35 +144,37 @@ export class Transport implements Wire {
     let wasUnauthorized = false
     for (let repeated = 0; ; repeated++) {
       const credential = await this.#credentials.current()
-      let response: Answer
+      let response: BufferedResponse
       try {
         response = await exchange(this.#poolsFor(credential).calls, this.#request(call, credential), signal, call.guard)
       } catch (error) {
-        if (error instanceof Withheld) throw error.cause
+        if (error instanceof GuardRejectedError) throw error.cause
         signal?.throwIfAborted()
         this.#closed.signal.throwIfAborted()
-        const sent = !(error instanceof NotSent)
+        const sent = !(error instanceof NotSentError)
         const failure = new ConnectionError(this.server, error)
         if (!failure.broken || (sent && !repeatable) || repeated >= this.#retries) throw failure
         maybeApplied ||= sent
         // The first retry is immediate, because the usual cause is an idle connection that the server has closed.
-        if (repeated > 0) await this.#pause(PAUSE * 3 ** (repeated - 1), signal)
+        if (repeated > 0) await this.#pause(INITIAL_BACKOFF_MS * 3 ** (repeated - 1), signal)
         continue
       }
       const { code, text, headers } = response
       if (code >= 200 && code < 300) return text
-      if (code === 404 && maybeApplied && method === 'DELETE') return DONE
+      if (code === 404 && maybeApplied && method === 'DELETE') return DELETED_STATUS
       if (code === 401 && !wasUnauthorized) {
         wasUnauthorized = true
-        if (await this.#credentials.renewed(credential)) continue
+        if (await this.#credentials.renewAfterRejection(credential)) continue
       }
-      const retryAfter = secondsOf(headers['retry-after'], this.#clock.now())
+      const retryAfter = parseRetryAfter(headers['retry-after'], this.#clock.now())
       const hasRetryAfter =
-        retryAfter !== undefined && (code === 429 || (code >= 500 && (repeatable || ASKED.has(method))))
-      const shouldRetry = hasRetryAfter ? retryAfter <= MAX_WAIT : repeatable && PASSING.has(code)
-      if (!shouldRetry || repeated >= this.#retries) throw failureOf(code, await readable(text), retryAfter)
+        retryAfter !== undefined && (code === 429 || (code >= 500 && (repeatable || RETRY_AFTER_METHODS.has(method))))
+      const shouldRetry = hasRetryAfter
+        ? retryAfter <= MAX_RETRY_AFTER_SECONDS
+        : repeatable && TRANSIENT_CODES.has(code)
+      if (!shouldRetry || repeated >= this.#retries) throw toStatusError(code, await toJsonError(text), retryAfter)
       maybeApplied ||= code !== 429
-      await this.#pause(hasRetryAfter ? retryAfter * 1000 : PAUSE * 3 ** repeated, signal)
+      await this.#pause(hasRetryAfter ? retryAfter * 1000 : INITIAL_BACKOFF_MS * 3 ** repeated, signal)
     }
   }
 
@@ -194,9 +196,9 @@ export class Transport implements Wire {
       }
       const { statusCode, headers, body } = response
       if (statusCode === 200) return body
-      const text = await readable(textOf(Buffer.from(await body.arrayBuffer())))
-      if (statusCode === 401 && !wasUnauthorized && (await this.#credentials.renewed(credential))) continue
-      throw failureOf(statusCode, text, secondsOf(headers['retry-after'], this.#clock.now()))
+      const text = await toJsonError(decodeBody(Buffer.from(await body.arrayBuffer())))
+      if (statusCode === 401 && !wasUnauthorized && (await this.#credentials.renewAfterRejection(credential))) continue
+      throw toStatusError(statusCode, text, parseRetryAfter(headers['retry-after'], this.#clock.now()))
     }
   }
 

@@ -11,11 +11,11 @@ type Used = Pick<typeof Undici, 'Client' | 'Pool'>
 let loaded: Used | undefined
 
 export function undici(): Used {
-  return (loaded ??= load(place()) as Used)
+  return (loaded ??= load(resolveModule()) as Used)
 }
 
 /** A checkout loads the npm package. The published bundle has its own copy in a separate file. */
-function place(): string {
+function resolveModule(): string {
   return import.meta.url.endsWith('.ts')
     ? 'undici'
     : fileURLToPath(ownFile(import.meta.url, 'undici')).replace(/js$/, 'cjs')

@@ -14,8 +14,8 @@ import type {
   Where,
   WriteQuery,
 } from './contract.ts'
-import { MESSAGE } from './exchange.ts'
-import { ConnectionError, ForeignAnswer } from './errors.ts'
+import { PROTOBUF_MAGIC } from './exchange.ts'
+import { ConnectionError, NotKubernetesError } from './errors.ts'
 import { SharedInformers } from './informer/informer.ts'
 import type { ReflectorOptions } from './informer/reflector.ts'
 import { queryString, resourcePath } from './path.ts'
@@ -32,7 +32,7 @@ const MEDIA_TYPES = {
 
 const PROTOBUF = 'application/vnd.kubernetes.protobuf'
 /** A server that prefers JSON responds in JSON. */
-const EITHER = `${PROTOBUF},application/json`
+const PROTOBUF_OR_JSON = `${PROTOBUF},application/json`
 
 /**
  * Loaded with the first protobuf response, which few programs get. Cached, because each `import()` costs about 10 µs.
@@ -43,7 +43,7 @@ const protobuf = async () => (codec ??= await import('./protobuf.ts'))
 const dry = (dryRun: boolean | undefined): string | undefined => (dryRun === true ? 'All' : undefined)
 
 /** Sets `apiVersion` and `kind` on the items, which lists of built-in kinds omit. */
-function labelled<T extends KubeObject>(list: KubeList<T>): KubeList<T> {
+function setItemTypes<T extends KubeObject>(list: KubeList<T>): KubeList<T> {
   // An empty Go slice may come as null.
   list.items ??= []
   const kind = list.kind?.replace(/List$/, '')
@@ -60,7 +60,7 @@ export class WireClient implements Client {
   readonly #informers: SharedInformers
   readonly #closed = new AbortController()
   /** Whether the server has responded in protobuf, which shows that it also accepts protobuf. */
-  #messages = false
+  #speaksProtobuf = false
 
   /** @param reflector the back-off, clock and error handler of informers */
   constructor(wire: Wire, reflector?: ReflectorOptions) {
@@ -73,9 +73,9 @@ export class WireClient implements Client {
     call: Call,
     unmanaged = false,
   ): Promise<T> {
-    const text = await this.#transport.call(unmanaged ? { ...call, accept: EITHER } : call)
-    if (text.startsWith(MESSAGE)) {
-      this.#messages = true
+    const text = await this.#transport.call(unmanaged ? { ...call, accept: PROTOBUF_OR_JSON } : call)
+    if (text.startsWith(PROTOBUF_MAGIC)) {
+      this.#speaksProtobuf = true
       return (await protobuf()).decodeObject(Buffer.from(text, 'latin1')) as unknown as T
     }
     let value: Partial<T> | null | undefined
@@ -86,7 +86,7 @@ export class WireClient implements Client {
       if (/^\s*\{/.test(text)) throw error
     }
     if (typeof value?.kind !== 'string' && typeof value?.metadata !== 'object')
-      throw new ForeignAnswer(this.#transport.server, text)
+      throw new NotKubernetesError(this.#transport.server, text)
     return value as T
   }
 
@@ -98,7 +98,7 @@ export class WireClient implements Client {
   async list<T extends KubeObject = KubeObject>(resource: Resource, query: ListQuery = {}): Promise<KubeList<T>> {
     const { namespace, subresource: _, signal, ...parameters } = query
     const path = resourcePath(resource, namespace) + queryString(parameters)
-    return labelled(await this.#json<KubeList<T>>({ method: 'GET', path, signal }))
+    return setItemTypes(await this.#json<KubeList<T>>({ method: 'GET', path, signal }))
   }
 
   async *watch<T extends KubeObject = KubeObject>(
@@ -116,7 +116,7 @@ export class WireClient implements Client {
     const ended = signal === undefined ? this.#closed.signal : AbortSignal.any([signal, this.#closed.signal])
     if (ended.aborted) return
     let events: ((chunk: Uint8Array) => Iterable<WatchEvent>) | undefined
-    const accept = unmanaged ? EITHER : 'application/json'
+    const accept = unmanaged ? PROTOBUF_OR_JSON : 'application/json'
     try {
       for await (const chunk of await this.#transport.open({ method: 'GET', path, accept, signal: ended })) {
         // A protobuf frame starts with the high byte of its length, which is zero.
@@ -150,12 +150,12 @@ export class WireClient implements Client {
     const name = subresource === undefined ? undefined : (query.name ?? object.metadata.name)
     const path =
       resourcePath(resource, namespace, name, subresource) + queryString({ dryRun: dry(dryRun), fieldManager })
-    const body = await this.#body(typed(resource, object, subresource), unmanaged)
+    const body = await this.#body(setObjectType(resource, object, subresource), unmanaged)
     return this.#json<T>({ method: 'POST', path, ...body, signal, guard }, unmanaged)
   }
 
   async #body(object: KubeObject, unmanaged = false): Promise<Pick<Call, 'body' | 'contentType'>> {
-    const message = unmanaged && this.#messages ? (await protobuf()).encodeObject(object) : undefined
+    const message = unmanaged && this.#speaksProtobuf ? (await protobuf()).encodeObject(object) : undefined
     return message === undefined ? { body: JSON.stringify(object) } : { body: message, contentType: PROTOBUF }
   }
 
@@ -169,7 +169,7 @@ export class WireClient implements Client {
     const path =
       resourcePath(resource, namespace, object.metadata.name ?? '', subresource) +
       queryString({ dryRun: dry(dryRun), fieldManager })
-    const body = await this.#body(typed(resource, object, subresource), unmanaged)
+    const body = await this.#body(setObjectType(resource, object, subresource), unmanaged)
     return this.#json<T>({ method: 'PUT', path, ...body, repeatable: true, signal, guard }, unmanaged)
   }
 
@@ -208,7 +208,7 @@ export class WireClient implements Client {
       signal: query.signal,
       guard: query.guard,
     })
-    return remains(answer) ? answer : undefined
+    return stillExists(answer) ? answer : undefined
   }
 
   async deleteCollection(
@@ -248,7 +248,7 @@ function* decodeEach<T, U>(pieces: readonly T[], decode: (piece: T) => U): Gener
 /**
  * Sets `apiVersion` and `kind`, which servers require. The body of a subresource other than `status` has its own kind.
  */
-function typed(resource: Resource, object: KubeObject, subresource: string | undefined): KubeObject {
+function setObjectType(resource: Resource, object: KubeObject, subresource: string | undefined): KubeObject {
   if ((object.apiVersion !== undefined && object.kind !== undefined) || (subresource ?? 'status') !== 'status') {
     return object
   }
@@ -271,7 +271,7 @@ function deleteOptions({ gracePeriodSeconds, propagationPolicy, preconditions, d
  * Whether the object that a delete returned still exists. For some kinds, servers return the last state of a deleted
  * object. An object that remains has a deletionTimestamp, and a grace period or finalizers.
  */
-function remains({ kind, apiVersion, metadata }: KubeObject): boolean {
+function stillExists({ kind, apiVersion, metadata }: KubeObject): boolean {
   if (kind === 'Status' && apiVersion === 'v1') return false
   if (metadata.deletionTimestamp === undefined) return false
   return metadata.deletionGracePeriodSeconds !== 0 || (metadata.finalizers ?? []).length > 0

@@ -6,12 +6,12 @@ import { NodeTunnels } from '../apiserver/connect/node-tunnels.ts'
 import { rangeObjects } from '../apiserver/connect/objects.ts'
 import { defaultPlugins } from '../apiserver/admission/plugins.ts'
 import type { PodGuard } from '../apiserver/admission/pod-guard.ts'
-import { Ledger } from '../apiserver/allowance/ledger.ts'
+import { QuotaLedger } from '../apiserver/allowance/ledger.ts'
 import { QuotaView } from '../apiserver/allowance/view.ts'
 import { Aggregator } from '../apiserver/aggregation/aggregator.ts'
-import { keepTrust, type TrustOptions } from '../apiserver/aggregation/trust.ts'
+import { syncAuthenticationConfigMap, type AuthenticationConfigMapOptions } from '../apiserver/aggregation/trust.ts'
 import { auditor } from '../apiserver/audit/auditor.ts'
-import { fineClock } from '../apiserver/audit/fine-clock.ts'
+import { createHighResolutionClock } from '../apiserver/audit/fine-clock.ts'
 import type { TokenSource } from '../apiserver/authn/bearer.ts'
 import type { CheckedAuthentication } from '../apiserver/authn/oidc/config.ts'
 import { BearerTokens } from './authentication/bearer-tokens.ts'
@@ -19,19 +19,19 @@ import { authenticator } from '../apiserver/authn/authenticator.ts'
 import { boundObjects } from '../apiserver/authn/bound.ts'
 import { engineAuthenticator, PROCESS_USER } from '../apiserver/authn/engine.ts'
 import { frontProxyDefaults } from '../apiserver/authn/front-proxy.ts'
-import { issuerConfiguration, keyOnDemand, keySet } from '../apiserver/authn/jwt.ts'
+import { issuerConfiguration, createLazyKey, keySet } from '../apiserver/authn/jwt.ts'
 import { ServiceAccountTokens } from '../apiserver/authn/tokens.ts'
 import { withNodes } from '../apiserver/authz/node/authorizer.ts'
 import { rbacAuthorizer } from '../apiserver/authz/rbac.ts'
 import { rbacObjects } from '../apiserver/bootstrap/rbac.ts'
 import { objectOf, type UserInfo } from '../apiserver/contract.ts'
 import { startCustomResources } from '../apiserver/crd/manager.ts'
-import type { Dialler } from '../apiserver/dial/contract.ts'
-import { reach, type ReachOptions } from '../apiserver/dial/reach.ts'
+import type { Dialer } from '../apiserver/dial/contract.ts'
+import { createEgressPolicy, type ReachOptions } from '../apiserver/dial/reach.ts'
 import { endpointResolver } from '../apiserver/dial/services.ts'
 import { createDiscovery } from '../apiserver/discovery/discovery.ts'
 import type { Handler } from '../apiserver/exchange.ts'
-import { isView, staysHome } from '../apiserver/home.ts'
+import { isMirroredNode, runsOnOwnNodes } from '../apiserver/home.ts'
 import { createHandler } from '../apiserver/http/handler.ts'
 import { FlowClassifier } from '../apiserver/flowcontrol/classifier.ts'
 import { buildMetrics } from '../apiserver/metrics/build.ts'
@@ -45,33 +45,33 @@ import { review } from '../apiserver/reviews/review.ts'
 import type { Client } from '../client/contract.ts'
 import { HttpsClient } from '../client/https.ts'
 import type { Range } from '../store/contract.ts'
-import { ownCertificates, serviceAccountKey, type ClusterIdentity } from './pki/identity.ts'
-import { lastUses } from './authentication/token-usage.ts'
-import { handlerWire, rawHandler, type Identities } from './raw.ts'
+import { createClientCertificates, loadServiceAccountKey, type ClusterIdentity } from './pki/identity.ts'
+import { createLastUseRecorder } from './authentication/token-usage.ts'
+import { createHandlerWire, createRawHandler, type Identities } from './raw.ts'
 import type { Runtime } from './runtime/runtime.ts'
 import { versionInfo } from './version.ts'
-import { ISSUER, type ClusterOptions } from './contract.ts'
+import { SERVICE_ACCOUNT_ISSUER, type ClusterOptions } from './contract.ts'
 
 /** Clients for aggregated APIs, one per user. They are closed when the last aggregated API is removed. */
 class RemoteClients {
   readonly #aggregator: Aggregator
-  readonly #make: (user: UserInfo) => Client
+  readonly #createClient: (user: UserInfo) => Client
   readonly #clients = new Map<UserInfo, Client>()
 
   constructor(aggregator: Aggregator, make: (user: UserInfo) => Client) {
     this.#aggregator = aggregator
-    this.#make = make
+    this.#createClient = make
     aggregator.onChange(() => {
       if (aggregator.empty) this.close()
     })
   }
 
-  of(user: UserInfo): Remote {
+  forUser(user: UserInfo): Remote {
     return {
       has: (group, version) => this.#aggregator.has(group, version),
       client: () => {
         let client = this.#clients.get(user)
-        if (client === undefined) this.#clients.set(user, (client = this.#make(user)))
+        if (client === undefined) this.#clients.set(user, (client = this.#createClient(user)))
         return client
       },
     }
@@ -84,14 +84,14 @@ class RemoteClients {
 }
 
 /** An API server without its listener. */
-export interface Parts {
+export interface ApiServer {
   /** Resolves when the ConfigMap from which aggregated servers read the trusted CAs is stored. */
-  readonly trusted: Promise<void>
+  readonly trustPublished: Promise<void>
   readonly handler: Handler
   readonly events: Registry['events']
   readonly aggregated: Aggregator
   vacant(address: string): boolean | Promise<boolean>
-  closeDials(): Promise<unknown>
+  closeDiallers(): Promise<unknown>
   clientAs(user: UserInfo | undefined): Client
   setAuthentication(authentication: CheckedAuthentication | undefined): void
   setPodGuard(guard: PodGuard | undefined): void
@@ -105,13 +105,18 @@ export interface Parts {
 const isLocal = (address = '127.0.0.1'): boolean => /^(?:127\.|::1$|localhost$)/.test(address)
 
 /** Metrics, authentication and the registry refer to each other, so the earlier ones reach the later ones through functions. */
-export function assemble(options: ClusterOptions, range: Range, identity: ClusterIdentity, serviceCidr: string): Parts {
+export function createApiServer(
+  options: ClusterOptions,
+  range: Range,
+  identity: ClusterIdentity,
+  serviceCidr: string,
+): ApiServer {
   const { runtime, mixed = false } = options
   const { log, now } = runtime
   const authorizer = withNodes(rbacAuthorizer(range, rbacObjects()), range, mixed)
-  const keys = [keyOnDemand(() => serviceAccountKey(identity))] as const
+  const keys = [createLazyKey(() => loadServiceAccountKey(identity))] as const
   const tokens = new ServiceAccountTokens({
-    issuer: ISSUER,
+    issuer: SERVICE_ACCOUNT_ISSUER,
     keys,
     objects: boundObjects(range),
     used: (what) => metrics.accounts.used(what),
@@ -141,10 +146,10 @@ export function assemble(options: ClusterOptions, range: Range, identity: Cluste
   const crds = startCustomResources({ range, catalog, api, log, dialler, metrics, now })
   const identities: Identities = new WeakMap()
   const authenticate = createAuthenticator(options, identities, bearers, metrics)
-  const own = ownCertificates(identity, now)
+  const own = createClientCertificates(identity, now)
   const quotaView = podPolicy.ledger && startQuotaView(runtime, range, podPolicy.ledger)
   const aggregator = new Aggregator({ range, catalog, api, dialler, client: own.frontProxy, log, now, uuid })
-  const trust = keepTrust({ range, api, ...trusted(identity, options), log })
+  const trust = syncAuthenticationConfigMap({ range, api, ...getTrustSettings(identity, options), log })
   const connectors = createPodConnectors(options, egress, own.kubelets)
   const flows = new FlowClassifier(range)
   const usage = options.elsewhere?.usage
@@ -166,7 +171,7 @@ export function assemble(options: ClusterOptions, range: Range, identity: Cluste
     connectors,
     compresses: !isLocal(options.address),
     issuer: {
-      configuration: issuerConfiguration(ISSUER, `${ISSUER}/openid/v1/jwks`),
+      configuration: issuerConfiguration(SERVICE_ACCOUNT_ISSUER, `${SERVICE_ACCOUNT_ISSUER}/openid/v1/jwks`),
       get jwks() {
         return keySet(keys)
       },
@@ -175,24 +180,29 @@ export function assemble(options: ClusterOptions, range: Range, identity: Cluste
     now,
     random: runtime.random,
   })
-  const raw = rawHandler(() => handler, identities)
+  const raw = createRawHandler(() => handler, identities)
   const remotes = new RemoteClients(aggregator, (user) => createRemoteClient(runtime, handler, identities, user))
   return {
     handler,
-    trusted: trust.ready,
+    trustPublished: trust.ready,
     events: api.events,
     vacant: egress.vacant,
-    closeDials: () => Promise.all([dialler.close(), egress.issuerDialler.close()]),
+    closeDiallers: () => Promise.all([dialler.close(), egress.issuerDialler.close()]),
     setAuthentication: (authentication) => bearers.set(authentication),
     setPodGuard: (guard) => podPolicy.setGuard(guard),
     setAudit: (next) => void (audit = createAuditor(next, runtime)),
     aggregated: aggregator,
     renew(next) {
       own.renew()
-      trust.change({ clientCa: next.ca.certificate, proxyCa: proxyAuthorities(next, options.frontProxy) })
+      trust.change({ clientCa: next.ca.certificate, proxyCa: getProxyCaBundle(next, options.frontProxy) })
     },
     clientAs: (user) =>
-      new InProcessClient({ api, raw, ...(user !== undefined && { user }), remote: remotes.of(user ?? PROCESS_USER) }),
+      new InProcessClient({
+        api,
+        raw,
+        ...(user !== undefined && { user }),
+        remote: remotes.forUser(user ?? PROCESS_USER),
+      }),
     close() {
       trust.stop()
       quotaView?.stop()
@@ -213,10 +223,10 @@ interface Egress {
   readonly objects: ReturnType<typeof rangeObjects>
   readonly tunnels: NodeTunnels | undefined
   /** Dials webhooks, aggregated servers and kubelets. */
-  readonly dialler: Dialler
+  readonly dialler: Dialer
   /** Dials OIDC issuers. */
-  readonly issuerDialler: Dialler
-  readonly vacant: Parts['vacant']
+  readonly issuerDialler: Dialer
+  readonly vacant: ApiServer['vacant']
 }
 
 function createEgress(options: ClusterOptions, range: Range): Egress {
@@ -232,12 +242,12 @@ function createEgress(options: ClusterOptions, range: Range): Egress {
       runtime.random,
       tunnels && ((namespace, endpoint) => tunnels.toEndpoint(namespace, endpoint)),
     )
-  const dials = (cluster: string, allowed: ReachOptions | undefined): Dialler =>
+  const dials = (cluster: string, allowed: ReachOptions | undefined): Dialer =>
     runtime.dials.dialler({
       cluster,
       services: options.services ?? ownServices(),
       vacant,
-      ...(allowed === undefined ? {} : { reach: reach(allowed) }),
+      ...(allowed === undefined ? {} : { reach: createEgressPolicy(allowed) }),
     })
   return {
     objects,
@@ -250,7 +260,7 @@ function createEgress(options: ClusterOptions, range: Range): Egress {
 }
 
 function createAuditor(audit: ClusterOptions['audit'], runtime: Runtime): ReturnType<typeof auditor> | undefined {
-  return audit === undefined ? undefined : auditor({ ...audit, now: fineClock(runtime.now) })
+  return audit === undefined ? undefined : auditor({ ...audit, now: createHighResolutionClock(runtime.now) })
 }
 
 function createBearerTokens(
@@ -267,7 +277,7 @@ function createBearerTokens(
     authentication: options.authentication,
     legacy: {
       used: (what) => metrics.accounts.used(what),
-      touch: lastUses(getRegistry, runtime.log),
+      touch: createLastUseRecorder(getRegistry, runtime.log),
       now: runtime.now,
     },
     clock: runtime.clock,
@@ -297,18 +307,18 @@ function createAuthenticator(
 
 /** The pod guard and its quota ledger. A cluster that starts without a guard never enforces one. */
 class PodPolicy {
-  readonly ledger: Ledger | undefined
+  readonly ledger: QuotaLedger | undefined
   readonly #mixed: boolean
   guard: PodGuard | undefined
 
   constructor(guard: PodGuard | undefined, range: Range, mixed: boolean) {
     this.#mixed = mixed
-    this.ledger = guard === undefined ? undefined : new Ledger(range, mixed)
+    this.ledger = guard === undefined ? undefined : new QuotaLedger(range, mixed)
     this.setGuard(guard)
   }
 
   setGuard(guard: PodGuard | undefined): void {
-    this.guard = this.#mixed && guard !== undefined ? guardAway(guard) : guard
+    this.guard = this.#mixed && guard !== undefined ? exemptOwnNodePods(guard) : guard
     this.ledger?.set(guard?.allowance)
   }
 }
@@ -320,7 +330,7 @@ interface RegistryParts {
   readonly tokens: ServiceAccountTokens
   readonly bearers: BearerTokens
   readonly podPolicy: PodPolicy
-  readonly dialler: Dialler
+  readonly dialler: Dialer
   readonly metrics: ClusterMetrics
 }
 
@@ -338,7 +348,7 @@ function createRegistry(options: ClusterOptions, parts: RegistryParts): Registry
       dialler,
       ...(podPolicy.ledger !== undefined && { podGuard: () => podPolicy.guard, ledger: podPolicy.ledger }),
     }),
-    reviewers: reviewers(authorizer, bearers, runtime),
+    reviewers: createReviewers(authorizer, bearers, runtime),
     issueToken: (call, account, request) =>
       requestToken(request, {
         namespace: account.metadata.namespace!,
@@ -358,7 +368,7 @@ function createRegistry(options: ClusterOptions, parts: RegistryParts): Registry
   })
 }
 
-function startQuotaView({ clock, log }: Runtime, range: Range, ledger: Ledger): QuotaView {
+function startQuotaView({ clock, log }: Runtime, range: Range, ledger: QuotaLedger): QuotaView {
   const onError = (error: unknown) => log.warn('failed to publish quota usage', { error: String(error) })
   return new QuotaView({ range, ledger, clock, uuid, onError })
 }
@@ -367,7 +377,7 @@ function startQuotaView({ clock, log }: Runtime, range: Range, ledger: Ledger): 
 function createPodConnectors(
   options: ClusterOptions,
   { objects, dialler, tunnels }: Egress,
-  kubeletClient: ReturnType<typeof ownCertificates>['kubelets'],
+  kubeletClient: ReturnType<typeof createClientCertificates>['kubelets'],
 ): ReturnType<typeof createConnectors> {
   const { runtime, mixed = false } = options
   return createConnectors({
@@ -376,7 +386,7 @@ function createPodConnectors(
     kubeletClient,
     logs: mixed
       ? (pod, query, node, signal) =>
-          node === undefined || isView(node) ? options.logs(pod, query, node, signal) : undefined
+          node === undefined || isMirroredNode(node) ? options.logs(pod, query, node, signal) : undefined
       : options.logs,
     ...(tunnels !== undefined && { tunnels }),
     ...(options.absent !== undefined && { absent: options.absent }),
@@ -389,16 +399,16 @@ function createPodConnectors(
 function createRemoteClient({ log }: Runtime, handler: Handler, identities: Identities, user: UserInfo): Client {
   const onError = (error: unknown) => log.debug('failed to watch an aggregated API', { error: String(error) })
   return new HttpsClient(
-    handlerWire(() => handler, identities, user),
+    createHandlerWire(() => handler, identities, user),
     { reflector: { onError } },
   )
 }
 
 /** Exempts pods on the tenant's own nodes: they never reach the host cluster, which the guard protects. */
-const guardAway = (guard: PodGuard): PodGuard => ({
+const exemptOwnNodePods = (guard: PodGuard): PodGuard => ({
   ...guard,
-  refusal: (pod) => (staysHome(pod) ? undefined : guard.refusal(pod)),
-  warning: (pod) => (staysHome(pod) ? undefined : guard.warning?.(pod)),
+  refusal: (pod) => (runsOnOwnNodes(pod) ? undefined : guard.refusal(pod)),
+  warning: (pod) => (runsOnOwnNodes(pod) ? undefined : guard.warning?.(pod)),
 })
 
 const REVIEWS = [
@@ -410,7 +420,7 @@ const REVIEWS = [
   ['authentication.k8s.io', 'tokenreviews'],
 ] as const
 
-function reviewers(
+function createReviewers(
   authorizer: ReturnType<typeof rbacAuthorizer>,
   tokens: TokenSource,
   runtime: Runtime,
@@ -425,19 +435,19 @@ function reviewers(
 }
 
 /** Returns the CAs and front proxy settings that the API server trusts. */
-export function trusted(
+export function getTrustSettings(
   identity: ClusterIdentity,
   { frontProxy }: Pick<ClusterOptions, 'frontProxy'>,
-): Pick<TrustOptions, 'clientCa' | 'proxyCa' | 'frontProxy'> {
+): Pick<AuthenticationConfigMapOptions, 'clientCa' | 'proxyCa' | 'frontProxy'> {
   return {
     clientCa: identity.ca.certificate,
-    proxyCa: proxyAuthorities(identity, frontProxy),
+    proxyCa: getProxyCaBundle(identity, frontProxy),
     frontProxy: frontProxy ?? frontProxyDefaults,
   }
 }
 
 /** Returns one PEM bundle with the CA of the built-in aggregation proxy and the CAs of configured front proxies. */
-export function proxyAuthorities(identity: ClusterIdentity, others: ClusterOptions['frontProxy']): string {
+export function getProxyCaBundle(identity: ClusterIdentity, others: ClusterOptions['frontProxy']): string {
   const own = identity.frontProxy.ca.certificate
   return others === undefined ? own : `${own.trimEnd()}\n${others.ca}`
 }

@@ -9,40 +9,40 @@
  * never waits for other clusters to start.
  */
 import type { Readable } from 'node:stream'
-import { trustData } from '../apiserver/aggregation/trust.ts'
+import { buildAuthenticationData } from '../apiserver/aggregation/trust.ts'
 import { legacyToken } from '../apiserver/authn/legacy-token.ts'
 import { tokenKey } from '../apiserver/authn/jwt.ts'
 import { bootstrapEntries, DEFAULT_SERVICE_CIDR } from '../apiserver/bootstrap/entries.ts'
 import type { UserInfo } from '../apiserver/contract.ts'
 import { listen, type Credentials, type Listener, type ListenOptions } from '../apiserver/transport/listen.ts'
 import type { Client } from '../client/contract.ts'
-import type { Sleeper } from '../controllers/contract.ts'
+import type { LazyController } from '../controllers/contract.ts'
 import { firstAddress } from '../machinery/ip.ts'
 import type { Range } from '../store/contract.ts'
-import { saved, type About } from './backup/create.ts'
+import { createBackup, type BackupMetadata } from './backup/create.ts'
 import { builtinResources } from './builtin.ts'
 import {
-  dueOf,
+  getRenewalTime,
   readIdentity,
   readNewIdentity,
-  renewed,
-  serviceAccountKey,
+  renewIdentity,
+  loadServiceAccountKey,
   withNames,
   writeIdentity,
   type ClusterIdentity,
   type NewIdentity,
 } from './pki/identity.ts'
-import { furniture } from './startup/initial-objects.ts'
-import { kubeconfig } from './pki/kubeconfig.ts'
-import { catchUp } from './storage/revision-check.ts'
-import { PacedClient } from '../client/middleware/throttled.ts'
-import { PatientClient } from '../client/middleware/lazy.ts'
-import { portsFor } from './startup/ports.ts'
+import { buildInitialObjects } from './startup/initial-objects.ts'
+import { formatAdminKubeconfig } from './pki/kubeconfig.ts'
+import { checkObservedRevision } from './storage/revision-check.ts'
+import { ThrottledClient } from '../client/middleware/throttled.ts'
+import { LazyClient } from '../client/middleware/lazy.ts'
+import { candidatePorts } from './startup/ports.ts'
 import { openRange } from './storage/keyspace.ts'
 import { prepareResume } from './storage/resume.ts'
 import type { Cluster, ClusterFacts, ClusterOptions, Preparation } from './contract.ts'
-import { assemble, proxyAuthorities, trusted, type Parts } from './apiserver.ts'
-import { Sleepers } from './startup/lazy-controllers.ts'
+import { createApiServer, getProxyCaBundle, getTrustSettings, type ApiServer } from './apiserver.ts'
+import { LazyControllers } from './startup/lazy-controllers.ts'
 
 /**
  * - `listening`: the cluster has only a port, a CA and an admin certificate. It has no API server, controllers or syncer session.
@@ -55,10 +55,10 @@ type ClusterState = 'listening' | 'starting' | 'running' | 'stopped'
 /** The components that exist once a cluster has left `listening`. */
 interface Components {
   identity: ClusterIdentity
-  readonly server: Parts
+  readonly server: ApiServer
   readonly client: Client
   readonly controllers: { stop(): void }
-  readonly lazyControllers: Sleepers<ClusterFacts>
+  readonly lazyControllers: LazyControllers<ClusterFacts>
   /** Resolves when the cluster leaves `starting`, and is undefined from then on. */
   ready: Promise<void> | undefined
 }
@@ -69,8 +69,8 @@ interface Components {
  * @throws StaleStateError if the stored state is older than `options.seen` allows
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
-  const range = await rangeOf(options, options.serviceCidr ?? DEFAULT_SERVICE_CIDR)
-  const revisionAdvanced = options.seen !== undefined && catchUp(range, options.seen)
+  const range = await openOrRestoreRange(options, options.serviceCidr ?? DEFAULT_SERVICE_CIDR)
+  const revisionAdvanced = options.seen !== undefined && checkObservedRevision(range, options.seen)
   if (options.pausedAt !== undefined)
     await prepareResume(range, { since: options.pausedAt, until: options.runtime.now() }, options.mixed === true)
   return EmbeddedCluster.listen(options, range, revisionAdvanced)
@@ -79,7 +79,7 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 class EmbeddedCluster implements Cluster {
   readonly range: Range
   // `listen` assigns these before it returns the cluster.
-  kept!: Promise<void>
+  persisted!: Promise<void>
   client!: Client
   #listener!: Listener
 
@@ -127,19 +127,19 @@ class EmbeddedCluster implements Cluster {
 
   get kubeconfig(): string {
     const { ca, admin } = this.#identity
-    return kubeconfig({ name: this.#options.name, server: this.url, ca: ca.certificate, ...admin })
+    return formatAdminKubeconfig({ name: this.#options.name, server: this.url, ca: ca.certificate, ...admin })
   }
 
   get revision(): number {
     return this.range.revision
   }
 
-  get isAwaited(): boolean {
+  get isAwaitingFirstUse(): boolean {
     return this.#awaitsClient && this.#state !== 'stopped'
   }
 
   /** A bound function, because callers pass it on without the cluster. */
-  readonly backup = (about: About): Readable => saved(this.range, about)
+  readonly backup = (about: BackupMetadata): Readable => createBackup(this.range, about)
 
   onRenewal(listener: () => void): void {
     this.#renewalListeners.push(listener)
@@ -181,7 +181,7 @@ class EmbeddedCluster implements Cluster {
     else await prepare('now')
   }
 
-  begin(): void {
+  start(): void {
     try {
       this.#ensureStarted()
     } catch (error) {
@@ -207,22 +207,27 @@ class EmbeddedCluster implements Cluster {
     this.#identity = identity
     this.#isUnused = unused !== undefined
     this.#awaitsClient = this.#isUnused && changed
-    this.#listener = await open(this.#buildCallbacks(), identity.port, options, options.address ?? this.#address)
+    this.#listener = await openListener(
+      this.#buildCallbacks(),
+      identity.port,
+      options,
+      options.address ?? this.#address,
+    )
     const port = (this.#port = this.#listener.port)
     const mustStore = changed || revisionAdvanced || identity.port !== port
-    this.kept = mustStore ? writeIdentity(this.range, { ...identity, port }) : Promise.resolve()
-    if (!this.#isUnused) await this.kept
+    this.persisted = mustStore ? writeIdentity(this.range, { ...identity, port }) : Promise.resolve()
+    if (!this.#isUnused) await this.persisted
     if (isLazy && !this.#isUnused)
-      this.#cancellations.push(options.runtime.risers.add(() => void this.#ensureStarted()))
-    this.client = isLazy ? new PatientClient(() => this.#use()) : this.#ensureStarted().client
+      this.#cancellations.push(options.runtime.startupQueue.add(() => void this.#ensureStarted()))
+    this.client = isLazy ? new LazyClient(() => this.#use()) : this.#ensureStarted().client
     this.#scheduleMaintenance()
   }
 
   #buildCallbacks(): Pick<ListenOptions, 'credentials' | 'handler'> {
     return {
-      credentials: () => credentialsOf(this.#use().identity, this.#options),
+      credentials: () => getTlsCredentials(this.#use().identity, this.#options),
       handler: (exchange) => {
-        this.#options.runtime.rest.touch()
+        this.#options.runtime.idleGc.touch()
         const { ready, server } = this.#use()
         return ready === undefined ? server.handler(exchange) : ready.then(() => server.handler(exchange))
       },
@@ -246,7 +251,7 @@ class EmbeddedCluster implements Cluster {
     const options = this.#options
     const { identity, changed } = readIdentity(range, this.#buildNaming(this.#extraNames))
     this.#identity = identity
-    const server = assemble(options, range, identity, options.serviceCidr ?? DEFAULT_SERVICE_CIDR)
+    const server = createApiServer(options, range, identity, options.serviceCidr ?? DEFAULT_SERVICE_CIDR)
     const client = server.clientAs(undefined)
     const facts = this.#buildFacts(identity, server)
     const controllers = startControllers(options, client, facts)
@@ -275,10 +280,10 @@ class EmbeddedCluster implements Cluster {
     return Promise.all([
       writeIdentity(this.range, { ...identity, port: this.#port }, initial).catch((error: unknown) => {
         // The controllers create the initial objects instead.
-        lazyControllers.end()
+        lazyControllers.startAll()
         throw error
       }),
-      server.trusted,
+      server.trustPublished,
       runtime.engine.settled(id),
       // Deferred until `#start` has returned, because the callback requests clients.
       Promise.resolve().then(() => this.#prepare?.('first')),
@@ -304,12 +309,12 @@ class EmbeddedCluster implements Cluster {
     await this.#listener.close()
     if (components === undefined) return
     await components.client.close()
-    await components.server.closeDials()
+    await components.server.closeDiallers()
     components.server.close()
     this.#options.runtime.metrics.forget(this.#options.id)
   }
 
-  #buildFacts(identity: ClusterIdentity, server: Parts): ClusterFacts {
+  #buildFacts(identity: ClusterIdentity, server: ApiServer): ClusterFacts {
     const { advertiseAddress = this.#address, advertisePort = this.#port } = this.#options
     const readCertificate = () => this.#identity.ca.certificate
     return {
@@ -320,7 +325,7 @@ class EmbeddedCluster implements Cluster {
         key: identity.ca.key,
         onRenewal: (listener) => this.onRenewal(listener),
       },
-      accountToken: (account) => legacyToken(tokenKey(serviceAccountKey(identity)), account),
+      accountToken: (account) => legacyToken(tokenKey(loadServiceAccountKey(identity)), account),
       endpoint: { host: advertiseAddress, port: advertisePort },
       serviceIp: this.#serviceIp,
       builtin: builtinResources(),
@@ -329,9 +334,9 @@ class EmbeddedCluster implements Cluster {
   }
 
   #buildInitialObjects(identity: ClusterIdentity, { serviceIp, endpoint }: ClusterFacts): InitialObjects {
-    return furniture({
+    return buildInitialObjects({
       ca: identity.ca.certificate,
-      trust: trustData(trusted(identity, this.#options)),
+      trust: buildAuthenticationData(getTrustSettings(identity, this.#options)),
       serviceIp,
       endpoint,
       now: this.#options.runtime.now(),
@@ -348,7 +353,7 @@ class EmbeddedCluster implements Cluster {
   #scheduleMaintenance(): void {
     const { name, runtime } = this.#options
     const schedule = (task: string, readDue: () => number, run: () => Promise<void>) =>
-      runtime.upkeep.add({
+      runtime.maintenance.add({
         name: task,
         cluster: name,
         get due() {
@@ -364,7 +369,7 @@ class EmbeddedCluster implements Cluster {
       ),
       schedule(
         'renew certificates',
-        () => (this.#renewalDue ??= dueOf(this.#identity)),
+        () => (this.#renewalDue ??= getRenewalTime(this.#identity)),
         () => this.#renewCertificates(),
       ),
     )
@@ -372,11 +377,11 @@ class EmbeddedCluster implements Cluster {
 
   async #renewCertificates(): Promise<void> {
     const { identity, server, lazyControllers } = this.#ensureStarted()
-    const next = renewed(identity, this.#buildNaming(identity.server.addresses))
+    const next = renewIdentity(identity, this.#buildNaming(identity.server.addresses))
     await this.#replaceIdentity(next)
     this.#renewalDue = undefined
     server.renew(next)
-    lazyControllers.end()
+    lazyControllers.startAll()
     for (const listener of this.#renewalListeners) listener()
     this.#options.runtime.log.info('certificates were renewed', { cluster: this.#options.name })
   }
@@ -385,7 +390,7 @@ class EmbeddedCluster implements Cluster {
   async #replaceIdentity(next: ClusterIdentity): Promise<void> {
     this.#ensureStarted().identity = next
     this.#identity = next
-    this.#listener.setCredentials(credentialsOf(next, this.#options))
+    this.#listener.setCredentials(getTlsCredentials(next, this.#options))
     await writeIdentity(this.range, { ...next, port: this.#port })
   }
 
@@ -401,16 +406,16 @@ class EmbeddedCluster implements Cluster {
 
 const PREPARATION_FAILED = 'failed to prepare a cluster for its first request'
 
-type InitialObjects = ReturnType<typeof furniture>
+type InitialObjects = ReturnType<typeof buildInitialObjects>
 type Controllers = ReturnType<ClusterOptions['runtime']['engine']['add']>
 
 function startControllers(options: ClusterOptions, client: Client, facts: ClusterFacts): Controllers {
   const { runtime, id } = options
   const turn = (inFlight = 1) => runtime.fairShare.follow(id, inFlight)
   // Only tenants are throttled: the controllers of a host cluster work for all of them.
-  const throttled = options.lazyStart === true && { client: new PacedClient(client, turn), turn }
+  const throttled = options.lazyStart === true && { client: new ThrottledClient(client, turn), turn }
   const controllers = runtime.engine.add({ id, client, ...throttled }, [])
-  runtime.risers.begin(options.controllers?.(facts) ?? [], (factory) => controllers.start(factory, true))
+  runtime.startupQueue.startGroup(options.controllers?.(facts) ?? [], (factory) => controllers.start(factory, true))
   return controllers
 }
 
@@ -420,19 +425,19 @@ function startLazyControllers(
   facts: ClusterFacts,
   controllers: Controllers,
   initialRevision: number | undefined,
-): Sleepers<ClusterFacts> {
+): LazyControllers<ClusterFacts> {
   // A controller that the constructor starts works on objects from before this process.
   let isBacklog = true
-  const start = (controller: Sleeper<ClusterFacts>): void => {
+  const start = (controller: LazyController<ClusterFacts>): void => {
     const factory = controller.of(facts)
     if (factory !== undefined) controllers.start(factory, isBacklog)
   }
-  const lazyControllers = new Sleepers(range, options.sleepers ?? [], start, initialRevision)
+  const lazyControllers = new LazyControllers(range, options.sleepers ?? [], start, initialRevision)
   isBacklog = false
   return lazyControllers
 }
 
-async function rangeOf(
+async function openOrRestoreRange(
   { runtime, id, seen, incoming, serviceHost }: ClusterOptions,
   serviceCidr: string,
 ): Promise<Range> {
@@ -453,17 +458,17 @@ function toDialAddress(address: string): string {
   return address === '0.0.0.0' ? '127.0.0.1' : address === '::' ? '::1' : address
 }
 
-function credentialsOf(identity: ClusterIdentity, { frontProxy }: ClusterOptions): Credentials {
+function getTlsCredentials(identity: ClusterIdentity, { frontProxy }: ClusterOptions): Credentials {
   return {
     key: identity.server.key,
     cert: identity.server.certificate,
     clientCa: identity.ca.certificate,
-    proxyCa: proxyAuthorities(identity, frontProxy),
+    proxyCa: getProxyCaBundle(identity, frontProxy),
   }
 }
 
 /** Listens on the configured port. Without one, prefers the previous port and falls back to a free one. */
-async function open(
+async function openListener(
   callbacks: Pick<ListenOptions, 'credentials' | 'handler'>,
   previousPort: number,
   { runtime, port = 0 }: ClusterOptions,
@@ -472,15 +477,15 @@ async function open(
   const onError = (error: unknown) => runtime.log.error('a connection failed', { error: String(error) })
   const at = (one: number): Promise<Listener> => listen({ ...callbacks, host, port: one, onError })
   if (port !== 0) return at(port)
-  for (const one of portsFor(previousPort, runtime.random)) {
+  for (const one of candidatePorts(previousPort, runtime.random)) {
     try {
       return await at(one)
     } catch (error) {
-      if (!TAKEN.has((error as NodeJS.ErrnoException).code)) throw error
+      if (!PORT_UNAVAILABLE_CODES.has((error as NodeJS.ErrnoException).code)) throw error
     }
   }
   return at(0)
 }
 
 /** Windows reports a port of one of its reserved ranges as EACCES. */
-const TAKEN: ReadonlySet<string | undefined> = new Set(['EADDRINUSE', 'EACCES'])
+const PORT_UNAVAILABLE_CODES: ReadonlySet<string | undefined> = new Set(['EADDRINUSE', 'EACCES'])

@@ -1,7 +1,7 @@
 /** The options and the interface of an embedded cluster. */
 import type { Readable } from 'node:stream'
 import type { ConnectorOptions } from '../apiserver/connect/connectors.ts'
-import type { Elsewhere } from '../apiserver/connect/elsewhere.ts'
+import type { HostPodAccess } from '../apiserver/connect/elsewhere.ts'
 import type { LogSource } from '../apiserver/connect/logs.ts'
 import type { PodGuard } from '../apiserver/admission/pod-guard.ts'
 import type { AuditPolicy } from '../apiserver/audit/policy.ts'
@@ -16,27 +16,27 @@ import { type ReachOptions } from '../apiserver/dial/reach.ts'
 import type { ServiceHost } from '../apiserver/registry/services/host.ts'
 import type { StoreLimits } from '../apiserver/registry/store-limit.ts'
 import type { Client } from '../client/contract.ts'
-import type { Authority } from '../controllers/authority.ts'
-import type { ControllerFactory, Sleeper } from '../controllers/contract.ts'
+import type { CertificateAuthority } from '../controllers/authority.ts'
+import type { ControllerFactory, LazyController } from '../controllers/contract.ts'
 import type { AggregatedResources, DiscoveredResource } from '../controllers/discovery.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import type { Range } from '../store/contract.ts'
-import type { Incoming } from './backup/restore.ts'
-import type { About } from './backup/create.ts'
-import type { Seen } from './storage/revision-check.ts'
+import type { RestoreSource } from './backup/restore.ts'
+import type { BackupMetadata } from './backup/create.ts'
+import type { ObservedRevision } from './storage/revision-check.ts'
 import type { Runtime } from './runtime/runtime.ts'
 
 /** The issuer of service account tokens. An external OIDC issuer must not use this URL. */
-export const ISSUER = 'https://kubernetes.default.svc.cluster.local'
+export const SERVICE_ACCOUNT_ISSUER = 'https://kubernetes.default.svc.cluster.local'
 
 export interface ClusterOptions {
   readonly runtime: Runtime
   /** The id of the cluster's keyspace in the store. */
   readonly id: string
   /** The highest revision of this state that was observed before. @default no check */
-  readonly seen?: Seen
+  readonly seen?: ObservedRevision
   /** A backup to restore before the cluster starts. @default the stored state is used */
-  readonly incoming?: Incoming
+  readonly incoming?: RestoreSource
   /** The cluster resumes from a pause that began at this time, in milliseconds since the epoch: see storage/resume.ts. */
   readonly pausedAt?: number
   /** The cluster's name in certificates and kubeconfigs. */
@@ -66,7 +66,7 @@ export interface ClusterOptions {
   /** Returns the controllers that start with the cluster. Called once. */
   controllers?(facts: ClusterFacts): readonly ControllerFactory[]
   /** Controllers that start when the first object that concerns them appears. All clusters can share one array. */
-  readonly sleepers?: readonly Sleeper<ClusterFacts>[]
+  readonly sleepers?: readonly LazyController<ClusterFacts>[]
   /** Whether `/metrics` includes the metrics of the whole process. Never set it for a tenant. @default false */
   readonly processMetrics?: boolean
   /** Serves `pods/log` instead of a kubelet. */
@@ -74,7 +74,7 @@ export interface ClusterOptions {
   /** Explains why a node has no kubelet to connect to. @default all nodes have kubelets */
   readonly absent?: ConnectorOptions['absent']
   /** Access to pods that run on a host cluster. @default pods run on the cluster's own nodes */
-  readonly elsewhere?: Elsewhere
+  readonly elsewhere?: HostPodAccess
   /** Whether some pods run on the cluster's own nodes and the others on the host. @default false */
   readonly mixed?: boolean
   /** Resolves the Services of webhooks and aggregated servers. @default their ready endpoints in this cluster */
@@ -106,14 +106,14 @@ export interface ClusterOptions {
 }
 
 /** `first`: the cluster's first use ever. `again`: its first use in this process. `now`: it has already started. */
-export type Use = 'first' | 'again' | 'now'
+export type StartKind = 'first' | 'again' | 'now'
 
 /** Work that must finish before the cluster serves its first request. */
-export type Preparation = (use: Use) => Promise<void>
+export type Preparation = (use: StartKind) => Promise<void>
 
 /** The information about a cluster that its controllers need. */
 export interface ClusterFacts {
-  readonly ca: Authority
+  readonly ca: CertificateAuthority
   /** Signs a legacy service account token for a Secret. */
   accountToken(account: LegacyAccount): string
   readonly endpoint: { readonly host: string; readonly port: number }
@@ -133,7 +133,7 @@ export interface Cluster extends AsyncDisposable {
    * Resolves when the cluster's identity is stored. A new cluster with `lazyStart` is returned before that, and a
    * restart before this promise resolves may create a different identity.
    */
-  readonly kept: Promise<void>
+  readonly persisted: Promise<void>
   /** The admin kubeconfig. It changes when certificates are renewed; earlier ones work until they expire. */
   readonly kubeconfig: string
   /** Registers a listener that is called after each certificate renewal. */
@@ -157,16 +157,16 @@ export interface Cluster extends AsyncDisposable {
   /** Ensures that the serving certificate is also valid for these DNS names and IP addresses. */
   setNames(names: readonly string[]): Promise<void>
   /** Returns a backup file of the current state. */
-  backup(about: About): Readable
+  backup(about: BackupMetadata): Readable
   /**
    * Sets the work that the first request waits for, replacing any earlier callback. Runs it now if the cluster has
    * started.
    */
   beforeUse(prepare: Preparation): Promise<void>
   /** Whether this process created the cluster and no client has used it yet. */
-  readonly isAwaited: boolean
+  readonly isAwaitingFirstUse: boolean
   /** Starts the cluster before its first use. Never throws. */
-  begin(): void
+  start(): void
   /** Stops the API server and the controllers. The state stays in the store. */
   stop(): Promise<void>
 }

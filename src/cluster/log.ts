@@ -5,7 +5,7 @@ const LEVELS = ['debug', 'info', 'warn', 'error'] as const
 export type Level = (typeof LEVELS)[number]
 
 /** @param least the minimum level that is written */
-export function jsonLog(write: (line: string) => void, least: Level = 'info', now: () => number = Date.now): Log {
+export function createJsonLog(write: (line: string) => void, least: Level = 'info', now: () => number = Date.now): Log {
   const at = (level: Level) => {
     if (LEVELS.indexOf(level) < LEVELS.indexOf(least)) return () => {}
     return (msg: string, fields?: Record<string, unknown>) =>
@@ -15,4 +15,4 @@ export function jsonLog(write: (line: string) => void, least: Level = 'info', no
 }
 
 /** A log that discards all messages. */
-export const silent: Log = { debug() {}, info() {}, warn() {}, error() {} }
+export const silentLog: Log = { debug() {}, info() {}, warn() {}, error() {} }

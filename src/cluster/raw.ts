@@ -4,7 +4,7 @@
  */
 import { Readable } from 'node:stream'
 import type { UserInfo } from '../apiserver/contract.ts'
-import type { AnswerStream, Exchange, Handler } from '../apiserver/exchange.ts'
+import type { ResponseStream, Exchange, Handler } from '../apiserver/exchange.ts'
 import type { RawHandler } from '../apiserver/inprocess/client.ts'
 import type { Call, Wire } from '../client/transport.ts'
 import { StatusError, type Status } from '../machinery/status.ts'
@@ -21,13 +21,13 @@ interface Sink {
   end(whole: boolean): void
 }
 
-function ask(
+function dispatch(
   handler: Handler,
   identities: Identities,
   user: UserInfo,
   call: Call,
   sink: Sink,
-  stream: Pick<AnswerStream, 'drained'> & { readonly buffered: () => number },
+  stream: Pick<ResponseStream, 'drained'> & { readonly buffered: () => number },
 ): void {
   const { method, path, body, accept = 'application/json', contentType = 'application/json', signal } = call
   const mark = path.indexOf('?')
@@ -49,7 +49,7 @@ function ask(
       sink.piece(Buffer.from(content))
       sink.end(true)
     },
-    stream(status): AnswerStream {
+    stream(status): ResponseStream {
       sink.head(status)
       return {
         write: (piece) => sink.piece(Buffer.from(piece)),
@@ -69,7 +69,7 @@ function ask(
 const UNBOUNDED = { buffered: () => 0, drained: () => Promise.resolve() }
 
 /** Returns the whole response body as a string. */
-async function answerOf(
+async function readResponse(
   handler: Handler,
   identities: Identities,
   user: UserInfo,
@@ -97,8 +97,8 @@ async function answerOf(
         resolve()
       },
     }
-    const signal = maxBytes === Infinity ? call.signal : anyOf(call.signal, tooLarge.signal)
-    ask(handler, identities, user, { ...call, signal }, sink, UNBOUNDED)
+    const signal = maxBytes === Infinity ? call.signal : combineSignals(call.signal, tooLarge.signal)
+    dispatch(handler, identities, user, { ...call, signal }, sink, UNBOUNDED)
   })
   call.signal?.throwIfAborted()
   if (left < 0) throw new StatusError(asStatus(`the response is larger than ${maxBytes} bytes`, 500))
@@ -108,34 +108,34 @@ async function answerOf(
   throw new StatusError(asStatus(text, status))
 }
 
-export function rawHandler(handler: () => Handler, identities: Identities): RawHandler {
+export function createRawHandler(handler: () => Handler, identities: Identities): RawHandler {
   return (user, method, path, body, signal) =>
-    answerOf(handler(), identities, user, { method, path, signal, ...(body !== undefined && { body }) })
+    readResponse(handler(), identities, user, { method, path, signal, ...(body !== undefined && { body }) })
 }
 
-const anyOf = (one: AbortSignal | undefined, other: AbortSignal): AbortSignal =>
+const combineSignals = (one: AbortSignal | undefined, other: AbortSignal): AbortSignal =>
   one === undefined ? other : AbortSignal.any([one, other])
 
 /** The number of unread bytes of a stream at which the handler is paused. */
-const AHEAD = 1024 * 1024
+const STREAM_BUFFER_BYTES = 1024 * 1024
 /** Any tenant can register an aggregated server, so its responses, streams and list pages are limited. */
-const MOST_ANSWER = 4 * 1024 * 1024
-const MOST_STREAM = 16 * 1024 * 1024
-const MOST_PAGES = 4
-const REMEMBERED = 1000
+const MAX_RESPONSE_BYTES = 4 * 1024 * 1024
+const MAX_STREAM_BYTES = 16 * 1024 * 1024
+const MAX_LIST_PAGES = 4
+const MAX_TRACKED_LISTS = 1000
 
 /**
  * Returns a transport that reaches aggregated servers through the handler, and limits the memory that they can consume.
  */
-export function handlerWire(handler: () => Handler, identities: Identities, user: UserInfo): Wire {
+export function createHandlerWire(handler: () => Handler, identities: Identities, user: UserInfo): Wire {
   // The number of consecutive list pages per path.
   const pages = new Map<string, number>()
   const page = ({ method, path }: Call): void => {
     if (method !== 'GET') return
     const [resource = '', query = ''] = path.split('?', 2)
     const number = query.includes('continue=') ? (pages.get(resource) ?? 0) + 1 : 0
-    if (number >= MOST_PAGES) throw new StatusError(asStatus(`the list has more than ${MOST_PAGES} pages`, 500))
-    if (pages.size > REMEMBERED) pages.clear()
+    if (number >= MAX_LIST_PAGES) throw new StatusError(asStatus(`the list has more than ${MAX_LIST_PAGES} pages`, 500))
+    if (pages.size > MAX_TRACKED_LISTS) pages.clear()
     if (number === 0) pages.delete(resource)
     else pages.set(resource, number)
   }
@@ -144,15 +144,15 @@ export function handlerWire(handler: () => Handler, identities: Identities, user
     async call(call) {
       page(call)
       call.guard?.()
-      return answerOf(handler(), identities, user, call, MOST_ANSWER)
+      return readResponse(handler(), identities, user, call, MAX_RESPONSE_BYTES)
     },
     open: (call) =>
       new Promise((resolve, reject) => {
-        const stream = new Readable({ read: () => undefined, highWaterMark: AHEAD })
+        const stream = new Readable({ read: () => undefined, highWaterMark: STREAM_BUFFER_BYTES })
         const gone = new AbortController()
         stream.on('close', () => gone.abort())
         let status = 0
-        let left = MOST_STREAM
+        let left = MAX_STREAM_BYTES
         const failure: Buffer[] = []
         const sink: Sink = {
           head(code) {
@@ -162,7 +162,7 @@ export function handlerWire(handler: () => Handler, identities: Identities, user
           piece(piece) {
             left -= piece.length
             if (left < 0)
-              stream.destroy(new StatusError(asStatus(`the stream is larger than ${MOST_STREAM} bytes`, 500)))
+              stream.destroy(new StatusError(asStatus(`the stream is larger than ${MAX_STREAM_BYTES} bytes`, 500)))
             else if (status === 200) stream.push(piece)
             else failure.push(piece)
           },
@@ -173,12 +173,12 @@ export function handlerWire(handler: () => Handler, identities: Identities, user
             else stream.destroy(new StatusError(asStatus('the response was cut off', 500)))
           },
         }
-        const signal = anyOf(call.signal, gone.signal)
+        const signal = combineSignals(call.signal, gone.signal)
         const flow = {
           buffered: () => stream.readableLength,
           drained: () => new Promise<void>((done) => void setTimeout(done, 20).unref()),
         }
-        ask(handler(), identities, user, { ...call, signal }, sink, flow)
+        dispatch(handler(), identities, user, { ...call, signal }, sink, flow)
       }),
     close: () => Promise.resolve(),
   }

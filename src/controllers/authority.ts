@@ -1,5 +1,5 @@
 /** The cluster's certificate authority. Its certificate is renewed while controllers run; its key stays. */
-export interface Authority {
+export interface CertificateAuthority {
   /** PEM, as it is at the moment. */
   readonly certificate: string
   /** PEM. */

@@ -23,7 +23,7 @@ export interface Claimant {
  * The objects that belong to the owner, of `candidates` (its own and orphans of its namespace).
  * @throws StatusError when an adoption or a release fails for another reason than that the object has gone
  */
-export async function claim<T extends KubeObject>(claimant: Claimant, candidates: readonly T[]): Promise<T[]> {
+export async function claimObjects<T extends KubeObject>(claimant: Claimant, candidates: readonly T[]): Promise<T[]> {
   const { owner, selector } = claimant
   const claimed: T[] = []
   let mayAdopt: Promise<boolean> | undefined

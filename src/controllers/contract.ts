@@ -42,7 +42,7 @@ export interface ControllerFactory {
 }
 
 /** A controller that is started lazily, when an object of one of its kinds is written. */
-export interface Sleeper<Facts> {
+export interface LazyController<Facts> {
   /** Returns undefined if a cluster with these settings does not run the controller. */
   of(facts: Facts): ControllerFactory | undefined
   /** Prefixes of keys, such as `core/pods/`. Absent: all kinds. */

@@ -3,7 +3,7 @@ import type { Client } from '../client/contract.ts'
 import { systemClock, type Clock } from '../client/clock.ts'
 import { createFairQueue } from '../client/fair-queue.ts'
 import type { FairQueue, Taken } from '../client/queue.ts'
-import { Stretches } from '../client/stretches.ts'
+import { TimeBudget } from '../client/stretches.ts'
 import { StatusError } from '../machinery/status.ts'
 import type { Controller, ControllerContext, ControllerFactory, Log } from './contract.ts'
 
@@ -39,7 +39,7 @@ export interface EngineCluster {
 }
 
 /** The controllers of a cluster. */
-export interface Controlled {
+export interface RunningControllers {
   /** One more. `old`: what it finds was there before, so that what is new in any cluster goes first. */
   start(factory: ControllerFactory, old?: boolean): void
   stop(): void
@@ -67,14 +67,14 @@ export class ControllerEngine {
   readonly #stops = new Map<string, AbortController>()
   readonly #logged = new Map<string, number>()
   readonly #workers: Promise<void>[]
-  readonly #stretches: Stretches
-  readonly #oldStretches: Stretches
+  readonly #stretches: TimeBudget
+  readonly #oldStretches: TimeBudget
 
   constructor(options: EngineOptions) {
     this.#options = options
     this.#clock = options.clock ?? systemClock
-    this.#stretches = new Stretches(TURN, () => this.#clock.steady())
-    this.#oldStretches = new Stretches(OLD_TURN, () => this.#clock.steady())
+    this.#stretches = new TimeBudget(TURN, () => this.#clock.steady())
+    this.#oldStretches = new TimeBudget(OLD_TURN, () => this.#clock.steady())
     const concurrency = options.concurrency ?? 64
     const flowConcurrency = options.clusterConcurrency ?? Math.max(1, concurrency >> 1)
     this.#queue = createFairQueue<Item>({ clock: this.#clock, flowConcurrency })
@@ -85,7 +85,7 @@ export class ControllerEngine {
    * Starts a cluster's controllers; what they find is old. The client stays the caller's: stop first, then close it.
    * @throws Error when a cluster with this id runs already
    */
-  add(cluster: EngineCluster, factories: readonly ControllerFactory[]): Controlled {
+  add(cluster: EngineCluster, factories: readonly ControllerFactory[]): RunningControllers {
     if (this.#stops.has(cluster.id)) throw new Error(`controllers of cluster ${cluster.id} are already running`)
     const stop = new AbortController()
     this.#stops.set(cluster.id, stop)
@@ -153,11 +153,12 @@ export class ControllerEngine {
   async #work(): Promise<void> {
     for (;;) {
       // Before and after: what is taken is in no order any more, and who waits for work is given it in the midst of other work.
-      for (let full = this.#stretches.full(); full !== undefined; full = this.#stretches.full()) await full
+      for (let full = this.#stretches.waitIfExhausted(); full !== undefined; full = this.#stretches.waitIfExhausted())
+        await full
       const taken = await this.#queue.take()
       if (taken === undefined) return
       const stretches = taken.old ? this.#oldStretches : this.#stretches
-      for (let full = stretches.full(); full !== undefined; full = stretches.full()) await full
+      for (let full = stretches.waitIfExhausted(); full !== undefined; full = stretches.waitIfExhausted()) await full
       const turn = taken.old ? undefined : taken.item.cluster.turn?.()
       if (turn !== undefined) await turn
       await this.#one(taken)

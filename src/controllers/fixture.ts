@@ -5,7 +5,7 @@ import { startCustomResources } from '../apiserver/crd/manager.ts'
 import { InProcessClient } from '../apiserver/inprocess/client.ts'
 import { createApi } from '../apiserver/registry/api.ts'
 import type { Clock } from '../client/clock.ts'
-import { ifThere } from '../client/errors.ts'
+import { ignoreNotFound } from '../client/errors.ts'
 import { resources } from '../client/resources.ts'
 import type { Client, Resource } from '../client/contract.ts'
 import type { KubeObject } from '../machinery/object.ts'
@@ -66,7 +66,7 @@ export async function loopCluster(controllers: readonly ControllerFactory[], clo
   const engine = new ControllerEngine({ log, concurrency: 16, ...(clock !== undefined && { clock }) })
   const running = engine.add({ id: 'test', client }, controllers)
   const find = async (resource: Resource, namespace: string, name: string): Promise<KubeObject | undefined> => {
-    return ifThere(client.get(resource, name, { namespace }))
+    return ignoreNotFound(client.get(resource, name, { namespace }))
   }
   const pods = client.informer(resources.pods)
   return {

@@ -1,10 +1,10 @@
 /** ControllerRevisions: the templates that a set has had, for roll-outs and roll-backs. */
 import type { Client, Informer, Resource } from '../client/contract.ts'
-import { ifThere } from '../client/errors.ts'
+import { ignoreNotFound } from '../client/errors.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { labelSelectorOf } from '../machinery/selector/labels.ts'
 import { isReason } from '../machinery/status.ts'
-import { claim } from './claim.ts'
+import { claimObjects } from './claim.ts'
 import { podTemplateHash } from './deployment/hash.ts'
 import { controllerOf, controllerReference, keyOf, sameValue } from './meta.ts'
 import type { LabelSelectorObject, PodTemplate } from './objects.ts'
@@ -26,7 +26,7 @@ export interface Revisioned extends KubeObject {
   spec: { selector: LabelSelectorObject; template: PodTemplate }
 }
 
-export interface Ensured {
+export interface EnsuredRevision {
   readonly revision: Revision
   readonly collisionCount: number
 }
@@ -62,7 +62,7 @@ export class RevisionHistory {
   /** The set's revisions, oldest first; orphans that fit are adopted. */
   async list(owner: Revisioned): Promise<Revision[]> {
     if (!this.#revisions.synced) await this.#revisions.ready()
-    const claimed = await claim(
+    const claimed = await claimObjects(
       {
         client: this.#client,
         owner,
@@ -83,7 +83,7 @@ export class RevisionHistory {
    * The revision of the set's template: the one that there is, with the highest number, or a new one. A template that
    * the set has had before gets its old revision back, which is how a roll-back is known.
    */
-  async ensure(owner: Revisioned, revisions: readonly Revision[], collisionCount: number): Promise<Ensured> {
+  async ensure(owner: Revisioned, revisions: readonly Revision[], collisionCount: number): Promise<EnsuredRevision> {
     const last = revisions.at(-1)
     const same = revisions.findLast((revision) => sameValue(templateOf(revision), owner.spec.template))
     if (same !== undefined) {
@@ -98,10 +98,10 @@ export class RevisionHistory {
 
   async remove(revision: Revision): Promise<void> {
     const { name, namespace } = revision.metadata
-    await ifThere(this.#client.delete(workloads.controllerrevisions, name!, { namespace: namespace! }))
+    await ignoreNotFound(this.#client.delete(workloads.controllerrevisions, name!, { namespace: namespace! }))
   }
 
-  async #create(owner: Revisioned, number: number, collisions: number): Promise<Ensured> {
+  async #create(owner: Revisioned, number: number, collisions: number): Promise<EnsuredRevision> {
     const { namespace, name, annotations } = owner.metadata
     for (let count = collisions; ; count++) {
       const hash = podTemplateHash(owner.spec.template, count)
@@ -135,7 +135,7 @@ export class RevisionHistory {
 
   async #find(key: string): Promise<Revision | undefined> {
     const [namespace, name] = key.split('/')
-    return ifThere(this.#client.get<Revision>(workloads.controllerrevisions, name!, { namespace: namespace! }))
+    return ignoreNotFound(this.#client.get<Revision>(workloads.controllerrevisions, name!, { namespace: namespace! }))
   }
 }
 
@@ -154,7 +154,11 @@ export function templateOf(revision: Revision): PodTemplate {
 }
 
 /** Revisions beyond the limit, oldest first; those that are in use do not count. */
-export function expendable(revisions: readonly Revision[], inUse: ReadonlySet<string>, limit: number): Revision[] {
+export function findRevisionsToPrune(
+  revisions: readonly Revision[],
+  inUse: ReadonlySet<string>,
+  limit: number,
+): Revision[] {
   const idle = revisions.filter(({ metadata }) => !inUse.has(metadata.name!))
   return idle.slice(0, Math.max(0, idle.length - limit))
 }

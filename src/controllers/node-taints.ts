@@ -2,7 +2,7 @@
  * Taints nodes according to their conditions and `spec.unschedulable`, which keeps pods off unhealthy or cordoned
  * nodes.
  */
-import { isView } from '../apiserver/home.ts'
+import { isMirroredNode } from '../apiserver/home.ts'
 import { resources } from '../client/resources.ts'
 import type { Controller, ControllerContext } from './contract.ts'
 import { sameValue } from './meta.ts'
@@ -36,7 +36,7 @@ export function nodeTaintController(context: ControllerContext): Controller {
     },
     async reconcile(name) {
       const node = nodes.get('', name)
-      if (node === undefined || node.metadata.deletionTimestamp !== undefined || isView(node)) return
+      if (node === undefined || node.metadata.deletionTimestamp !== undefined || isMirroredNode(node)) return
       const taints = taintsOf(node)
       if (sameValue(taints, node.spec?.taints)) return
       await context.client.update(resources.nodes, { ...node, spec: { ...node.spec, taints } })

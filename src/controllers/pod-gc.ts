@@ -2,7 +2,7 @@
  * Pod garbage collection: finished pods above a threshold, pods of deleted nodes, and terminating pods that no kubelet
  * will finish.
  */
-import { ifThere } from '../client/errors.ts'
+import { ignoreNotFound } from '../client/errors.ts'
 import { resources } from '../client/resources.ts'
 import { isReason } from '../machinery/status.ts'
 import { forEachLimited } from './batches.ts'
@@ -123,7 +123,9 @@ export function podGarbageCollector({
       })
       const status = { ...pod.status, phase: 'Failed', conditions }
       const { namespace } = pod.metadata
-      await ifThere(client.update(resources.pods, { ...pod, status }, { namespace: namespace!, subresource: 'status' }))
+      await ignoreNotFound(
+        client.update(resources.pods, { ...pod, status }, { namespace: namespace!, subresource: 'status' }),
+      )
     }
   }
 }

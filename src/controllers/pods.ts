@@ -47,16 +47,16 @@ export function readySince(pod: Pod): number {
 /** Ready, and for long enough. */
 export function isAvailable(pod: Pod, minReadySeconds: number, now: number): boolean {
   if (!isReady(pod)) return false
-  return minReadySeconds === 0 || availableIn(pod, minReadySeconds, now) <= 0
+  return minReadySeconds === 0 || timeUntilAvailable(pod, minReadySeconds, now) <= 0
 }
 
 /** Milliseconds until a ready pod is available. */
-export function availableIn(pod: Pod, minReadySeconds: number, now: number): number {
+export function timeUntilAvailable(pod: Pod, minReadySeconds: number, now: number): number {
   return readySince(pod) + minReadySeconds * 1000 - now
 }
 
 /** The most restarts that a container of the pod has had. */
-export function mostRestarts(pod: Pod): number {
+export function maxRestarts(pod: Pod): number {
   let most = 0
   for (const status of pod.status?.containerStatuses ?? []) most = Math.max(most, status.restartCount)
   return most

@@ -1,11 +1,11 @@
 /** Every namespace has the ConfigMap `kube-root-ca.crt` with the CA that pods need to trust the API server. */
 import { resources } from '../client/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
-import type { Authority } from './authority.ts'
+import type { CertificateAuthority } from './authority.ts'
 import type { ControllerFactory } from './contract.ts'
 import { annotation, sameValue } from './meta.ts'
 import type { Namespace } from './objects.ts'
-import { createUnlessEnding, isEnding } from './service-account.ts'
+import { createUnlessTerminating, isNamespaceTerminating } from './service-account.ts'
 
 const NAME = 'kube-root-ca.crt'
 const DESCRIPTION = 'kubernetes.io/description'
@@ -22,7 +22,7 @@ export function rootCaMap(namespace: string, certificate: string): KubeObject {
 }
 
 export interface RootCaOptions {
-  readonly ca: Pick<Authority, 'certificate' | 'onRenewal'>
+  readonly ca: Pick<CertificateAuthority, 'certificate' | 'onRenewal'>
 }
 
 /** Creates the ConfigMap where it is missing, and reverts changes to it. Keys are namespaces. */
@@ -46,12 +46,12 @@ export function rootCaController({ ca }: RootCaOptions): ControllerFactory {
       async reconcile(namespace) {
         if (!maps.synced) await maps.ready()
         const owner = namespaces.get('', namespace)
-        if (owner === undefined || isEnding(owner)) return
+        if (owner === undefined || isNamespaceTerminating(owner)) return
         const current = maps.get(namespace, NAME)
         const data = { 'ca.crt': ca.certificate }
         if (current === undefined) {
           const map = rootCaMap(namespace, ca.certificate)
-          await createUnlessEnding(() => context.client.create(resources.configmaps, map, { namespace }))
+          await createUnlessTerminating(() => context.client.create(resources.configmaps, map, { namespace }))
           return
         }
         const described = annotation(current, DESCRIPTION) === TEXT

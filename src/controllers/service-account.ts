@@ -25,19 +25,19 @@ export function serviceAccountController(context: ControllerContext): Controller
       if (!accounts.synced) await accounts.ready()
       if (accounts.get(namespace, NAME) !== undefined) return
       const owner = namespaces.get('', namespace)
-      if (owner === undefined || isEnding(owner)) return
+      if (owner === undefined || isNamespaceTerminating(owner)) return
       const account: KubeObject = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: NAME, namespace } }
-      await createUnlessEnding(() => context.client.create(resources.serviceaccounts, account, { namespace }))
+      await createUnlessTerminating(() => context.client.create(resources.serviceaccounts, account, { namespace }))
     },
   }
 }
 
-export function isEnding(namespace: Namespace): boolean {
+export function isNamespaceTerminating(namespace: Namespace): boolean {
   return namespace.metadata.deletionTimestamp !== undefined || namespace.status?.phase === 'Terminating'
 }
 
 /** Creates; that it is there already, or that its namespace is going, is fine. */
-export async function createUnlessEnding(create: () => Promise<unknown>): Promise<void> {
+export async function createUnlessTerminating(create: () => Promise<unknown>): Promise<void> {
   try {
     await create()
   } catch (error) {

@@ -1,18 +1,18 @@
 /** Which controllers run in which kind of cluster. */
 import { isIP } from 'node:net'
-import { NODES, staysHome } from '../apiserver/home.ts'
+import { NODES_LABEL, runsOnOwnNodes } from '../apiserver/home.ts'
 import { prefixOf } from '../apiserver/registry/key.ts'
 import type { Resource } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { mayBeEndpoint } from '../machinery/kinds/core/endpoint-ip.ts'
 import type { KubeObject } from '../machinery/object.ts'
-import type { Authority } from './authority.ts'
+import type { CertificateAuthority } from './authority.ts'
 import { horizontalPodAutoscaling } from './autoscaler/controller.ts'
 import { certificateApprover } from './certificates/approver.ts'
 import { certificateCleaner } from './certificates/cleaner.ts'
 import { certificateSigner } from './certificates/signer.ts'
 import { clusterRoleAggregationController, lateClusterRoleAggregation } from './cluster-role-aggregation.ts'
-import type { ControllerContext, ControllerFactory, Sleeper } from './contract.ts'
+import type { ControllerContext, ControllerFactory, LazyController } from './contract.ts'
 import { cronJobController } from './cronjob/controller.ts'
 import { daemonSetController } from './daemonset/controller.ts'
 import { deploymentController } from './deployment/controller.ts'
@@ -31,8 +31,8 @@ import { endpointSliceMirroringController } from './mirroring/controller.ts'
 import { storageVersionMigrator } from './migration/controller.ts'
 import { namespaceController } from './namespace/controller.ts'
 import { nodeTaintController } from './node-taints.ts'
-import { nodeRanges } from './nodes/ranges.ts'
-import { silentNodes } from './nodes/silence.ts'
+import { podCidrAllocator } from './nodes/ranges.ts'
+import { nodeLifecycleController } from './nodes/silence.ts'
 import { podGarbageCollector } from './pod-gc.ts'
 import { POLICIES, policyStatusController } from './policies/status.ts'
 import { attributesClassProtection } from './protection/attributes-classes.ts'
@@ -107,7 +107,7 @@ const OWNED = ['"ownerReferences"', '"deletionTimestamp"'] as const
 
 /** What controllers must know of the cluster that they run in. */
 export interface ControllerFacts {
-  readonly ca: Authority
+  readonly ca: CertificateAuthority
   /** Signs tokens that are stored in Secrets. @default none: such Secrets stay empty */
   accountToken?(account: { namespace: string; name: string; uid: string; secret: string }): string
   /** Where the API server listens. */
@@ -130,7 +130,7 @@ export interface NodeFacts extends Omit<SimulatedNodesOptions, 'count'> {
 }
 
 /** Which loops of a host cluster run in its process: `nodes` are the simulated nodes alone; `none` not even these. */
-export type HostLoops = 'all' | 'nodes' | 'none'
+export type HostControllerSet = 'all' | 'nodes' | 'none'
 
 /** Undefined: a cluster with these facts has none. */
 type Of = (facts: ControllerFacts) => ControllerFactory | undefined
@@ -210,7 +210,10 @@ const factories = (entries: readonly Entry[], facts: ControllerFacts): Controlle
  * The controllers of an embedded host cluster, including the scheduler and simulated nodes. With a smaller set, an
  * external kube-controller-manager and kube-scheduler are expected.
  */
-export function hostControllers(facts: ControllerFacts & NodeFacts, loops: HostLoops = 'all'): ControllerFactory[] {
+export function hostControllers(
+  facts: ControllerFacts & NodeFacts,
+  loops: HostControllerSet = 'all',
+): ControllerFactory[] {
   if (loops === 'none') return factories(SERVER, facts)
   if (loops === 'nodes')
     return [...factories(SERVER, facts), ...nodeControllers(facts, { by: 'cluster', claimsRange: false })]
@@ -218,8 +221,8 @@ export function hostControllers(facts: ControllerFacts & NodeFacts, loops: HostL
     ...factories(COMMON, facts),
     podGarbageCollector(),
     nodeTaintController,
-    nodeRanges,
-    silentNodes,
+    podCidrAllocator,
+    nodeLifecycleController,
     taintEvictionController,
     volumeBinder,
     urgent(scheduler()),
@@ -240,7 +243,7 @@ const VIRTUAL: readonly Entry[] = [
   [() => scheduler({ besideHost: true }), KINDS.nodes, [`"${OWN_RESOURCES}"`]],
 ]
 
-const asleep = ([of, kinds, words]: Entry): Sleeper<ControllerFacts> =>
+const asleep = ([of, kinds, words]: Entry): LazyController<ControllerFacts> =>
   kinds === undefined
     ? { of, words: OWNED }
     : { of, kinds, restores: RESTORING.has(kinds), ...(words !== undefined && { words }) }
@@ -248,16 +251,16 @@ const asleep = ([of, kinds, words]: Entry): Sleeper<ControllerFacts> =>
 export const virtualControllers = VIRTUAL.map(asleep)
 
 /** In the label of nodes that have joined. */
-const JOINS = [`"${NODES}"`]
+const JOINS = [`"${NODES_LABEL}"`]
 
 /** The controllers of a virtual cluster with mixed nodes. The node controllers start with its first own node. */
 export const mixedControllers = [
   ...VIRTUAL.slice(0, -1),
   [() => scheduler({ besideHost: true, mixed: true }), KINDS.nodes, [...JOINS, `"${OWN_RESOURCES}"`]] as const,
-  [() => podGarbageCollector({ only: staysHome }), KINDS.nodes, JOINS] as const,
+  [() => podGarbageCollector({ only: runsOnOwnNodes }), KINDS.nodes, JOINS] as const,
   [() => nodeTaintController, KINDS.nodes, JOINS] as const,
-  [() => nodeRanges, KINDS.nodes, JOINS] as const,
-  [() => silentNodes, KINDS.nodes, JOINS] as const,
+  [() => podCidrAllocator, KINDS.nodes, JOINS] as const,
+  [() => nodeLifecycleController, KINDS.nodes, JOINS] as const,
 ]
   .map(asleep)
   .map(({ of, ...rest }) => ({

@@ -19,10 +19,10 @@ export interface Rule {
   readonly sticky: boolean
 }
 
-/** Rules by {@link keyOf}. Immutable: a change creates a new map, in which unchanged rules keep their identity. */
+/** Rules by {@link getRuleKey}. Immutable: a change creates a new map, in which unchanged rules keep their identity. */
 export type Rules = ReadonlyMap<string, Rule>
 
-export const keyOf = ({ protocol, address, port }: Pick<Rule, 'protocol' | 'address' | 'port'>): string =>
+export const getRuleKey = ({ protocol, address, port }: Pick<Rule, 'protocol' | 'address' | 'port'>): string =>
   `${protocol} ${address} ${port}`
 
 export const isIPv6 = (address: string): boolean => address.includes(':')
@@ -31,4 +31,4 @@ export const isIPv6 = (address: string): boolean => address.includes(':')
  * The probe target of the init container. Connecting fails with EHOSTUNREACH once the rules are applied, and with
  * ECONNREFUSED before.
  */
-export const GATE = { address: '127.84.78.84', port: 1 } as const
+export const ROUTING_PROBE = { address: '127.84.78.84', port: 1 } as const

@@ -3,50 +3,50 @@
  * all of them put a pod's processes in a cgroup whose name contains the pod's uid.
  */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
-import { Guest, SOCKET } from './guest.ts'
+import { KataGuest, SHIM_SOCKET } from './guest.ts'
 import type { StringMap } from '../machinery/object.ts'
 import { NetworkNamespace } from './namespace.ts'
-import type { Place } from './place.ts'
+import type { Sandbox } from './place.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 
-const POD = /pod([0-9a-f]{8}[-_][0-9a-f]{4}[-_][0-9a-f]{4}[-_][0-9a-f]{4}[-_][0-9a-f]{12})/
+const POD_UID_PATTERN = /pod([0-9a-f]{8}[-_][0-9a-f]{4}[-_][0-9a-f]{4}[-_][0-9a-f]{4}[-_][0-9a-f]{12})/
 
 /** Kata's two runtimes create one directory per sandbox under these paths. */
-const GUESTS = ['/run/vc/sbs', '/run/kata']
+const KATA_SANDBOX_DIRS = ['/run/vc/sbs', '/run/kata']
 
 /**
  * Returns sandboxes by pod uid. The caller must close them.
  * @param known ids of sandboxes to skip
  * @param host the host's root directory
  */
-export function findPlaces(
+export function findSandboxes(
   pods: ReadonlySet<string>,
   known: ReadonlySet<string>,
   host = '/proc/1/root',
-): Map<string, Place> {
-  const guests = guestsOf(host)
+): Map<string, Sandbox> {
+  const guests = listKataGuests(host)
   const candidates: PodProcess[] = []
   for (const process of readdirSync('/proc')) {
     if (!/^\d+$/.test(process)) continue
-    if (guests.size > 0) nameGuest(process, guests)
-    const pod = podOf(process)
+    if (guests.size > 0) assignGuestPod(process, guests)
+    const pod = readPodUid(process)
     if (pod === undefined || !pods.has(pod)) continue
-    candidates.push({ pod, process, started: startOf(process), network: linkOf(`/proc/${process}/ns/net`) })
+    candidates.push({ pod, process, started: readStartTime(process), network: tryReadLink(`/proc/${process}/ns/net`) })
   }
-  const first = chooseProcesses(candidates, [linkOf('/proc/1/ns/net'), linkOf('/proc/self/ns/net')])
-  const places = new Map<string, Place>()
+  const first = chooseProcesses(candidates, [tryReadLink('/proc/1/ns/net'), tryReadLink('/proc/self/ns/net')])
+  const places = new Map<string, Sandbox>()
   for (const [id, { directory, pod }] of guests) {
     if (pod === undefined || !pods.has(pod)) continue
     // The host processes of a Kata pod belong to its virtual machine monitor, not to its containers.
     first.delete(pod)
-    const place = known.has(id) ? undefined : attempt(() => new Guest(id, directory, pod))
+    const place = known.has(id) ? undefined : tryOpen(() => new KataGuest(id, directory, pod))
     if (place !== undefined) places.set(pod, place)
   }
   for (const [pod, { process, network: id }] of first) {
     if (known.has(id!)) continue
-    const place = attempt(() => new NetworkNamespace(`/proc/${process}/ns/net`, pod))
+    const place = tryOpen(() => new NetworkNamespace(`/proc/${process}/ns/net`, pod))
     if (place === undefined) continue
-    if (place.id === id && podOf(process) === pod) places.set(pod, place)
+    if (place.id === id && readPodUid(process) === pod) places.set(pod, place)
     else place.close()
   }
   return places
@@ -79,15 +79,15 @@ export function chooseProcesses(
   return oldest
 }
 
-interface Found {
+interface GuestEntry {
   readonly directory: string
   pod?: string
 }
 
 /** Lists the Kata sandboxes that have a shim socket, by id. */
-function guestsOf(host: string): Map<string, Found> {
-  const found = new Map<string, Found>()
-  for (const all of GUESTS) {
+function listKataGuests(host: string): Map<string, GuestEntry> {
+  const found = new Map<string, GuestEntry>()
+  for (const all of KATA_SANDBOX_DIRS) {
     let ids: string[] = []
     try {
       ids = readdirSync(host + all)
@@ -96,7 +96,7 @@ function guestsOf(host: string): Map<string, Found> {
     }
     for (const id of ids) {
       const directory = `${host}${all}/${id}`
-      if (existsSync(`${directory}/${SOCKET}`)) found.set(id, { directory })
+      if (existsSync(`${directory}/${SHIM_SOCKET}`)) found.set(id, { directory })
     }
   }
   return found
@@ -106,31 +106,31 @@ function guestsOf(host: string): Map<string, Found> {
  * Sets a guest's pod uid if the process is its shim. A shim has the sandbox id in its arguments and runs in the
  * directory with the sandbox's config.json. A container can fake its command line, but not the host's PID namespace.
  */
-function nameGuest(process: string, guests: Map<string, Found>): void {
-  const words = textOf(`/proc/${process}/cmdline`).split('\0')
+function assignGuestPod(process: string, guests: Map<string, GuestEntry>): void {
+  const words = tryReadFile(`/proc/${process}/cmdline`).split('\0')
   const guest = words[0]?.includes('containerd-shim-kata') === true && guests.get(words[words.indexOf('-id') + 1] ?? '')
-  if (!guest || linkOf(`/proc/${process}/ns/pid`) !== linkOf('/proc/self/ns/pid')) return
+  if (!guest || tryReadLink(`/proc/${process}/ns/pid`) !== tryReadLink('/proc/self/ns/pid')) return
   try {
-    const { annotations } = parseJson(textOf(`/proc/${process}/cwd/config.json`)) as { annotations?: StringMap }
+    const { annotations } = parseJson(tryReadFile(`/proc/${process}/cwd/config.json`)) as { annotations?: StringMap }
     guest.pod = annotations?.['io.kubernetes.cri.sandbox-uid'] ?? annotations?.['io.kubernetes.pod.uid'] ?? ''
   } catch {
     // The sandbox is still starting.
   }
 }
 
-function podOf(process: string): string | undefined {
-  return POD.exec(textOf(`/proc/${process}/cgroup`))?.[1]?.replaceAll('_', '-')
+function readPodUid(process: string): string | undefined {
+  return POD_UID_PATTERN.exec(tryReadFile(`/proc/${process}/cgroup`))?.[1]?.replaceAll('_', '-')
 }
 
 /** Returns the start time of a process in clock ticks since boot. */
-function startOf(process: string): number {
-  const stat = textOf(`/proc/${process}/stat`)
+function readStartTime(process: string): number {
+  const stat = tryReadFile(`/proc/${process}/stat`)
   // The second field is the command name, which may contain spaces and parentheses.
   return Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? Infinity)
 }
 
 /** Returns undefined on failure, because a sandbox can exit during the scan. */
-function attempt(open: () => Place): Place | undefined {
+function tryOpen(open: () => Sandbox): Sandbox | undefined {
   try {
     return open()
   } catch {
@@ -139,7 +139,7 @@ function attempt(open: () => Place): Place | undefined {
 }
 
 /** Returns an empty string on failure, because a process can exit during the scan. */
-function textOf(path: string): string {
+function tryReadFile(path: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch {
@@ -147,7 +147,7 @@ function textOf(path: string): string {
   }
 }
 
-function linkOf(path: string): string | undefined {
+function tryReadLink(path: string): string | undefined {
   try {
     return readlinkSync(path)
   } catch {

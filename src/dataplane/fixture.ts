@@ -3,7 +3,7 @@ import type { KubeObject } from '../machinery/object.ts'
 
 export const CLUSTER = 'tenantry/team-a'
 
-export function hostService(
+export function buildHostService(
   name: string,
   clusterIPs: readonly string[],
   spec: object = {},
@@ -15,7 +15,7 @@ export function hostService(
   }
 }
 
-export function hostSlice(
+export function buildHostSlice(
   service: string,
   name: string,
   endpoints: readonly object[],

@@ -4,22 +4,22 @@
  */
 import { connect } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
-import { GATE } from './contract.ts'
+import { ROUTING_PROBE } from './contract.ts'
 
 /** The interval between probes and the timeout of each probe. */
-const AGAIN = 20
-const LIMIT = 1000
+const PROBE_INTERVAL_MS = 20
+const PROBE_TIMEOUT_MS = 1000
 
 /** Resolves when the pod's rules are applied. @param waiting called every ten seconds until then */
-export async function rulesStand(waiting: () => void): Promise<void> {
+export async function waitForRules(waiting: () => void): Promise<void> {
   const reminder = setInterval(waiting, 10_000)
-  while ((await refusal()) !== 'EHOSTUNREACH') await delay(AGAIN)
+  while ((await probeErrorCode()) !== 'EHOSTUNREACH') await delay(PROBE_INTERVAL_MS)
   clearInterval(reminder)
 }
 
-function refusal(): Promise<string | undefined> {
+function probeErrorCode(): Promise<string | undefined> {
   return new Promise((resolve) => {
-    const socket = connect({ host: GATE.address, port: GATE.port, timeout: LIMIT })
+    const socket = connect({ host: ROUTING_PROBE.address, port: ROUTING_PROBE.port, timeout: PROBE_TIMEOUT_MS })
     const end = (code?: string): void => {
       socket.destroy()
       resolve(code)

@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { keyOf, type Rule, type Rules } from './contract.ts'
-import { findPlaces } from './find.ts'
-import { SOCKET } from './guest.ts'
+import { getRuleKey, type Rule, type Rules } from './contract.ts'
+import { findSandboxes } from './find.ts'
+import { SHIM_SOCKET } from './guest.ts'
 
 const rule = (address: string, endpoints: readonly string[], more: Partial<Rule> = {}): Rule => ({
   address,
@@ -16,7 +16,7 @@ const rule = (address: string, endpoints: readonly string[], more: Partial<Rule>
   sticky: false,
   ...more,
 })
-const rulesOf = (...rules: Rule[]): Rules => new Map(rules.map((one) => [keyOf(one), one]))
+const rulesOf = (...rules: Rule[]): Rules => new Map(rules.map((one) => [getRuleKey(one), one]))
 
 const POD = '0f0e0d0c-0b0a-4908-8706-050403020100'
 const SANDBOX = '5a5b5c5d5e5f50515253545556575859'
@@ -54,7 +54,7 @@ test('KataGuest applies rules through the Kata shim', { skip: !able && 'needs ro
   }
   const guest = await start('unshare', ['--net', 'sh', '-c', GUEST, process.execPath])
   const shim = join(import.meta.dirname, '../../test/support/kata-shim.ts')
-  await start(process.execPath, [shim, join(directory, SOCKET), String(guest.pid), '-id', SANDBOX], {
+  await start(process.execPath, [shim, join(directory, SHIM_SOCKET), String(guest.pid), '-id', SANDBOX], {
     argv0: '/opt/kata/bin/containerd-shim-kata-v2',
     cwd: bundle,
   })
@@ -64,12 +64,12 @@ test('KataGuest applies rules through the Kata shim', { skip: !able && 'needs ro
   const get = (url: string): string =>
     inGuest('curl', '--silent', '--max-time', '60', '--write-out', ' %{exitcode}', url)
 
-  const places = findPlaces(new Set([POD]), new Set(), host)
+  const places = findSandboxes(new Set([POD]), new Set(), host)
   assert.deepEqual([...places.keys()], [POD])
   const place = places.get(POD)!
   t.after(() => place.close())
   assert.equal(place.id, SANDBOX)
-  assert.equal(findPlaces(new Set([POD]), new Set([SANDBOX]), host).size, 0)
+  assert.equal(findSandboxes(new Set([POD]), new Set([SANDBOX]), host).size, 0)
 
   const both = ['10.0.0.1 8001', '10.0.0.1 8002']
   const first = rulesOf(

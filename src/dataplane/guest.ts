@@ -7,16 +7,16 @@ import { closeSync, constants, openSync } from 'node:fs'
 import type { Client } from 'undici'
 import { undici } from '../client/undici.ts'
 import { isIPv6, type Rules } from './contract.ts'
-import { iptables } from './iptables.ts'
-import type { Place } from './place.ts'
+import { renderIptables } from './iptables.ts'
+import type { Sandbox } from './place.ts'
 
 /** The name of the shim's socket in the sandbox directory. */
-export const SOCKET = 'shim-monitor.sock'
+export const SHIM_SOCKET = 'shim-monitor.sock'
 
 /** The Kata agent waits up to five seconds for the iptables lock, and the shim waits for the agent. */
-const LIMIT = 15_000
+const REQUEST_TIMEOUT_MS = 15_000
 
-export class Guest implements Place {
+export class KataGuest implements Sandbox {
   readonly id: string
   readonly #client: string
   /** The open sandbox directory. A path through this descriptor stays within the length limit of Unix sockets. */
@@ -28,8 +28,12 @@ export class Guest implements Place {
     this.id = id
     this.#client = client
     this.#descriptor = openSync(directory, constants.O_DIRECTORY)
-    const socketPath = `/proc/self/fd/${this.#descriptor}/${SOCKET}`
-    this.#shim = new (undici().Client)('http://shim', { socketPath, headersTimeout: LIMIT, bodyTimeout: LIMIT })
+    const socketPath = `/proc/self/fd/${this.#descriptor}/${SHIM_SOCKET}`
+    this.#shim = new (undici().Client)('http://shim', {
+      socketPath,
+      headersTimeout: REQUEST_TIMEOUT_MS,
+      bodyTimeout: REQUEST_TIMEOUT_MS,
+    })
   }
 
   async apply(rules: Rules, before?: Rules): Promise<void> {
@@ -43,7 +47,7 @@ export class Guest implements Place {
   }
 
   async #put(path: string, rules: Rules, family: 4 | 6): Promise<void> {
-    const body = iptables(rules, this.#client, family)
+    const body = renderIptables(rules, this.#client, family)
     // The connection is not kept alive, because the next request may be hours away.
     const { statusCode, body: answer } = await this.#shim.request({ method: 'PUT', path, body, reset: true })
     const detail = await answer.text()

@@ -1,15 +1,15 @@
 /** Renders rules for `iptables-restore` or `ip6tables-restore`, which replaces the nat and filter tables. */
-import { GATE, isIPv6, type Rules } from './contract.ts'
-import { endpointsFor } from './sticky.ts'
+import { ROUTING_PROBE, isIPv6, type Rules } from './contract.ts'
+import { selectEndpoints } from './sticky.ts'
 
 /** @param client identifies the pod for session affinity */
-export function iptables(rules: Rules, client: string, family: 4 | 6): string {
+export function renderIptables(rules: Rules, client: string, family: 4 | 6): string {
   const [chains, jumps, targets, refused]: string[][] = [[], [], [], []]
   for (const rule of rules.values()) {
     if (isIPv6(rule.address) !== (family === 6)) continue
     const { address, protocol, port } = rule
     const match = `-d ${address}/${family === 6 ? 128 : 32} -p ${protocol} -m ${protocol} --dport ${port}`
-    const endpoints = endpointsFor(rule, client)
+    const endpoints = selectEndpoints(rule, client)
     if (endpoints.length === 0) {
       refused!.push(`-A OUTPUT ${match} -j REJECT`)
       continue
@@ -26,7 +26,7 @@ export function iptables(rules: Rules, client: string, family: 4 | 6): string {
       targets!.push(`-A ${chain} -p ${protocol}${chance} -j DNAT --to-destination ${target}`)
     }
   }
-  const gate = `-A OUTPUT -d ${GATE.address}/32 -p tcp -m tcp --dport ${GATE.port} -j REJECT --reject-with icmp-host-prohibited`
+  const gate = `-A OUTPUT -d ${ROUTING_PROBE.address}/32 -p tcp -m tcp --dport ${ROUTING_PROBE.port} -j REJECT --reject-with icmp-host-prohibited`
   return [
     '*nat',
     ':PREROUTING ACCEPT [0:0]',

@@ -1,18 +1,21 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { keyOf, type Rules } from './contract.ts'
-import { difference } from './difference.ts'
-import { CLUSTER, hostService, hostSlice } from './fixture.ts'
+import { getRuleKey, type Rules } from './contract.ts'
+import { diffRules } from './difference.ts'
+import { CLUSTER, buildHostService, buildHostSlice } from './fixture.ts'
 import { ServiceModel } from './model.ts'
-import { serviceOf, sliceOf } from './objects.ts'
+import { parseService, parseSlice } from './objects.ts'
 
 const NODE = 'node-1'
 
-function modelOf(services: readonly ReturnType<typeof hostService>[], slices: readonly ReturnType<typeof hostSlice>[]) {
+function modelOf(
+  services: readonly ReturnType<typeof buildHostService>[],
+  slices: readonly ReturnType<typeof buildHostSlice>[],
+) {
   const model = new ServiceModel()
-  for (const one of services) model.service(`host/${one.metadata.name!}`, serviceOf(one))
-  for (const one of slices) model.slice(`host/${one.metadata.name!}`, sliceOf(one, NODE))
+  for (const one of services) model.setService(`host/${one.metadata.name!}`, parseService(one))
+  for (const one of slices) model.setSlice(`host/${one.metadata.name!}`, parseSlice(one, NODE))
   return model
 }
 
@@ -24,8 +27,8 @@ test('ServiceModel routes each address and port to endpoints of the same IP fami
     { name: 'web', port: 80 },
     { name: 'dns', port: 53, protocol: 'UDP' },
   ]
-  const six = { ...hostSlice('a', 'a6', [{ addresses: ['fd01::1'] }], [{ name: 'web', protocol: 'TCP', port: 8080 }]), addressType: 'IPv6' } // prettier-ignore
-  const four = hostSlice(
+  const six = { ...buildHostSlice('a', 'a6', [{ addresses: ['fd01::1'] }], [{ name: 'web', protocol: 'TCP', port: 8080 }]), addressType: 'IPv6' } // prettier-ignore
+  const four = buildHostSlice(
     'a',
     'a4',
     [{ addresses: ['10.0.0.2'] }, { addresses: ['10.0.0.1'] }],
@@ -34,8 +37,8 @@ test('ServiceModel routes each address and port to endpoints of the same IP fami
       { name: 'dns', protocol: 'UDP', port: 5353 },
     ],
   )
-  const model = modelOf([hostService('a', ['10.96.0.1', 'fd00::1'], { ports })], [four, six])
-  assert.deepEqual(told(model.rules(CLUSTER)), {
+  const model = modelOf([buildHostService('a', ['10.96.0.1', 'fd00::1'], { ports })], [four, six])
+  assert.deepEqual(told(model.getRules(CLUSTER)), {
     'tcp 10.96.0.1 80': '10.0.0.1 8080, 10.0.0.2 8080',
     'udp 10.96.0.1 53': '10.0.0.1 5353, 10.0.0.2 5353',
     'tcp fd00::1 80': 'fd01::1 8080',
@@ -47,10 +50,10 @@ test('ServiceModel uses terminating endpoints only if no endpoint is ready', () 
   const draining = { addresses: ['10.0.0.1'], conditions: { ready: false, serving: true, terminating: true } }
   const broken = { addresses: ['10.0.0.2'], conditions: { ready: false, serving: false } }
   const ready = { addresses: ['10.0.0.3'], conditions: { ready: true } }
-  const model = modelOf([hostService('a', ['10.96.0.1'])], [hostSlice('a', 's', [draining, broken])])
-  assert.deepEqual(told(model.rules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.1 8080' })
-  model.slice('host/s', sliceOf(hostSlice('a', 's', [draining, broken, ready]), NODE))
-  assert.deepEqual(told(model.rules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.3 8080' })
+  const model = modelOf([buildHostService('a', ['10.96.0.1'])], [buildHostSlice('a', 's', [draining, broken])])
+  assert.deepEqual(told(model.getRules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.1 8080' })
+  model.setSlice('host/s', parseSlice(buildHostSlice('a', 's', [draining, broken, ready]), NODE))
+  assert.deepEqual(told(model.getRules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.3 8080' })
 })
 
 test('ServiceModel routes to local endpoints only with internalTrafficPolicy Local', () => {
@@ -59,36 +62,39 @@ test('ServiceModel routes to local endpoints only with internalTrafficPolicy Loc
     { addresses: ['10.0.0.2'], nodeName: 'other' },
   ]
   const model = modelOf(
-    [hostService('a', ['10.96.0.1'], { internalTrafficPolicy: 'Local' })],
-    [hostSlice('a', 's', endpoints)],
+    [buildHostService('a', ['10.96.0.1'], { internalTrafficPolicy: 'Local' })],
+    [buildHostSlice('a', 's', endpoints)],
   )
-  assert.deepEqual(told(model.rules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.1 8080' })
+  assert.deepEqual(told(model.getRules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.1 8080' })
 })
 
 test('ServiceModel has no rules for headless and ExternalName Services', () => {
   const model = modelOf(
-    [hostService('a', ['None']), hostService('b', ['10.96.0.1'], { type: 'ExternalName', externalName: 'x' })],
-    [hostSlice('a', 's', [{ addresses: ['10.0.0.1'] }])],
+    [
+      buildHostService('a', ['None']),
+      buildHostService('b', ['10.96.0.1'], { type: 'ExternalName', externalName: 'x' }),
+    ],
+    [buildHostSlice('a', 's', [{ addresses: ['10.0.0.1'] }])],
   )
-  assert.deepEqual(told(model.rules(CLUSTER)), {})
+  assert.deepEqual(told(model.getRules(CLUSTER)), {})
 })
 
 test('ServiceModel lets two tenants use the same addresses', () => {
   const model = modelOf(
-    [hostService('a', ['10.96.0.1']), hostService('b', ['10.96.0.1'], {}, 'tenantry/team-b')],
-    [hostSlice('a', 'a', [{ addresses: ['10.0.0.1'] }]), hostSlice('b', 'b', [{ addresses: ['10.0.0.2'] }])],
+    [buildHostService('a', ['10.96.0.1']), buildHostService('b', ['10.96.0.1'], {}, 'tenantry/team-b')],
+    [buildHostSlice('a', 'a', [{ addresses: ['10.0.0.1'] }]), buildHostSlice('b', 'b', [{ addresses: ['10.0.0.2'] }])],
   )
-  assert.deepEqual(told(model.rules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.1 8080' })
-  assert.deepEqual(told(model.rules('tenantry/team-b')), { 'tcp 10.96.0.1 80': '10.0.0.2 8080' })
+  assert.deepEqual(told(model.getRules(CLUSTER)), { 'tcp 10.96.0.1 80': '10.0.0.1 8080' })
+  assert.deepEqual(told(model.getRules('tenantry/team-b')), { 'tcp 10.96.0.1 80': '10.0.0.2 8080' })
 })
 
 test('ServiceModel returns the same rules after a change that does not affect routing', () => {
   const endpoints = [{ addresses: ['10.0.0.1'] }, { addresses: ['10.0.0.2'] }]
-  const model = modelOf([hostService('a', ['10.96.0.1'])], [hostSlice('a', 's', endpoints)])
-  const before = model.rules(CLUSTER)
-  model.slice('host/s', sliceOf(hostSlice('a', 's', endpoints.toReversed()), NODE))
-  model.service('host/a', serviceOf(hostService('a', ['10.96.0.1'], { selector: { app: 'web' } })))
-  assert.equal(model.rules(CLUSTER), before)
+  const model = modelOf([buildHostService('a', ['10.96.0.1'])], [buildHostSlice('a', 's', endpoints)])
+  const before = model.getRules(CLUSTER)
+  model.setSlice('host/s', parseSlice(buildHostSlice('a', 's', endpoints.toReversed()), NODE))
+  model.setService('host/a', parseService(buildHostService('a', ['10.96.0.1'], { selector: { app: 'web' } })))
+  assert.equal(model.getRules(CLUSTER), before)
 })
 
 const names = fc.constantFrom('a', 'b', 'c')
@@ -117,27 +123,27 @@ test('ServiceModel and its diffs converge on the current objects for any order o
   fc.assert(
     fc.property(steps, (all) => {
       const model = new ServiceModel()
-      const services = new Map<string, ReturnType<typeof hostService>>()
-      const slices = new Map<string, ReturnType<typeof hostSlice>>()
+      const services = new Map<string, ReturnType<typeof buildHostService>>()
+      const slices = new Map<string, ReturnType<typeof buildHostSlice>>()
       const applied = new Map<string, Rules>()
       for (const step of all) {
         const { name } = step
         if (step.kind === 'service') {
           const address = `10.96.0.${name.charCodeAt(0)}`
           const ports = step.ports.map((port) => ({ name: String(port), port }))
-          const service = hostService(name, [address], { ports }, step.cluster)
+          const service = buildHostService(name, [address], { ports }, step.cluster)
           if (step.gone) services.delete(name)
           else services.set(name, service)
-          model.service(`host/${name}`, step.gone ? undefined : serviceOf(service))
+          model.setService(`host/${name}`, step.gone ? undefined : parseService(service))
         } else {
           const endpoints = step.endpoints.map((last) => ({ addresses: [`10.0.0.${last}`] }))
-          const slice = hostSlice(step.service, name, endpoints, [{ name: '80', protocol: 'TCP', port: 8080 }])
+          const slice = buildHostSlice(step.service, name, endpoints, [{ name: '80', protocol: 'TCP', port: 8080 }])
           if (step.gone) slices.delete(name)
           else slices.set(name, slice)
-          model.slice(`host/${name}`, step.gone ? undefined : sliceOf(slice, NODE))
+          model.setSlice(`host/${name}`, step.gone ? undefined : parseSlice(slice, NODE))
         }
         for (const cluster of [CLUSTER, 'tenantry/team-b']) {
-          const now = model.rules(cluster)
+          const now = model.getRules(cluster)
           const twin: Record<string, string> = {}
           for (const { metadata, spec } of services.values()) {
             if (metadata.annotations!['tenantry.dev/cluster'] !== cluster) continue
@@ -151,12 +157,12 @@ test('ServiceModel and its diffs converge on the current objects for any order o
           }
           assert.deepEqual(told(now), twin)
           const before = applied.get(cluster) ?? new Map()
-          const { added = [], changed = [], gone = [] } = difference(before, now) ?? {}
+          const { added = [], changed = [], removed: gone = [] } = diffRules(before, now) ?? {}
           const led = new Map(before)
-          for (const rule of gone) assert.ok(led.delete(keyOf(rule)))
-          for (const rule of added) assert.ok(!led.has(keyOf(rule)))
-          for (const rule of changed) assert.notDeepEqual(led.get(keyOf(rule)), rule)
-          for (const rule of [...added, ...changed]) led.set(keyOf(rule), rule)
+          for (const rule of gone) assert.ok(led.delete(getRuleKey(rule)))
+          for (const rule of added) assert.ok(!led.has(getRuleKey(rule)))
+          for (const rule of changed) assert.notDeepEqual(led.get(getRuleKey(rule)), rule)
+          for (const rule of [...added, ...changed]) led.set(getRuleKey(rule), rule)
           assert.deepEqual(told(led), told(now))
           applied.set(cluster, now)
         }

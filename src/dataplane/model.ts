@@ -1,82 +1,82 @@
 /** One node's model of the Services of all tenants. */
 import { equalJson } from '../machinery/equality.ts'
-import { isIPv6, keyOf, type Rule, type Rules } from './contract.ts'
+import { isIPv6, getRuleKey, type Rule, type Rules } from './contract.ts'
 import type { Endpoint, Service, Slice } from './objects.ts'
 
-const NONE: Rules = new Map()
+const NO_RULES: Rules = new Map()
 
 /** Services and EndpointSlices are keyed by their `namespace/name` on the host. */
 export class ServiceModel {
   readonly #services = new Map<string, Service>()
   readonly #slices = new Map<string, Slice>()
   /** EndpointSlice names by Service. */
-  readonly #slicesOf = new Map<string, Set<string>>()
+  readonly #slicesByService = new Map<string, Set<string>>()
   /** Rules by tenant, then by Service. */
   readonly #rules = new Map<string, Map<string, readonly Rule[]>>()
-  readonly #whole = new Map<string, Rules>()
-  readonly #touched = new Set<string>()
+  readonly #rulesByTenant = new Map<string, Rules>()
+  readonly #dirtyServices = new Set<string>()
 
-  service(name: string, service: Service | undefined): void {
+  setService(name: string, service: Service | undefined): void {
     const before = this.#services.get(name)
-    if (before !== undefined && before.tenant !== service?.tenant) this.#keep(before.tenant, name, [])
+    if (before !== undefined && before.tenant !== service?.tenant) this.#storeRules(before.tenant, name, [])
     if (service === undefined) this.#services.delete(name)
     else this.#services.set(name, service)
-    this.#touched.add(name)
+    this.#dirtyServices.add(name)
   }
 
-  slice(name: string, slice: Slice | undefined): void {
+  setSlice(name: string, slice: Slice | undefined): void {
     const before = this.#slices.get(name)
     if (before !== undefined) {
-      const names = this.#slicesOf.get(before.service)!
+      const names = this.#slicesByService.get(before.service)!
       names.delete(name)
-      if (names.size === 0) this.#slicesOf.delete(before.service)
-      this.#touched.add(before.service)
+      if (names.size === 0) this.#slicesByService.delete(before.service)
+      this.#dirtyServices.add(before.service)
     }
     if (slice === undefined) this.#slices.delete(name)
     else {
       this.#slices.set(name, slice)
-      const names = this.#slicesOf.get(slice.service)
-      if (names === undefined) this.#slicesOf.set(slice.service, new Set([name]))
+      const names = this.#slicesByService.get(slice.service)
+      if (names === undefined) this.#slicesByService.set(slice.service, new Set([name]))
       else names.add(name)
-      this.#touched.add(slice.service)
+      this.#dirtyServices.add(slice.service)
     }
   }
 
   /** Returns the names of the known Services or EndpointSlices. */
-  known(kind: 'service' | 'slice'): Iterable<string> {
+  listNames(kind: 'service' | 'slice'): Iterable<string> {
     return (kind === 'service' ? this.#services : this.#slices).keys()
   }
 
   /** Returns the rules for a tenant's pods. The result keeps its identity until a rule changes. */
-  rules(tenant: string): Rules {
-    for (const name of this.#touched) {
+  getRules(tenant: string): Rules {
+    for (const name of this.#dirtyServices) {
       const service = this.#services.get(name)
-      if (service !== undefined) this.#keep(service.tenant, name, this.#rulesOf(name, service))
+      if (service !== undefined) this.#storeRules(service.tenant, name, this.#buildRules(name, service))
     }
-    this.#touched.clear()
+    this.#dirtyServices.clear()
     const services = this.#rules.get(tenant)
-    if (services === undefined) return NONE
-    let whole = this.#whole.get(tenant)
+    if (services === undefined) return NO_RULES
+    let whole = this.#rulesByTenant.get(tenant)
     if (whole === undefined) {
-      whole = new Map([...services.values()].flat().map((rule) => [keyOf(rule), rule]))
-      this.#whole.set(tenant, whole)
+      whole = new Map([...services.values()].flat().map((rule) => [getRuleKey(rule), rule]))
+      this.#rulesByTenant.set(tenant, whole)
     }
     return whole
   }
 
   /** Stores a Service's rules. Unchanged rules keep their identity. */
-  #keep(tenant: string, name: string, rules: readonly Rule[]): void {
+  #storeRules(tenant: string, name: string, rules: readonly Rule[]): void {
     const services = this.#rules.get(tenant) ?? new Map<string, readonly Rule[]>()
     const before = services.get(name) ?? []
     const now = rules.map((rule) => before.find((one) => equalJson(one, rule)) ?? rule)
     if (now.length === before.length && now.every((rule, index) => rule === before[index])) return
     if (now.length > 0) this.#rules.set(tenant, services.set(name, now))
     else if (services.delete(name) && services.size === 0) this.#rules.delete(tenant)
-    this.#whole.delete(tenant)
+    this.#rulesByTenant.delete(tenant)
   }
 
-  #rulesOf(name: string, { addresses, ports, sticky, local }: Service): Rule[] {
-    const slices = [...(this.#slicesOf.get(name) ?? [])].map((slice) => this.#slices.get(slice)!)
+  #buildRules(name: string, { addresses, ports, sticky, local }: Service): Rule[] {
+    const slices = [...(this.#slicesByService.get(name) ?? [])].map((slice) => this.#slices.get(slice)!)
     return addresses.flatMap((address) =>
       ports.map(({ name: portName, protocol, port }) => {
         const found: [Endpoint, number][] = []

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { test, type TestContext } from 'node:test'
-import { keyOf, type Rules } from './contract.ts'
+import { getRuleKey, type Rules } from './contract.ts'
 import { NetworkNamespace } from './namespace.ts'
 
 const able = process.platform === 'linux' && spawnSync('unshare', ['--net', 'nft', 'list', 'ruleset']).status === 0
@@ -10,7 +10,7 @@ const skip = !able && 'needs root and nft'
 
 const rulesOf = (...endpoints: readonly string[]): Rules => {
   const rule = { address: '10.96.0.1', protocol: 'tcp', port: 80, endpoints, sticky: false } as const
-  return new Map([[keyOf(rule), rule]])
+  return new Map([[getRuleKey(rule), rule]])
 }
 const [first, second] = [rulesOf('10.0.0.1 80'), rulesOf('10.0.0.2 80')]
 

@@ -1,12 +1,12 @@
 /** A pod's network namespace. It is held by a file descriptor because process ids are reused. */
 import { closeSync, openSync, readlinkSync } from 'node:fs'
 import type { Rules } from './contract.ts'
-import { difference } from './difference.ts'
-import { nft } from './nft.ts'
-import { nftables, nftablesChange } from './nftables.ts'
-import type { Place } from './place.ts'
+import { diffRules } from './difference.ts'
+import { runNft } from './nft.ts'
+import { renderNftables, renderNftablesDiff } from './nftables.ts'
+import type { Sandbox } from './place.ts'
 
-export class NetworkNamespace implements Place {
+export class NetworkNamespace implements Sandbox {
   readonly id: string
   readonly #client: string
   readonly #descriptor: number
@@ -23,7 +23,7 @@ export class NetworkNamespace implements Place {
   async apply(rules: Rules, before?: Rules): Promise<void> {
     this.#writing = true
     try {
-      await this.#bring(rules, before)
+      await this.#write(rules, before)
     } finally {
       this.#writing = false
       if (this.#closed) closeSync(this.#descriptor)
@@ -36,15 +36,15 @@ export class NetworkNamespace implements Place {
     if (!this.#writing) closeSync(this.#descriptor)
   }
 
-  async #bring(rules: Rules, before?: Rules): Promise<void> {
-    const change = before === undefined ? undefined : difference(before, rules)
+  async #write(rules: Rules, before?: Rules): Promise<void> {
+    const change = before === undefined ? undefined : diffRules(before, rules)
     if (before !== undefined && change === undefined) return
     if (change !== undefined)
       try {
-        return await nft(this.#descriptor, nftablesChange(change, this.#client))
+        return await runNft(this.#descriptor, renderNftablesDiff(change, this.#client))
       } catch {
         // A process in the pod may have changed the table, so the whole table is recreated.
       }
-    await nft(this.#descriptor, nftables(rules, this.#client))
+    await runNft(this.#descriptor, renderNftables(rules, this.#client))
   }
 }

@@ -1,11 +1,11 @@
 /**
- * Runs `nft` in network namespaces. Spawning blocks this process for a time that grows with its memory, so all requests
+ * Runs `runNft` in network namespaces. Spawning blocks this process for a time that grows with its memory, so all requests
  * of one event-loop tick go to a single `xargs` process, which spawns the rest.
  */
 import { spawn, type StdioOptions } from 'node:child_process'
 import { text } from 'node:stream/consumers'
 
-interface Work {
+interface NftRequest {
   /** An open file descriptor of the network namespace. */
   readonly namespace: number
   readonly rules: string
@@ -13,19 +13,19 @@ interface Work {
 }
 
 /** The timeout of a child process. */
-const LIMIT = 10_000
+const TIMEOUT_MS = 10_000
 /** The longest ruleset that is passed as an argument. Linux limits an argument to 128 KiB. */
-const SHORT = 32_768
-/** The number of `nft` processes that `xargs` runs concurrently. */
-const AT_ONCE = 8
+const MAX_ARGUMENT_LENGTH = 32_768
+/** The number of `runNft` processes that `xargs` runs concurrently. */
+const MAX_PROCESSES = 8
 /** Standard input, output and error come before the namespace descriptors. */
-const STANDARD = 3
+const FIRST_NAMESPACE_FD = 3
 
-let waiting: Work[] = []
+let waiting: NftRequest[] = []
 
 /** Applies a ruleset atomically. The descriptor must stay open until the promise settles. */
-export function nft(namespace: number, rules: string): Promise<void> {
-  if (rules.length > SHORT) return alone(namespace, rules)
+export function runNft(namespace: number, rules: string): Promise<void> {
+  if (rules.length > MAX_ARGUMENT_LENGTH) return runSingle(namespace, rules)
   const done = Promise.withResolvers<void>()
   if (waiting.push({ namespace, rules, done }) === 1) setImmediate(() => void flush())
   return done.promise
@@ -34,27 +34,27 @@ export function nft(namespace: number, rules: string): Promise<void> {
 async function flush(): Promise<void> {
   const all = waiting
   waiting = []
-  const written = all.length > 1 && (await together(all).then(() => true, () => false)) // prettier-ignore
+  const written = all.length > 1 && (await runBatch(all).then(() => true, () => false)) // prettier-ignore
   // After a failed batch, each request is retried alone. One that had succeeded either fails now or has the same
   // result.
   for (const { namespace, rules, done } of all)
     if (written) done.resolve()
-    else alone(namespace, rules).then(done.resolve, done.reject)
+    else runSingle(namespace, rules).then(done.resolve, done.reject)
 }
 
-function together(all: readonly Work[]): Promise<void> {
-  const lines = all.flatMap(({ rules }, index) => [`--net=/proc/self/fd/${STANDARD + index}`, 'nft', rules])
-  const words = ['--null', `--max-procs=${AT_ONCE}`, '--max-args=3', 'nsenter']
+function runBatch(all: readonly NftRequest[]): Promise<void> {
+  const lines = all.flatMap(({ rules }, index) => [`--net=/proc/self/fd/${FIRST_NAMESPACE_FD + index}`, 'nft', rules])
+  const words = ['--null', `--max-procs=${MAX_PROCESSES}`, '--max-args=3', 'nsenter']
   return run('xargs', words, `${lines.join('\0')}\0`, all.map(({ namespace }) => namespace)) // prettier-ignore
 }
 
-function alone(namespace: number, rules: string): Promise<void> {
-  return run('nsenter', [`--net=/proc/self/fd/${STANDARD}`, 'nft', '-f', '-'], rules, [namespace])
+function runSingle(namespace: number, rules: string): Promise<void> {
+  return run('nsenter', [`--net=/proc/self/fd/${FIRST_NAMESPACE_FD}`, 'nft', '-f', '-'], rules, [namespace])
 }
 
 async function run(program: string, args: readonly string[], input: string, open: readonly number[]): Promise<void> {
   const stdio: StdioOptions = ['pipe', 'ignore', 'pipe', ...open]
-  const child = spawn(program, args, { stdio, timeout: LIMIT })
+  const child = spawn(program, args, { stdio, timeout: TIMEOUT_MS })
   const ended = new Promise<number | string | null>((resolve, reject) => {
     child.once('error', reject)
     child.once('close', (code, signal) => resolve(code ?? signal))

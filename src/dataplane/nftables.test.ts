@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { keyOf, type Rule, type Rules } from './contract.ts'
-import { difference } from './difference.ts'
-import { nftables, nftablesChange } from './nftables.ts'
+import { getRuleKey, type Rule, type Rules } from './contract.ts'
+import { diffRules } from './difference.ts'
+import { renderNftables, renderNftablesDiff } from './nftables.ts'
 
 const rule = (address: string, endpoints: readonly string[], more: Partial<Rule> = {}): Rule => ({
   address,
@@ -14,7 +14,7 @@ const rule = (address: string, endpoints: readonly string[], more: Partial<Rule>
   sticky: false,
   ...more,
 })
-const rulesOf = (...rules: Rule[]): Rules => new Map(rules.map((one) => [keyOf(one), one]))
+const rulesOf = (...rules: Rule[]): Rules => new Map(rules.map((one) => [getRuleKey(one), one]))
 
 test('renderNftables emits a map element and a chain for each Service port', () => {
   const rules = rulesOf(
@@ -22,7 +22,7 @@ test('renderNftables emits a map element and a chain for each Service port', () 
     rule('fd00::1', ['fd01::1 53'], { protocol: 'udp', port: 53 }),
     rule('10.96.0.2', []),
   )
-  const text = nftables(rules, 'pod')
+  const text = renderNftables(rules, 'pod')
   assert.equal(
     text.slice(text.indexOf('	chain tcp_')),
     `	chain tcp_10.96.0.1_80 {
@@ -46,7 +46,7 @@ test('renderNftablesDiff touches only the rules that changed', () => {
   const from = rulesOf(stays, rule('10.96.0.2', ['10.0.0.2 80']), rule('10.96.0.3', []))
   const to = rulesOf(stays, rule('10.96.0.2', []), rule('10.96.0.4', []))
   assert.equal(
-    nftablesChange(difference(from, to)!, 'pod'),
+    renderNftablesDiff(diffRules(from, to)!, 'pod'),
     `flush chain inet tenantry tcp_10.96.0.2_80
 add chain inet tenantry tcp_10.96.0.4_80
 add rule inet tenantry tcp_10.96.0.2_80 reject
@@ -61,7 +61,7 @@ delete chain inet tenantry tcp_10.96.0.3_80
 test('session affinity spreads clients and keeps them in place when other endpoints go away', () => {
   const endpoints = ['10.0.0.1 80', '10.0.0.2 80', '10.0.0.3 80']
   const chosen = (of: readonly string[], client: string): string =>
-    /0 : (\S+)/.exec(nftables(rulesOf(rule('10.96.0.1', of, { sticky: true })), client))![1]!
+    /0 : (\S+)/.exec(renderNftables(rulesOf(rule('10.96.0.1', of, { sticky: true })), client))![1]!
   const clients = Array.from({ length: 300 }, (_, index) => `pod-${index}`)
   for (const endpoint of endpoints) {
     const own = clients.filter((client) => endpoint.startsWith(`${chosen(endpoints, client)} `))
@@ -101,7 +101,7 @@ const some = fc
       count: fc.integer({ min: 0, max: 3 }),
       sticky: fc.boolean(),
     }),
-    { selector: keyOf },
+    { selector: getRuleKey },
   )
   .map((all) =>
     rulesOf(
@@ -118,11 +118,11 @@ test(
   () => {
     fc.assert(
       fc.property(some, some, (from, to) => {
-        const change = difference(from, to)
+        const change = diffRules(from, to)
         const [, changed, whole] = inKernel([
-          nftables(from, 'pod'),
-          change === undefined ? '' : nftablesChange(change, 'pod'),
-          nftables(to, 'pod'),
+          renderNftables(from, 'pod'),
+          change === undefined ? '' : renderNftablesDiff(change, 'pod'),
+          renderNftables(to, 'pod'),
         ])
         assert.equal(changed, whole)
       }),

@@ -35,21 +35,21 @@ export interface Slice {
 }
 
 /** @returns undefined if the Service does not belong to a virtual cluster */
-export function serviceOf({ metadata, spec }: KubeObject): Service | undefined {
+export function parseService({ metadata, spec }: KubeObject): Service | undefined {
   const tenant = metadata.annotations?.[annotations.cluster]
   if (tenant === undefined) return undefined
   const { type, clusterIP = '', clusterIPs = [clusterIP], ports = [] } = spec
   return {
     tenant,
     addresses: type === 'ExternalName' ? [] : clusterIPs.filter((ip: string) => ip !== '' && ip !== 'None'),
-    ports: portsOf(ports),
+    ports: parsePorts(ports),
     sticky: spec.sessionAffinity === 'ClientIP',
     local: spec.internalTrafficPolicy === 'Local',
   }
 }
 
 /** @param node the node whose endpoints count as local */
-export function sliceOf(object: KubeObject, node: string): Slice | undefined {
+export function parseSlice(object: KubeObject, node: string): Slice | undefined {
   const { metadata, addressType } = object
   const service = metadata.labels?.['kubernetes.io/service-name']
   if (service === undefined || addressType === 'FQDN') return undefined
@@ -60,10 +60,10 @@ export function sliceOf(object: KubeObject, node: string): Slice | undefined {
     // All addresses of an endpoint are interchangeable, so the first is enough.
     endpoints.push({ address: addresses[0], draining: !ready, local: nodeName === node })
   }
-  return { service: `${metadata.namespace!}/${service}`, ports: portsOf(object['ports'] ?? []), endpoints }
+  return { service: `${metadata.namespace!}/${service}`, ports: parsePorts(object['ports'] ?? []), endpoints }
 }
 
-function portsOf(ports: readonly KubeObject[]): Port[] {
+function parsePorts(ports: readonly KubeObject[]): Port[] {
   return ports.flatMap(({ name = '', protocol = 'TCP', port }) =>
     port === undefined || port === null ? [] : [{ name, protocol: protocol.toLowerCase(), port }],
   ) as Port[]

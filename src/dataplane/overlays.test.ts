@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { test } from 'node:test'
-import { hostService, hostSlice } from './fixture.ts'
+import { buildHostService, buildHostSlice } from './fixture.ts'
 import { ServiceModel } from './model.ts'
 import { NetworkNamespace } from './namespace.ts'
-import { serviceOf, sliceOf } from './objects.ts'
+import { parseService, parseSlice } from './objects.ts'
 
 const able =
   process.platform === 'linux' &&
@@ -62,16 +62,16 @@ test(
       const [client, server] = await pods(index + 1)
       await start('nsenter', '--net', `--target=${server}`, process.execPath, '-e', SERVER, tenant)
       clients.set(tenant, client)
-      model.service(tenant, serviceOf(hostService(tenant, ['10.96.0.1'], {}, tenant)))
-      const slice = sliceOf(hostSlice(tenant, tenant, [{ addresses: ['10.0.0.2'] }]), 'node')!
-      model.slice(tenant, { ...slice, service: tenant })
+      model.setService(tenant, parseService(buildHostService(tenant, ['10.96.0.1'], {}, tenant)))
+      const slice = parseSlice(buildHostSlice(tenant, tenant, [{ addresses: ['10.0.0.2'] }]), 'node')!
+      model.setSlice(tenant, { ...slice, service: tenant })
     }
     const get = (client: number): string => run(client, 'curl --silent --max-time 60 http://10.96.0.1/')
     for (const client of clients.values())
       assert.throws(() => run(client, 'curl --silent --max-time 1 http://10.96.0.1/'))
     for (const [tenant, client] of clients) {
       const place = new NetworkNamespace(`/proc/${client}/ns/net`, tenant)
-      await place.apply(model.rules(tenant))
+      await place.apply(model.getRules(tenant))
       place.close()
     }
     for (const [tenant, client] of clients) assert.equal(get(client), tenant)

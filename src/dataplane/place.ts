@@ -1,7 +1,7 @@
 /** A pod sandbox to which rules can be applied. */
 import type { Rules } from './contract.ts'
 
-export interface Place {
+export interface Sandbox {
   /** Identifies the sandbox. A recreated sandbox has a new id. */
   readonly id: string
   /**

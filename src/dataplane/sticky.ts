@@ -5,7 +5,7 @@ import type { Rule } from './contract.ts'
  * Returns the endpoints that a client may use. Rendezvous hashing spreads clients over the endpoints and moves a client
  * only when its endpoint is removed or a new endpoint outranks it.
  */
-export function endpointsFor({ sticky, endpoints }: Rule, client: string): readonly string[] {
+export function selectEndpoints({ sticky, endpoints }: Rule, client: string): readonly string[] {
   if (!sticky || endpoints.length < 2) return endpoints
   let best = endpoints[0]!
   let bestWeight = -1

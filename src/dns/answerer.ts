@@ -1,25 +1,25 @@
 /** Answers one cluster's queries from the cache, the cluster's own objects, or upstream resolvers. */
 import type { HttpLog } from '../apiserver/http/contract.ts'
-import { unused, type Allowance } from './allowance.ts'
-import type { Kept, ReplyCache, Share } from './cache.ts'
-import { NotYet, type ZoneSource } from './contract.ts'
+import { createUsage, type RateLimiter } from './allowance.ts'
+import type { CacheEntry, ReplyCache, CachePartition } from './cache.ts'
+import { NotSyncedError, type ZoneSource } from './contract.ts'
 import { encode } from './encode.ts'
 import type { Forwarder } from './forwarder.ts'
 import type { Query } from './query.ts'
 import { CODE } from './record.ts'
-import { answersOf, codeOf } from './reply.ts'
+import { readAnswers, getResponseCode } from './reply.ts'
 import { ClusterView } from './view.ts'
 import { FLAG } from './wire.ts'
-import type { Withheld } from './withheld.ts'
+import type { BlockedZones } from './withheld.ts'
 import { Zone, type Answer } from './zone.ts'
 
 /** State shared by all clusters in the process. */
-export interface Common {
+export interface SharedState {
   readonly forwarder: Forwarder
   /** Limits queries to upstream resolvers. */
-  readonly outside: Allowance
+  readonly upstreamLimiter: RateLimiter
   readonly cache: ReplyCache
-  readonly withheld: Withheld
+  readonly withheld: BlockedZones
   readonly log: Pick<HttpLog, 'warn'>
   /** Returns monotonic time in milliseconds. */
   clock(): number
@@ -27,82 +27,85 @@ export interface Common {
   now(): number
 }
 
-const LOOP = 'DNS forwarding loop: an upstream resolver forwards back to this server; remove it from the resolvers'
+const LOOP_WARNING =
+  'DNS forwarding loop: an upstream resolver forwards back to this server; remove it from the resolvers'
 /** How long a query waits for the informers of a cluster that runs in another process. */
-const MAX_WAIT = 4000
+const SYNC_TIMEOUT_MS = 4000
 
 /** `undefined` drops the query because the cluster exceeded its upstream rate limit. The client retries later. */
-type Given = Kept | undefined
+type LookupResult = CacheEntry | undefined
 
 export class Answerer {
   readonly #source: ZoneSource
-  readonly #common: Common
+  readonly #shared: SharedState
   readonly #zone: Zone
-  readonly #kept: Share
+  readonly #cache: CachePartition
   /** Pending queries by cache key, so that duplicates share one lookup. */
-  readonly #under = new Map<string, Promise<Given>>()
-  readonly #outside = unused()
+  readonly #pending = new Map<string, Promise<LookupResult>>()
+  readonly #upstreamUsage = createUsage()
   #view: ClusterView | undefined
-  #used = 0
+  #lastQueryAt = 0
   #closed = false
   /** The total bytes of replies built after cache misses. */
-  made = 0
+  bytesBuilt = 0
 
-  constructor(source: ZoneSource, common: Common) {
+  constructor(source: ZoneSource, common: SharedState) {
     this.#source = source
-    this.#common = common
+    this.#shared = common
     this.#zone = new Zone(source.zone)
-    this.#kept = common.cache.share()
+    this.#cache = common.cache.createPartition()
   }
 
   /**
    * Never rejects: a failure becomes SERVFAIL.
    * @param source the client's IP address
    */
-  answer(query: Query, now: number, source: string): Given | Promise<Given> {
-    this.#used = now
+  answer(query: Query, now: number, source: string): LookupResult | Promise<LookupResult> {
+    this.#lastQueryAt = now
     const result = this.#answer(query, now)
     return result instanceof Promise
-      ? result.then((later) => this.#orSelf(later, query, source))
-      : this.#orSelf(result, query, source)
+      ? result.then((later) => this.#fallBackToSelf(later, query, source))
+      : this.#fallBackToSelf(result, query, source)
   }
 
   /** Replaces NXDOMAIN with the pod's own address if a pod queries its own name. */
-  #orSelf(result: Given, query: Query, source: string): Given | Promise<Given> {
+  #fallBackToSelf(result: LookupResult, query: Query, source: string): LookupResult | Promise<LookupResult> {
     const view = this.#view
-    if (result === undefined || view === undefined || codeOf(result.reply) !== CODE.NO_NAME) return result
+    if (result === undefined || view === undefined || getResponseCode(result.reply) !== CODE.NO_NAME) return result
     try {
       const answer = this.#zone.answerSelf(query, source, view)
       return answer === undefined ? result : { reply: encode(query, answer) }
     } catch (error) {
-      if (!(error instanceof NotYet)) return this.#fail(query, error)
-      const again = () => this.#orSelf(result, query, source)
-      return this.#ready(error.ready).then(again, (late) => this.#fail(query, late))
+      if (!(error instanceof NotSyncedError)) return this.#fail(query, error)
+      const again = () => this.#fallBackToSelf(result, query, source)
+      return this.#waitForSync(error.ready).then(again, (late) => this.#fail(query, late))
     }
   }
 
-  #answer(query: Query, now: number): Given | Promise<Given> {
+  #answer(query: Query, now: number): LookupResult | Promise<LookupResult> {
     const key = query.name + String.fromCharCode(query.type)
-    const cached = this.#kept.get(key)
+    const cached = this.#cache.get(key)
     if (cached !== undefined && this.#isFresh(cached, now)) return cached
-    if (!this.#zone.concerns(query)) return this.#forward(query, now)
+    if (!this.#zone.mayAnswer(query)) return this.#forward(query, now)
     try {
       if (this.#closed) throw new Error('the DNS server is closed')
-      const view = (this.#view ??= new ClusterView(this.#source.open(), this.#common.now, this.#source.hostNameOf))
+      const view = (this.#view ??= new ClusterView(this.#source.open(), this.#shared.now, this.#source.hostNameOf))
       const { revision } = view
       const answer = this.#zone.answer(query, view)
       if (answer === undefined) return this.#forward(query, now)
-      if (answer.rest !== undefined) return this.#once(key, () => this.#complete(query, answer, revision))
-      return this.#keep(key, { reply: encode(query, answer), revision })
+      if (answer.externalTarget !== undefined)
+        return this.#deduplicate(key, () => this.#resolveExternalTarget(query, answer, revision))
+      return this.#store(key, { reply: encode(query, answer), revision })
     } catch (error) {
-      if (error instanceof NotYet) return this.#once(key, () => this.#later(query, error.ready))
+      if (error instanceof NotSyncedError)
+        return this.#deduplicate(key, () => this.#answerAfterSync(query, error.ready))
       return this.#fail(query, error)
     }
   }
 
   /** Releases the cache and informers if no query has arrived after `since`. @returns whether they were released */
-  rest(since: number): boolean {
-    if (this.#used > since || this.#under.size > 0) return false
+  releaseIfIdle(since: number): boolean {
+    if (this.#lastQueryAt > since || this.#pending.size > 0) return false
     this.#release()
     return true
   }
@@ -114,78 +117,82 @@ export class Answerer {
   }
 
   #release(): void {
-    this.#kept.clear()
+    this.#cache.clear()
     void this.#view?.close()
     this.#view = undefined
   }
 
-  #isFresh({ revision, until }: Kept, now: number): boolean {
+  #isFresh({ revision, until }: CacheEntry, now: number): boolean {
     return (revision === undefined || revision === this.#view?.revision) && (until === undefined || now < until)
   }
 
-  #keep(key: string, cached: Kept): Kept {
-    if (!this.#closed) this.#kept.set(key, cached)
-    this.made += cached.reply.bytes.length
+  #store(key: string, cached: CacheEntry): CacheEntry {
+    if (!this.#closed) this.#cache.set(key, cached)
+    this.bytesBuilt += cached.reply.bytes.length
     return cached
   }
 
   /** Deduplicates concurrent lookups with the same key. */
-  #once(key: string, make: () => Promise<Given>): Promise<Given> {
-    let pending = this.#under.get(key)
+  #deduplicate(key: string, make: () => Promise<LookupResult>): Promise<LookupResult> {
+    let pending = this.#pending.get(key)
     if (pending === undefined) {
-      pending = make().finally(() => this.#under.delete(key))
-      this.#under.set(key, pending)
+      pending = make().finally(() => this.#pending.delete(key))
+      this.#pending.set(key, pending)
     }
     return pending
   }
 
-  #forward(query: Query, now: number): Given | Promise<Given> {
-    const { forwarder, outside, withheld, clock } = this.#common
+  #forward(query: Query, now: number): LookupResult | Promise<LookupResult> {
+    const { forwarder, upstreamLimiter: outside, withheld, clock } = this.#shared
     const none = withheld.answer(query.name)
     if (none !== undefined) return { reply: encode(query, none) }
-    if (forwarder.isOwn(query)) {
-      forwarder.warn(LOOP)
+    if (forwarder.isLoop(query)) {
+      forwarder.warn(LOOP_WARNING)
       return { reply: encode(query, { code: CODE.REFUSED, answers: [] }, 0) }
     }
     // The RD, AD and CD flags and EDNS affect the upstream response, so they are part of the cache key.
     const flags = (query.bits & 0x0130) | (query.edns === undefined ? 0 : query.edns.dnssec ? 3 : 1)
     const key = query.name + String.fromCharCode(query.type, flags)
-    const cached = this.#kept.get(key)
+    const cached = this.#cache.get(key)
     if (cached !== undefined && this.#isFresh(cached, now)) return cached
-    if (!this.#under.has(key) && !outside.take(this.#outside, now)) {
+    if (!this.#pending.has(key) && !outside.take(this.#upstreamUsage, now)) {
       forwarder.warn('virtual cluster exceeded its rate limit for upstream DNS queries', { cluster: this.#source.id })
       return undefined
     }
-    return this.#once(key, async () => {
-      const { reply, seconds } = await forwarder.ask(this.#source.id, query)
+    return this.#deduplicate(key, async () => {
+      const { reply, seconds } = await forwarder.forward(this.#source.id, query)
       const since = clock()
       const answer = { reply, since, until: since + 1000 * seconds }
-      return seconds > 0 ? this.#keep(key, answer) : answer
+      return seconds > 0 ? this.#store(key, answer) : answer
     })
   }
 
   /** Appends the upstream records of the external name at the end of a CNAME chain. */
-  async #complete(query: Query, { answers, rest }: Answer, revision: number): Promise<Given> {
+  async #resolveExternalTarget(
+    query: Query,
+    { answers, externalTarget: rest }: Answer,
+    revision: number,
+  ): Promise<LookupResult> {
     const bits = query.bits | FLAG.RECURSION_DESIRED
-    const end = await this.#forward({ ...query, name: rest!, bits }, this.#common.clock())
+    const end = await this.#forward({ ...query, name: rest!, bits }, this.#shared.clock())
     if (end === undefined) return undefined
     const { reply, since, until } = end
-    const code = codeOf(reply)
+    const code = getResponseCode(reply)
     // The CNAME exists even if its target does not, so an upstream NXDOMAIN is not passed on.
     if (code !== CODE.OK && code !== CODE.NO_NAME) return { reply: encode(query, { code: CODE.FAILURE, answers: [] }) }
-    const whole = encode(query, { code: CODE.OK, answers: [...answers, ...answersOf(reply)] })
+    const whole = encode(query, { code: CODE.OK, answers: [...answers, ...readAnswers(reply)] })
     const answer = {
       reply: whole,
       revision,
       ...(since !== undefined && { since }),
       ...(until !== undefined && { until }),
     }
-    return until === undefined ? answer : this.#keep(query.name + String.fromCharCode(query.type), answer)
+    return until === undefined ? answer : this.#store(query.name + String.fromCharCode(query.type), answer)
   }
 
-  async #ready(ready: Promise<unknown>): Promise<void> {
+  async #waitForSync(ready: Promise<unknown>): Promise<void> {
     const late = Promise.withResolvers<never>()
-    const timer = setTimeout(() => late.reject(new Error('timed out waiting for informers to sync')), MAX_WAIT)
+    const timer = setTimeout(() => late.reject(new Error('timed out waiting for informers to sync')), SYNC_TIMEOUT_MS)
     try {
       await Promise.race([ready, late.promise])
     } finally {
@@ -193,18 +200,18 @@ export class Answerer {
     }
   }
 
-  async #later(query: Query, ready: Promise<unknown>): Promise<Given> {
+  async #answerAfterSync(query: Query, ready: Promise<unknown>): Promise<LookupResult> {
     try {
-      await this.#ready(ready)
+      await this.#waitForSync(ready)
     } catch (error) {
       return this.#fail(query, error)
     }
-    this.#under.delete(query.name + String.fromCharCode(query.type))
-    return this.#answer(query, this.#common.clock())
+    this.#pending.delete(query.name + String.fromCharCode(query.type))
+    return this.#answer(query, this.#shared.clock())
   }
 
-  #fail(query: Query, error: unknown): Kept {
-    this.#common.log.warn('cannot answer a DNS query', {
+  #fail(query: Query, error: unknown): CacheEntry {
+    this.#shared.log.warn('cannot answer a DNS query', {
       cluster: this.#source.id,
       error: String(error),
     })

@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram'
 import { connect, isIPv6 } from 'node:net'
 import type { Resolver } from './contract.ts'
 
-export interface Asking {
+export interface UpstreamQuery {
   readonly resolver: Resolver
   readonly message: Buffer
   /** Returns whether a message is the response to this query. Other UDP messages are ignored. */
@@ -13,7 +13,7 @@ export interface Asking {
 }
 
 /** @throws Error if the resolver is unreachable or does not respond in time */
-export function askOverUdp({ resolver, message, accept, timeout }: Asking): Promise<Buffer> {
+export function queryOverUdp({ resolver, message, accept, timeout }: UpstreamQuery): Promise<Buffer> {
   const { address, port = 53 } = resolver
   return new Promise((resolve, reject) => {
     const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4')
@@ -33,8 +33,8 @@ export function askOverUdp({ resolver, message, accept, timeout }: Asking): Prom
   })
 }
 
-/** @throws Error in the same cases as {@link askOverUdp} */
-export function askOverTcp({ resolver, message, accept, timeout }: Asking): Promise<Buffer> {
+/** @throws Error in the same cases as {@link queryOverUdp} */
+export function queryOverTcp({ resolver, message, accept, timeout }: UpstreamQuery): Promise<Buffer> {
   const { address, port = 53 } = resolver
   return new Promise((resolve, reject) => {
     const socket = connect({ host: address, port })

@@ -4,7 +4,7 @@
  */
 import type { Reply } from './reply.ts'
 
-export interface Kept {
+export interface CacheEntry {
   readonly reply: Reply
   /** The view's revision, for a reply built from the cluster's objects. */
   readonly revision?: number
@@ -14,16 +14,16 @@ export interface Kept {
 }
 
 /** The estimated memory of an entry besides its reply: objects, keys and map slots. */
-const OVERHEAD = 400
+const ENTRY_OVERHEAD_BYTES = 400
 
 export class ReplyCache {
-  readonly #most: number
-  readonly #shares = new Set<Share>()
+  readonly #maxBytes: number
+  readonly #partitions = new Set<CachePartition>()
   #bytes = 0
 
   /** @param maxBytes the size limit of the whole cache in bytes. @default 16 MiB */
   constructor(maxBytes = 16 << 20) {
-    this.#most = maxBytes
+    this.#maxBytes = maxBytes
   }
 
   get bytes(): number {
@@ -31,28 +31,28 @@ export class ReplyCache {
   }
 
   /** Creates the partition for one cluster. */
-  share(): Share {
-    return new Share((share, change) => this.#changed(share, change))
+  createPartition(): CachePartition {
+    return new CachePartition((share, change) => this.#changed(share, change))
   }
 
-  #changed(share: Share, change: number): void {
+  #changed(share: CachePartition, change: number): void {
     this.#bytes += change
-    if (share.bytes > 0) this.#shares.add(share)
-    else this.#shares.delete(share)
-    while (this.#bytes > this.#most) {
+    if (share.bytes > 0) this.#partitions.add(share)
+    else this.#partitions.delete(share)
+    while (this.#bytes > this.#maxBytes) {
       let largest = share
-      for (const other of this.#shares) if (other.bytes > largest.bytes) largest = other
+      for (const other of this.#partitions) if (other.bytes > largest.bytes) largest = other
       largest.shrink()
     }
   }
 }
 
-export class Share {
-  readonly #changed: (share: Share, change: number) => void
-  readonly #kept = new Map<string, Kept>()
+export class CachePartition {
+  readonly #changed: (share: CachePartition, change: number) => void
+  readonly #entries = new Map<string, CacheEntry>()
   #bytes = 0
 
-  constructor(changed: (share: Share, change: number) => void) {
+  constructor(changed: (share: CachePartition, change: number) => void) {
     this.#changed = changed
   }
 
@@ -60,13 +60,13 @@ export class Share {
     return this.#bytes
   }
 
-  get(key: string): Kept | undefined {
-    return this.#kept.get(key)
+  get(key: string): CacheEntry | undefined {
+    return this.#entries.get(key)
   }
 
-  set(key: string, entry: Kept): void {
-    const change = sizeOf(key, entry) - this.#remove(key)
-    this.#kept.set(key, entry)
+  set(key: string, entry: CacheEntry): void {
+    const change = estimateSize(key, entry) - this.#remove(key)
+    this.#entries.set(key, entry)
     this.#count(change)
   }
 
@@ -75,14 +75,14 @@ export class Share {
   }
 
   clear(): void {
-    this.#kept.clear()
+    this.#entries.clear()
     this.#count(-this.#bytes)
   }
 
   /** Evicts the oldest quarter of the partition, by size. */
   shrink(): void {
     let freed = 0
-    for (const key of this.#kept.keys()) {
+    for (const key of this.#entries.keys()) {
       freed += this.#remove(key)
       if (freed >= this.#bytes / 4) break
     }
@@ -90,10 +90,10 @@ export class Share {
   }
 
   #remove(key: string): number {
-    const old = this.#kept.get(key)
+    const old = this.#entries.get(key)
     if (old === undefined) return 0
-    this.#kept.delete(key)
-    return sizeOf(key, old)
+    this.#entries.delete(key)
+    return estimateSize(key, old)
   }
 
   #count(change: number): void {
@@ -102,4 +102,5 @@ export class Share {
   }
 }
 
-const sizeOf = (key: string, { reply }: Kept): number => OVERHEAD + key.length + reply.bytes.length
+const estimateSize = (key: string, { reply }: CacheEntry): number =>
+  ENTRY_OVERHEAD_BYTES + key.length + reply.bytes.length

@@ -4,14 +4,14 @@ import type { Socket } from 'node:net'
 /** The limit of queries in flight per connection. Further queries stay in the socket buffer. */
 const MAX_PENDING = 32
 /** Reading pauses while more than this many response bytes are unsent. */
-const MAX_UNSENT = 256 << 10
-const MAX_QUERY = 4096
+const MAX_UNSENT_BYTES = 256 << 10
+const MAX_QUERY_BYTES = 4096
 /** The connection is closed after this long without traffic. */
-const IDLE = 10_000
+const IDLE_TIMEOUT_MS = 10_000
 
 export interface ConnectionOptions {
   /** Handles a query. Returns false if it is rate-limited; {@link Connection.resume} then submits it again. */
-  ask(message: Buffer, answer: (message: Buffer | undefined) => void): boolean
+  handleQuery(message: Buffer, answer: (message: Buffer | undefined) => void): boolean
   close(): void
 }
 
@@ -26,7 +26,7 @@ export class Connection {
     this.#socket = socket
     this.#options = options
     socket.setNoDelay(true)
-    socket.setTimeout(IDLE, () => socket.destroy())
+    socket.setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy())
     socket.on('data', (piece: Buffer) => {
       this.#read = this.#read.length === 0 ? piece : Buffer.concat([this.#read, piece])
       this.resume()
@@ -44,12 +44,13 @@ export class Connection {
   resume(): void {
     while (this.#read.length >= 2 && !this.#socket.destroyed) {
       const end = 2 + this.#read.readUInt16BE(0)
-      if (end > MAX_QUERY) return void this.#socket.destroy()
+      if (end > MAX_QUERY_BYTES) return void this.#socket.destroy()
       if (this.#read.length < end) break
-      if (this.#pending >= MAX_PENDING || this.#socket.writableLength > MAX_UNSENT) return void this.#socket.pause()
+      if (this.#pending >= MAX_PENDING || this.#socket.writableLength > MAX_UNSENT_BYTES)
+        return void this.#socket.pause()
       const message = this.#read.subarray(2, end)
       this.#pending++
-      if (!this.#options.ask(message, (answer) => this.#answer(answer))) {
+      if (!this.#options.handleQuery(message, (answer) => this.#answer(answer))) {
         this.#pending--
         return void this.#socket.pause()
       }

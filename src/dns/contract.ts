@@ -52,7 +52,7 @@ export interface ZonePod extends KubeObject {
 }
 
 /** The informers of a cluster that runs in another process have not synced yet. */
-export class NotYet extends Error {
+export class NotSyncedError extends Error {
   readonly ready: Promise<unknown>
 
   constructor(ready: Promise<unknown>) {
@@ -63,7 +63,7 @@ export class NotYet extends Error {
 
 /**
  * The lookups from which answers are built. Names are lowercase, and addresses are formatted by `machinery/ip`. Lookups
- * throw {@link NotYet} until the informers have synced.
+ * throw {@link NotSyncedError} until the informers have synced.
  */
 export interface ZoneView {
   /** Increases whenever an answer may have changed. */

@@ -2,22 +2,22 @@
 import type { Name } from './name.ts'
 import type { Query } from './query.ts'
 import { TYPE, type DnsRecord } from './record.ts'
-import { replyOf, writeEdns, type Reply } from './reply.ts'
-import { EDNS, FLAG, HEADER, INTERNET, MAX_MESSAGE } from './wire.ts'
+import { createReply, writeEdns, type Reply } from './reply.ts'
+import { OPT_RECORD_BYTES, FLAG, HEADER_BYTES, CLASS_IN, MAX_MESSAGE_BYTES } from './wire.ts'
 import type { Answer, Question } from './zone.ts'
 
 /** Larger than a message, because the record that exceeds the limit is written and then rolled back. */
-const scratch = Buffer.allocUnsafeSlow(2 * MAX_MESSAGE + 1024)
+const scratch = Buffer.allocUnsafeSlow(2 * MAX_MESSAGE_BYTES + 1024)
 
 class Writer {
   /** The offsets of names already written, for compression pointers. */
   readonly #names = new Map<Name, number>()
-  at = HEADER
+  at = HEADER_BYTES
 
   question({ name, type }: Question): void {
     this.name(name)
     this.word(type)
-    this.word(INTERNET)
+    this.word(CLASS_IN)
   }
 
   /** Writes as many records as fit. @returns the number written */
@@ -26,7 +26,7 @@ class Writer {
     for (const record of records) {
       const before = this.at
       this.#record(record)
-      if (this.at > MAX_MESSAGE - EDNS) {
+      if (this.at > MAX_MESSAGE_BYTES - OPT_RECORD_BYTES) {
         this.at = before
         break
       }
@@ -62,7 +62,7 @@ class Writer {
   #record(record: DnsRecord): void {
     this.name(record.name)
     this.word(record.type === 'other' ? record.code : record.type)
-    this.word(INTERNET)
+    this.word(CLASS_IN)
     this.#long(record.ttl)
     const length = this.at
     this.at += 2
@@ -110,19 +110,19 @@ export function encode(question: Question, answer: Answer, bits: number = FLAG.A
   scratch.writeUInt16BE(0, 0)
   scratch.writeUInt16BE(FLAG.RESPONSE | bits | code | (cut ? FLAG.TRUNCATED : 0), 2)
   for (const [i, count] of [1, ...counts].entries()) scratch.writeUInt16BE(count, 4 + 2 * i)
-  return replyOf(scratch.subarray(0, writer.at))
+  return createReply(scratch.subarray(0, writer.at))
 }
 
 /** Encodes a query for an upstream resolver. */
-export function request(id: number, { name, type, bits, edns }: Query): Buffer {
-  const end = HEADER + name.length + 4
-  const out = Buffer.alloc(end + (edns === undefined ? 0 : EDNS))
+export function encodeQuery(id: number, { name, type, bits, edns }: Query): Buffer {
+  const end = HEADER_BYTES + name.length + 4
+  const out = Buffer.alloc(end + (edns === undefined ? 0 : OPT_RECORD_BYTES))
   out.writeUInt16BE(id, 0)
   out.writeUInt16BE(bits & (FLAG.RECURSION_DESIRED | FLAG.AUTHENTIC | FLAG.CHECKING_DISABLED), 2)
   out[5] = 1
-  out.write(name, HEADER, 'latin1')
+  out.write(name, HEADER_BYTES, 'latin1')
   out.writeUInt16BE(type, end - 4)
-  out.writeUInt16BE(INTERNET, end - 2)
+  out.writeUInt16BE(CLASS_IN, end - 2)
   if (edns !== undefined) {
     out[11] = 1
     writeEdns(out, end, 0, edns.dnssec)

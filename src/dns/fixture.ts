@@ -22,7 +22,7 @@ export interface ZoneCluster extends AsyncDisposable {
 
 let clusters = 0
 
-export async function zoneCluster(): Promise<ZoneCluster> {
+export async function createZoneCluster(): Promise<ZoneCluster> {
   const store = memoryStore()
   const range = await store.open(`dns-${clusters++}`, { base: bootstrapEntries() })
   const authorizer = {

@@ -3,23 +3,23 @@
  * cluster's unanswered queries do not delay another's.
  */
 import { randomInt } from 'node:crypto'
-import { Lanes, type LaneOptions } from '../apiserver/dial/lanes.ts'
+import { CallLimiter, type CallLimiterOptions } from '../apiserver/dial/lanes.ts'
 import type { HttpLog } from '../apiserver/http/contract.ts'
-import { askOverTcp, askOverUdp, type Asking } from './ask.ts'
+import { queryOverTcp, queryOverUdp, type UpstreamQuery } from './ask.ts'
 import type { Resolver } from './contract.ts'
-import { encode, request } from './encode.ts'
+import { encode, encodeQuery } from './encode.ts'
 import { ROOT, type Name } from './name.ts'
 import type { Query } from './query.ts'
 import { CODE, TYPE } from './record.ts'
-import { replyOf, spansOf, type Reply } from './reply.ts'
+import { createReply, readSpans, type Reply } from './reply.ts'
 import { Resolvers, type ResolversOptions } from './resolvers.ts'
-import { FLAG, HEADER, readName } from './wire.ts'
+import { FLAG, HEADER_BYTES, readName } from './wire.ts'
 
 export interface ForwarderOptions extends ResolversOptions {
   /** Returns how many milliseconds to wait for a resolver before trying the next. @default 1500 */
   readonly timeout?: (resolver: Resolver, name: Name) => number
   /** Limits on queries in flight. @default 16 reserved and at most 256 per cluster, 1024 shared, 256 queued */
-  readonly lanes?: LaneOptions
+  readonly lanes?: CallLimiterOptions
   readonly log: Pick<HttpLog, 'warn'>
 }
 
@@ -29,56 +29,56 @@ export interface Forwarded {
   readonly seconds: number
 }
 
-const ATTEMPTS = 3
-const TIMEOUT = (): number => 1500
+const MAX_ATTEMPTS = 3
+const getDefaultTimeoutMs = (): number => 1500
 /** The longest cache times for positive and negative replies. The latter is short because new names appear. */
-const MAX_SECONDS = 300
-const MAX_NEGATIVE = 30
+const MAX_TTL_SECONDS = 300
+const MAX_NEGATIVE_TTL_SECONDS = 30
 /** Failures are cached briefly (RFC 9520). */
 const FAILURE_SECONDS = 1
 /** The minimum interval between identical log messages. */
-const QUIET = 60_000
+const LOG_INTERVAL_MS = 60_000
 
 export class Forwarder {
   readonly #options: ForwarderOptions
   readonly #resolvers: Resolvers
-  readonly #lanes: Lanes
+  readonly #lanes: CallLimiter
   /** The id, type and name of each upstream query in flight. */
-  readonly #own = new Set<string>()
+  readonly #inFlight = new Set<string>()
   /** Resolvers with a health probe in flight. */
-  readonly #doubted = new Set<Asking['resolver']>()
+  readonly #probing = new Set<UpstreamQuery['resolver']>()
   /** The time at which each message may be logged again. */
-  readonly #quiet = new Map<string, number>()
+  readonly #nextLogAt = new Map<string, number>()
 
   constructor(options: ForwarderOptions) {
     this.#options = options
     this.#resolvers = new Resolvers(options)
-    this.#lanes = new Lanes({ own: 16, each: 256, shared: 1024, queue: 256, ...options.lanes })
+    this.#lanes = new CallLimiter({ own: 16, each: 256, shared: 1024, queue: 256, ...options.lanes })
   }
 
   /** Never rejects: the reply is SERVFAIL if no resolver responds. */
-  async ask(cluster: string, query: Query): Promise<Forwarded> {
+  async forward(cluster: string, query: Query): Promise<Forwarded> {
     const admitted = Promise.withResolvers<void>()
     const leave = this.#lanes.enter(cluster, admitted.resolve)
-    if (leave === undefined) return failure(query)
+    if (leave === undefined) return buildFailure(query)
     try {
       await admitted.promise
-      return await this.#ask(query)
+      return await this.#tryResolvers(query)
     } finally {
       leave()
     }
   }
 
   /** Returns whether this process sent the query itself, which indicates a forwarding loop. */
-  isOwn(query: Query): boolean {
-    return this.#own.size > 0 && this.#own.has(keyOf(query.id, query))
+  isLoop(query: Query): boolean {
+    return this.#inFlight.size > 0 && this.#inFlight.has(getQueryKey(query.id, query))
   }
 
-  async #ask(query: Query): Promise<Forwarded> {
+  async #tryResolvers(query: Query): Promise<Forwarded> {
     const resolvers = await this.#resolvers.list()
     if (resolvers.length === 0) this.warn('cannot resolve external names: no upstream DNS resolvers are configured')
     let last: Forwarded | undefined
-    for (let i = 0; i < ATTEMPTS && resolvers.length > 0; i++) {
+    for (let i = 0; i < MAX_ATTEMPTS && resolvers.length > 0; i++) {
       const resolver = resolvers[i % resolvers.length]!
       try {
         const answer = await this.#exchange(query, resolver)
@@ -87,29 +87,29 @@ export class Forwarder {
         // A resolver that returned an error would return it again, so each is tried only once.
         if (i + 1 >= resolvers.length) break
       } catch {
-        void this.#doubt(resolver)
+        void this.#probe(resolver)
       }
     }
-    return last ?? failure(query)
+    return last ?? buildFailure(query)
   }
 
-  async #exchange(query: Query, resolver: Asking['resolver']): Promise<Forwarded & { readonly code: number }> {
-    const { timeout = TIMEOUT } = this.#options
+  async #exchange(query: Query, resolver: UpstreamQuery['resolver']): Promise<Forwarded & { readonly code: number }> {
+    const { timeout = getDefaultTimeoutMs } = this.#options
     const id = randomInt(0x10000)
-    const key = keyOf(id, query)
+    const key = getQueryKey(id, query)
     const asking = {
       resolver,
-      message: request(id, query),
-      accept: isAnswer(id, query),
+      message: encodeQuery(id, query),
+      accept: createResponseMatcher(id, query),
       timeout: timeout(resolver, query.name),
     }
-    this.#own.add(key)
+    this.#inFlight.add(key)
     try {
-      const short = await askOverUdp(asking)
+      const short = await queryOverUdp(asking)
       const cut = (short.readUInt16BE(2) & FLAG.TRUNCATED) !== 0
-      return readForwarded(cut ? await askOverTcp(asking) : short, query)
+      return readForwarded(cut ? await queryOverTcp(asking) : short, query)
     } finally {
-      this.#own.delete(key)
+      this.#inFlight.delete(key)
     }
   }
 
@@ -117,38 +117,38 @@ export class Forwarder {
    * Probes a resolver with a root NS query after a timeout. Only a failed probe demotes the resolver, so that a tenant
    * cannot demote it by querying names that never resolve.
    */
-  async #doubt(resolver: Asking['resolver']): Promise<void> {
-    if (this.#doubted.has(resolver)) return
-    this.#doubted.add(resolver)
+  async #probe(resolver: UpstreamQuery['resolver']): Promise<void> {
+    if (this.#probing.has(resolver)) return
+    this.#probing.add(resolver)
     const root = { id: randomInt(0x10000), bits: FLAG.RECURSION_DESIRED, name: ROOT, type: TYPE.NS, end: 0 }
-    const { timeout = TIMEOUT } = this.#options
+    const { timeout = getDefaultTimeoutMs } = this.#options
     try {
-      await askOverUdp({
+      await queryOverUdp({
         resolver,
-        message: request(root.id, root),
-        accept: isAnswer(root.id, root),
+        message: encodeQuery(root.id, root),
+        accept: createResponseMatcher(root.id, root),
         timeout: timeout(resolver, ROOT),
       })
     } catch {
-      this.#resolvers.blame(resolver)
+      this.#resolvers.demote(resolver)
     } finally {
-      this.#doubted.delete(resolver)
+      this.#probing.delete(resolver)
     }
   }
 
   /** Logs a warning, at most once a minute per message. */
   warn(message: string, fields?: Record<string, unknown>): void {
     const now = this.#options.clock()
-    if (now < (this.#quiet.get(message) ?? 0)) return
-    this.#quiet.set(message, now + QUIET)
+    if (now < (this.#nextLogAt.get(message) ?? 0)) return
+    this.#nextLogAt.set(message, now + LOG_INTERVAL_MS)
     this.#options.log.warn(message, fields)
   }
 }
 
-const keyOf = (id: number, { name, type }: { readonly name: Name; readonly type: number }): string =>
+const getQueryKey = (id: number, { name, type }: { readonly name: Name; readonly type: number }): string =>
   `${id} ${type} ${name}`
 
-function failure(query: Query): Forwarded {
+function buildFailure(query: Query): Forwarded {
   return {
     reply: encode(query, { code: CODE.FAILURE, answers: [] }, FLAG.RECURSION_AVAILABLE),
     seconds: FAILURE_SECONDS,
@@ -156,14 +156,14 @@ function failure(query: Query): Forwarded {
 }
 
 /** Returns a matcher for responses to a query. Error responses may omit the question section. */
-function isAnswer(id: number, { name, type }: Query): (bytes: Buffer) => boolean {
+function createResponseMatcher(id: number, { name, type }: Query): (bytes: Buffer) => boolean {
   return (bytes) => {
-    if (bytes.length < HEADER || bytes.readUInt16BE(0) !== id || (bytes[2]! & 0x80) === 0) return false
+    if (bytes.length < HEADER_BYTES || bytes.readUInt16BE(0) !== id || (bytes[2]! & 0x80) === 0) return false
     const questions = bytes.readUInt16BE(4)
     if (questions === 0) return (bytes[3]! & 15) !== CODE.OK
     try {
-      const end = HEADER + name.length
-      return questions === 1 && readName(bytes, HEADER) === name && bytes.readUInt32BE(end) === type * 0x10000 + 1
+      const end = HEADER_BYTES + name.length
+      return questions === 1 && readName(bytes, HEADER_BYTES) === name && bytes.readUInt32BE(end) === type * 0x10000 + 1
     } catch {
       return false
     }
@@ -173,12 +173,12 @@ function isAnswer(id: number, { name, type }: Query): (bytes: Buffer) => boolean
 /** @throws NotDns */
 function readForwarded(bytes: Buffer, query: Query): Forwarded & { readonly code: number } {
   const code = bytes[3]! & 15
-  if (bytes.readUInt16BE(4) === 0) return { ...failure(query), code }
-  let seconds = MAX_SECONDS
-  let end = HEADER + query.name.length + 4
+  if (bytes.readUInt16BE(4) === 0) return { ...buildFailure(query), code }
+  let seconds = MAX_TTL_SECONDS
+  let end = HEADER_BYTES + query.name.length + 4
   let negative = 0
   const counts = [0, 0, 0]
-  for (const span of spansOf(bytes)) {
+  for (const span of readSpans(bytes)) {
     // The OPT record is hop-by-hop and comes last.
     if (span.type === TYPE.OPT) break
     end = span.end
@@ -186,7 +186,7 @@ function readForwarded(bytes: Buffer, query: Query): Forwarded & { readonly code
     const ttl = bytes.readUInt32BE(span.fixed + 4)
     if (span.section < 2) seconds = Math.min(seconds, ttl)
     if (span.section === 1 && span.type === TYPE.SOA)
-      negative = Math.min(ttl, bytes.readUInt32BE(span.end - 4), MAX_NEGATIVE)
+      negative = Math.min(ttl, bytes.readUInt32BE(span.end - 4), MAX_NEGATIVE_TTL_SECONDS)
   }
   if (code !== CODE.OK && code !== CODE.NO_NAME) seconds = FAILURE_SECONDS
   else if (code === CODE.NO_NAME || counts[0] === 0) seconds = negative
@@ -195,5 +195,5 @@ function readForwarded(bytes: Buffer, query: Query): Forwarded & { readonly code
   const copiedFlags = FLAG.RESPONSE | FLAG.AUTHORITATIVE | FLAG.RECURSION_AVAILABLE | FLAG.AUTHENTIC | 15
   own.writeUInt16BE(bytes.readUInt16BE(2) & copiedFlags, 2)
   for (const [section, count] of counts.entries()) own.writeUInt16BE(count, 6 + 2 * section)
-  return { reply: replyOf(own), seconds, code }
+  return { reply: createReply(own), seconds, code }
 }

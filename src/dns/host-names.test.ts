@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { after, before, test } from 'node:test'
 import type { ZoneOptions } from './contract.ts'
-import { zoneCluster, type ZoneCluster } from './fixture.ts'
-import { nameOf } from './name.ts'
+import { createZoneCluster, type ZoneCluster } from './fixture.ts'
+import { parseName } from './name.ts'
 import { CODE, TYPE } from './record.ts'
 import { ClusterView } from './view.ts'
 import { Zone } from './zone.ts'
@@ -12,7 +12,7 @@ let view: ClusterView
 const peer = { name: 'peer', port: 2380, protocol: 'TCP' }
 
 before(async () => {
-  cluster = await zoneCluster()
+  cluster = await createZoneCluster()
   await cluster.service('db', { clusterIP: 'None', ports: [peer] })
   await cluster.slice('db', ['db-0=10.3.0.1', 'db-1=10.3.0.2'], [peer])
   const hostNameOf = (namespace: string, service: string) => `${service}-x-${namespace}.kube-public`
@@ -25,8 +25,8 @@ after(async () => {
 
 /** Returns the IPv4 addresses of a name, 'NXDOMAIN', or 'forwarded' if the name belongs to another server. */
 function resolve(text: string, options: ZoneOptions = {}): string {
-  const [zone, question] = [new Zone(options), { name: nameOf(text)!, type: TYPE.A }]
-  const answer = zone.concerns(question) ? zone.answer(question, view) : undefined
+  const [zone, question] = [new Zone(options), { name: parseName(text)!, type: TYPE.A }]
+  const answer = zone.mayAnswer(question) ? zone.answer(question, view) : undefined
   if (answer === undefined) return 'forwarded'
   if (answer.code === CODE.NO_NAME) return 'NXDOMAIN'
   return answer.answers.map((record) => ('address' in record ? record.address.join('.') : '')).join()
@@ -37,7 +37,7 @@ test('Zone resolves the host-side names of its own Services and endpoints only',
   assert.equal(resolve('db-x-default.kube-public.svc.cluster.local'), '10.3.0.1,10.3.0.2')
   assert.equal(resolve('db-2.db-x-default.kube-public.svc.cluster.local'), 'NXDOMAIN')
   assert.equal(resolve('db-x-default.other.svc.cluster.local'), 'NXDOMAIN')
-  const name = nameOf('_peer._tcp.db-x-default.kube-public.svc.cluster.local')!
+  const name = parseName('_peer._tcp.db-x-default.kube-public.svc.cluster.local')!
   assert.equal(new Zone().answer({ name, type: TYPE.SRV }, view)?.answers.length, 2)
 })
 

@@ -1,14 +1,14 @@
 /** One virtual cluster's DNS server, which listens on the same port for UDP and TCP. */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { createServer, isIPv6, type Server, type Socket as Stream } from 'node:net'
-import { unused, type Allowance } from './allowance.ts'
+import { createUsage, type RateLimiter } from './allowance.ts'
 import type { Answerer } from './answerer.ts'
-import type { Kept } from './cache.ts'
+import type { CacheEntry } from './cache.ts'
 import { Connection } from './connection.ts'
 import { readQuery, type Query } from './query.ts'
-import { refusal, render } from './reply.ts'
+import { encodeRejection, render } from './reply.ts'
 
-export interface Listening {
+export interface ListenOptions {
   /** @default '127.0.0.1' */
   readonly address?: string
   /** 0 picks a free port. @default 0 */
@@ -17,47 +17,47 @@ export interface Listening {
 
 export interface NameServerOptions {
   readonly answerer: Answerer
-  readonly allowance: Allowance
+  readonly rateLimiter: RateLimiter
   /** Returns monotonic time in milliseconds. */
   clock(): number
   /** Called on the first query after an idle period. */
   onUse(server: NameServer): void
-  /** Called when the rate limit is hit. The callee must call {@link NameServer.hear} when the window ends. */
-  onGreed(server: NameServer): void
+  /** Called when the rate limit is hit. The callee must call {@link NameServer.resume} when the window ends. */
+  onRateLimited(server: NameServer): void
   onClose(server: NameServer): void
 }
 
 /** TCP connection limits per cluster and per source address. One address may represent a whole node. */
 const MAX_CONNECTIONS = 512
-const MAX_OF_SOURCE = 128
+const MAX_CONNECTIONS_PER_SOURCE = 128
 /** The limit of queries queued for the next window. At the limit, the server stops reading UDP. */
-const MAX_HELD = 512
+const MAX_QUEUED_QUERIES = 512
 /** The limit of queries that wait for an asynchronous answer. */
 const MAX_WAITING = 4096
 /** How many free TCP ports are tried to find one that is also free for UDP. */
-const TRIES = 20
+const MAX_BIND_ATTEMPTS = 20
 
 export class NameServer {
   readonly #options: NameServerOptions
-  readonly #use = unused()
+  readonly #usage = createUsage()
   #udp: Socket | undefined
   #tcp: Server | undefined
   #connections: Set<Connection> | undefined
   #sources: Map<string, number> | undefined
   /** UDP queries queued for the next window. Defined only while the cluster is rate-limited. */
-  #held: { readonly message: Buffer; readonly from: RemoteInfo }[] | undefined
+  #queued: { readonly message: Buffer; readonly from: RemoteInfo }[] | undefined
   /** Responses deferred until the socket can send again. Defined only while UDP is suspended. */
-  #late: (() => void)[] | undefined
+  #deferredSends: (() => void)[] | undefined
   #waiting = 0
-  #turn = 0
-  #resting = true
+  #rotation = 0
+  #idle = true
 
   constructor(options: NameServerOptions) {
     this.#options = options
   }
 
   /** @returns the port. @throws Error if the address or port is unavailable */
-  async listen({ address = '127.0.0.1', port = 0 }: Listening = {}): Promise<number> {
+  async listen({ address = '127.0.0.1', port = 0 }: ListenOptions = {}): Promise<number> {
     for (let tries = 1; ; tries++) {
       const tcp = await listenTcp(address, port, (stream) => this.#connect(stream))
       const own = (tcp.address() as { readonly port: number }).port
@@ -66,7 +66,7 @@ export class NameServer {
         this.#udp = await bindUdp(address, own)
       } catch (error) {
         tcp.close()
-        if (port === 0 && tries < TRIES && (error as { code?: string }).code === 'EADDRINUSE') continue
+        if (port === 0 && tries < MAX_BIND_ATTEMPTS && (error as { code?: string }).code === 'EADDRINUSE') continue
         throw error
       }
       this.#tcp = tcp
@@ -76,10 +76,10 @@ export class NameServer {
   }
 
   /** Resumes serving after a rate-limited window has ended. */
-  hear(): void {
-    const held = this.#held ?? []
-    const late = this.#late
-    this.#held = this.#late = undefined
+  resume(): void {
+    const held = this.#queued ?? []
+    const late = this.#deferredSends
+    this.#queued = this.#deferredSends = undefined
     if (late !== undefined) {
       try {
         this.#udp?.disconnect()
@@ -93,13 +93,13 @@ export class NameServer {
   }
 
   /** Releases the cache and informers if no query has arrived after `since`. */
-  rest(since: number): boolean {
-    this.#resting = this.#options.answerer.rest(since)
-    return this.#resting
+  releaseIfIdle(since: number): boolean {
+    this.#idle = this.#options.answerer.releaseIfIdle(since)
+    return this.#idle
   }
 
   async close(): Promise<void> {
-    this.hear()
+    this.resume()
     this.#options.onClose(this)
     for (const connection of this.#connections ?? []) connection.destroy()
     const [udp, tcp] = [this.#udp, this.#tcp]
@@ -110,15 +110,15 @@ export class NameServer {
   }
 
   #receive(message: Buffer, from: RemoteInfo): void {
-    const accepted = this.#ask(message, from.address, false, (answer) => {
+    const accepted = this.#handleQuery(message, from.address, false, (answer) => {
       if (answer === undefined) return
       const send = () => this.#udp?.send(answer, from.port, from.address)
-      if (this.#late === undefined) send()
-      else if (this.#late.length < MAX_WAITING) this.#late.push(send)
+      if (this.#deferredSends === undefined) send()
+      else if (this.#deferredSends.length < MAX_WAITING) this.#deferredSends.push(send)
     })
-    if (accepted || this.#late !== undefined) return
-    this.#held!.push({ message, from })
-    if (this.#held!.length >= MAX_HELD) this.#turnAway()
+    if (accepted || this.#deferredSends !== undefined) return
+    this.#queued!.push({ message, from })
+    if (this.#queued!.length >= MAX_QUEUED_QUERIES) this.#suspendUdp()
   }
 
   #connect(stream: Stream): void {
@@ -126,13 +126,13 @@ export class NameServer {
     const sources = (this.#sources ??= new Map())
     const source = stream.remoteAddress ?? ''
     const others = sources.get(source) ?? 0
-    if (connections.size >= MAX_CONNECTIONS || others >= MAX_OF_SOURCE) {
+    if (connections.size >= MAX_CONNECTIONS || others >= MAX_CONNECTIONS_PER_SOURCE) {
       stream.destroy()
       return
     }
     sources.set(source, others + 1)
     const connection: Connection = new Connection(stream, {
-      ask: (message, answer) => this.#ask(message, source, true, answer),
+      handleQuery: (message, answer) => this.#handleQuery(message, source, true, answer),
       close: () => {
         connections.delete(connection)
         const left = sources.get(source)! - 1
@@ -144,28 +144,28 @@ export class NameServer {
   }
 
   /** @returns false if the cluster is rate-limited for the rest of this window */
-  #ask(message: Buffer, source: string, tcp: boolean, answer: (message: Buffer | undefined) => void): boolean {
-    if (this.#held !== undefined) return false
-    const { allowance, answerer, clock } = this.#options
+  #handleQuery(message: Buffer, source: string, tcp: boolean, answer: (message: Buffer | undefined) => void): boolean {
+    if (this.#queued !== undefined) return false
+    const { rateLimiter: allowance, answerer, clock } = this.#options
     const now = clock()
-    if (!allowance.take(this.#use, now)) {
-      this.#held = []
-      this.#options.onGreed(this)
+    if (!allowance.take(this.#usage, now)) {
+      this.#queued = []
+      this.#options.onRateLimited(this)
       return false
     }
     const query = readQuery(message)
     if (query === undefined || 'code' in query) {
-      answer(query && refusal(message, query))
+      answer(query && encodeRejection(message, query))
       return true
     }
-    if (this.#resting) {
-      this.#resting = false
+    if (this.#idle) {
+      this.#idle = false
       this.#options.onUse(this)
     }
-    const before = answerer.made
+    const before = answerer.bytesBuilt
     const cached = answerer.answer(query, now, source.replace(/^::ffff:/, ''))
     // Large replies are expensive to build, so they are charged by size.
-    if (answerer.made - before > 127) allowance.take(this.#use, now, (answerer.made - before) >> 7)
+    if (answerer.bytesBuilt - before > 127) allowance.take(this.#usage, now, (answerer.bytesBuilt - before) >> 7)
     if (!(cached instanceof Promise)) {
       answer(cached && this.#render(cached, query, message, tcp, now))
     } else if (this.#waiting >= MAX_WAITING) {
@@ -180,16 +180,16 @@ export class NameServer {
     return true
   }
 
-  #render({ reply, since = Infinity }: Kept, query: Query, asked: Buffer, tcp: boolean, now: number): Buffer {
+  #render({ reply, since = Infinity }: CacheEntry, query: Query, asked: Buffer, tcp: boolean, now: number): Buffer {
     const age = Math.max(0, Math.floor((now - since) / 1000))
-    const message = render(reply, query, { asked, tcp, age, turn: this.#turn++ })
-    if (message.length > 2047) this.#options.allowance.take(this.#use, now, message.length >> 11)
+    const message = render(reply, query, { asked, tcp, age, rotation: this.#rotation++ })
+    if (message.length > 2047) this.#options.rateLimiter.take(this.#usage, now, message.length >> 11)
     return message
   }
 
   /** Connects the socket to itself, so the kernel drops incoming datagrams at a tenth of the cost of reading them. */
-  #turnAway(): void {
-    this.#late = []
+  #suspendUdp(): void {
+    this.#deferredSends = []
     const udp = this.#udp
     if (udp !== undefined) {
       const { address, port, family } = udp.address()
@@ -200,12 +200,15 @@ export class NameServer {
 }
 
 /** A synchronous `lookup` for IP addresses, which saves an event-loop tick for each send. */
-const asItIs = (address: string, _: unknown, found: (error: null, address: string, family: number) => void): void =>
-  found(null, address, isIPv6(address) ? 6 : 4)
+const lookupLiteral = (
+  address: string,
+  _: unknown,
+  found: (error: null, address: string, family: number) => void,
+): void => found(null, address, isIPv6(address) ? 6 : 4)
 
 function bindUdp(address: string, port: number): Promise<Socket> {
   return new Promise((resolve, reject) => {
-    const socket = createSocket({ type: isIPv6(address) ? 'udp6' : 'udp4', lookup: asItIs as never })
+    const socket = createSocket({ type: isIPv6(address) ? 'udp6' : 'udp4', lookup: lookupLiteral as never })
     socket.once('error', reject)
     socket.bind({ address, port, exclusive: true }, () => {
       socket.off('error', reject)

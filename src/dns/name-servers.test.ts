@@ -8,11 +8,11 @@ import { after, before, test, type TestContext } from 'node:test'
 import { decode, encode, type Answer, type DecodedPacket, type Packet } from 'dns-packet'
 import { freePort } from '../../test/support/processes.ts'
 import { resources } from '../client/resources.ts'
-import { zoneCluster, type ZoneCluster } from './fixture.ts'
-import type { Listening } from './name-server.ts'
+import { createZoneCluster, type ZoneCluster } from './fixture.ts'
+import type { ListenOptions } from './name-server.ts'
 import { NameServers, type NameServersOptions } from './name-servers.ts'
-import { textOf, type Name } from './name.ts'
-import { questionOf, tell, type AskOptions } from './told.ts'
+import { formatName, type Name } from './name.ts'
+import { buildQuery, formatMessage, type QueryOptions } from './told.ts'
 
 let cluster: ZoneCluster
 const http = { name: 'http', port: 80, protocol: 'TCP' }
@@ -21,7 +21,7 @@ const WEB = 'web.default.svc.cluster.local'
 const [EVER, SOON] = [600_000, 100]
 
 before(async () => {
-  cluster = await zoneCluster()
+  cluster = await createZoneCluster()
   await cluster.service('web', { clusterIP: '10.96.3.4', ports: [http] })
   await cluster.service('many', { clusterIP: 'None', ports: [http] })
   await cluster.slice(
@@ -43,7 +43,7 @@ function servers(t: TestContext, options: Partial<NameServersOptions> = {}) {
     log: { warn: (text) => void warnings.push(text) },
     ...options,
   })
-  const start = async (id = 'a', open = cluster.open, where: Listening = {}): Promise<number> => {
+  const start = async (id = 'a', open = cluster.open, where: ListenOptions = {}): Promise<number> => {
     const server = all.add({ id, open })
     t.after(() => server.close())
     return server.listen(where)
@@ -78,10 +78,10 @@ async function ask(
   return answers
 }
 
-async function told(port: number, name: string, type = 'A', options: AskOptions = {}): Promise<string> {
-  const [answer] = await ask(port, [questionOf(name, type, options)])
+async function told(port: number, name: string, type = 'A', options: QueryOptions = {}): Promise<string> {
+  const [answer] = await ask(port, [buildQuery(name, type, options)])
   assert.ok(answer, `no answer to ${name}`)
-  return tell(answer).join('\n')
+  return formatMessage(answer).join('\n')
 }
 
 /** Sends messages over one TCP connection and half-closes it immediately. */
@@ -93,7 +93,7 @@ async function askOverTcp(port: number, bytes: Buffer): Promise<string[]> {
   const all = Buffer.concat(pieces)
   const answers: string[] = []
   for (let at = 0; at < all.length; at += 2 + all.readUInt16BE(at))
-    answers.push(tell(all.subarray(at + 2, at + 2 + all.readUInt16BE(at))).join('\n'))
+    answers.push(formatMessage(all.subarray(at + 2, at + 2 + all.readUInt16BE(at))).join('\n'))
   return answers
 }
 
@@ -175,14 +175,14 @@ test('NameServer handles pipelined, fragmented TCP queries and responds after a 
   const { resolver } = await upstream(t, (_, name) => ({ answers: [address(name, '192.0.2.1')] }))
   const port = await servers(t, { resolvers: [resolver] }).start()
   const names = Array.from({ length: 50 }, (_, i) => (i % 5 === 0 ? `n${i}.example.com` : WEB))
-  const answers = await askOverTcp(port, Buffer.concat(names.map((name) => framed(questionOf(name, 'A')))))
+  const answers = await askOverTcp(port, Buffer.concat(names.map((name) => framed(buildQuery(name, 'A')))))
   const count = (of: readonly string[]): number => of.filter((text) => text.includes('example.com')).length
   assert.deepEqual([answers.length, count(answers)], [names.length, count(names)])
   const socket = connect(port, '127.0.0.1')
-  const bytes = framed(questionOf(WEB, 'A'))
+  const bytes = framed(buildQuery(WEB, 'A'))
   for (const byte of bytes) socket.write(Buffer.of(byte))
   const [answer] = (await once(socket, 'data')) as [Buffer]
-  assert.equal(tell(answer.subarray(2))[0], 'NOERROR aa rd')
+  assert.equal(formatMessage(answer.subarray(2))[0], 'NOERROR aa rd')
   socket.destroy()
   assert.deepEqual(await askOverTcp(port, Buffer.from([0xff, 0xff, 1, 2])), [], 'too long: closed')
 })
@@ -282,7 +282,7 @@ test('Forwarder does not demote a resolver for names that never resolve', async 
     name === 'void.test' ? undefined : { answers: name === '.' ? [] : [address(name, '192.0.2.1')] },
   )
   const second = await upstream(t, (_, name) => ({ answers: [address(name, '192.0.2.2')] }))
-  const timeout = (_: unknown, name: Name): number => (textOf(name) === 'void.test.' ? SOON : EVER)
+  const timeout = (_: unknown, name: Name): number => (formatName(name) === 'void.test.' ? SOON : EVER)
   const { start } = servers(t, { resolvers: [first.resolver, second.resolver], timeout })
   const [a, b] = [await start('a'), await start('b')]
   assert.match(await told(a, 'void.test'), / 192\.0\.2\.2$/)
@@ -295,8 +295,8 @@ test('the upstream rate limit affects only the forwarded queries of the cluster 
   let now = 0
   const { start, warnings } = servers(t, { resolvers: [resolver], forwards: 50, clock: () => now })
   const [greedy, modest] = [await start('greedy'), await start('modest')]
-  const flood = Array.from({ length: 120 }, (_, id) => questionOf(`n${id}.test`, 'A', { id }))
-  assert.equal((await ask(greedy, [...flood, questionOf(WEB, 'A')], EVER, 51)).length, 51, 'its own names go on')
+  const flood = Array.from({ length: 120 }, (_, id) => buildQuery(`n${id}.test`, 'A', { id }))
+  assert.equal((await ask(greedy, [...flood, buildQuery(WEB, 'A')], EVER, 51)).length, 51, 'its own names go on')
   assert.match(await told(greedy, 'n0.test'), /^NOERROR/, 'known already')
   assert.match(await told(modest, 'n0.test'), /^NOERROR/)
   assert.equal(asked.length, 51)
@@ -324,7 +324,7 @@ test('NameServer serves IPv4 and IPv6 on one port', { skip: !hasIpv6() && 'no IP
     // The server resumes reading after a flood.
     await ask(
       port,
-      Array.from({ length: 100 }, () => questionOf(WEB, 'A')),
+      Array.from({ length: 100 }, () => buildQuery(WEB, 'A')),
       100,
     )
     assert.deepEqual(await client(server).reverse('fd00::7'), [`web.${name}`])
@@ -361,7 +361,7 @@ test('the rate limit throttles a flooding cluster and no other', async (t) => {
   const sockets = Array.from({ length: 10 }, () => createSocket('udp4').on('message', () => answers++))
   t.after(() => sockets.forEach((socket) => socket.close()))
   for (let round = 0; round < 100; round++) {
-    for (const socket of sockets) socket.send(questionOf(WEB, 'A'), greedy, '127.0.0.1')
+    for (const socket of sockets) socket.send(buildQuery(WEB, 'A'), greedy, '127.0.0.1')
     assert.match(await told(modest, WEB), /^NOERROR/)
   }
   // One window's budget and 512 queued queries are answered; the rest are dropped.
@@ -413,7 +413,7 @@ test("NameServer logs a warning if it cannot read the cluster's objects", async 
 })
 
 test('only a pod itself resolves its FQDN without a Service and before it is ready', async (t) => {
-  await using own = await zoneCluster()
+  await using own = await createZoneCluster()
   const client = own.open()
   t.after(() => client.close())
   const pod = async (name: string, ip: string, spec: object): Promise<void> => {
@@ -436,9 +436,9 @@ test('only a pod itself resolves its FQDN without a Service and before it is rea
     const socket = createSocket('udp4')
     t.after(() => socket.close())
     await new Promise<void>((resolve) => socket.bind(0, source, resolve))
-    socket.send(questionOf(`${name}.default.svc.cluster.local`, type), port, '127.0.0.1')
+    socket.send(buildQuery(`${name}.default.svc.cluster.local`, type), port, '127.0.0.1')
     const [message] = (await once(socket, 'message')) as [Buffer]
-    return tell(message).filter((line) => !line.startsWith('authority'))
+    return formatMessage(message).filter((line) => !line.startsWith('authority'))
   }
   assert.deepEqual(await from('127.0.0.1', 'first.ring'), [
     'NOERROR aa rd',

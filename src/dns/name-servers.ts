@@ -1,14 +1,14 @@
 /** The DNS servers of all virtual clusters in a process, which share resolvers, a cache and two timers. */
 import type { HttpLog } from '../apiserver/http/contract.ts'
-import { Allowance, type AllowanceOptions } from './allowance.ts'
-import { Answerer, type Common } from './answerer.ts'
+import { RateLimiter, type RateLimiterOptions } from './allowance.ts'
+import { Answerer, type SharedState } from './answerer.ts'
 import { ReplyCache } from './cache.ts'
 import type { Resolver, ZoneSource } from './contract.ts'
 import { Forwarder, type ForwarderOptions } from './forwarder.ts'
 import { NameServer } from './name-server.ts'
-import { Withheld } from './withheld.ts'
+import { BlockedZones } from './withheld.ts'
 
-export interface NameServersOptions extends AllowanceOptions, Pick<ForwarderOptions, 'timeout' | 'lanes'> {
+export interface NameServersOptions extends RateLimiterOptions, Pick<ForwarderOptions, 'timeout' | 'lanes'> {
   /** The upstream resolvers. @default the current entries of `/etc/resolv.conf` */
   readonly resolvers?: readonly Resolver[]
   /** Upstream queries per second, shared by the clusters that hit the limit. @default 2000 */
@@ -27,69 +27,69 @@ export interface NameServersOptions extends AllowanceOptions, Pick<ForwarderOpti
 }
 
 export class NameServers {
-  readonly #common: Common
-  readonly #allowance: Allowance
-  readonly #idle: number
+  readonly #shared: SharedState
+  readonly #rateLimiter: RateLimiter
+  readonly #idleTimeoutMs: number
   /** Servers that hold informers or cache entries, and servers that are rate-limited. */
   readonly #busy = new Set<NameServer>()
-  readonly #greedy = new Set<NameServer>()
-  readonly #watch: () => void
-  readonly #listen: () => void
+  readonly #rateLimited = new Set<NameServer>()
+  readonly #scheduleIdleCheck: () => void
+  readonly #scheduleResume: () => void
 
   constructor(options: NameServersOptions) {
     const { clock = () => performance.now(), now = Date.now, log } = options
-    this.#common = {
+    this.#shared = {
       forwarder: new Forwarder({ ...options, clock }),
       // The window is long because programs resolve many names in a burst at startup.
-      outside: new Allowance({ rate: options.forwards ?? 2000, window: 1000 }),
+      upstreamLimiter: new RateLimiter({ rate: options.forwards ?? 2000, window: 1000 }),
       cache: new ReplyCache(options.cache),
-      withheld: new Withheld(options.withheld),
+      withheld: new BlockedZones(options.withheld),
       log,
       clock,
       now,
     }
-    this.#allowance = new Allowance(options)
-    this.#idle = options.idle ?? 300_000
-    this.#watch = alarm(this.#idle / 4, () => this.#rest())
-    this.#listen = alarm(this.#allowance.window, () => this.#hear())
+    this.#rateLimiter = new RateLimiter(options)
+    this.#idleTimeoutMs = options.idle ?? 300_000
+    this.#scheduleIdleCheck = createTimer(this.#idleTimeoutMs / 4, () => this.#releaseIdle())
+    this.#scheduleResume = createTimer(this.#rateLimiter.window, () => this.#resumeAll())
   }
 
   /** Creates a server that is not listening yet. @throws Error if the cluster domain is invalid */
   add(source: ZoneSource): NameServer {
     return new NameServer({
-      answerer: new Answerer(source, this.#common),
-      allowance: this.#allowance,
-      clock: this.#common.clock,
+      answerer: new Answerer(source, this.#shared),
+      rateLimiter: this.#rateLimiter,
+      clock: this.#shared.clock,
       onUse: (server) => {
         this.#busy.add(server)
-        this.#watch()
+        this.#scheduleIdleCheck()
       },
-      onGreed: (server) => {
-        this.#greedy.add(server)
-        this.#listen()
+      onRateLimited: (server) => {
+        this.#rateLimited.add(server)
+        this.#scheduleResume()
       },
       onClose: (server) => {
         this.#busy.delete(server)
-        this.#greedy.delete(server)
+        this.#rateLimited.delete(server)
       },
     })
   }
 
-  #rest(): void {
-    const since = this.#common.clock() - this.#idle
-    for (const server of this.#busy) if (server.rest(since)) this.#busy.delete(server)
-    if (this.#busy.size > 0) this.#watch()
+  #releaseIdle(): void {
+    const since = this.#shared.clock() - this.#idleTimeoutMs
+    for (const server of this.#busy) if (server.releaseIfIdle(since)) this.#busy.delete(server)
+    if (this.#busy.size > 0) this.#scheduleIdleCheck()
   }
 
-  #hear(): void {
-    const servers = [...this.#greedy]
-    this.#greedy.clear()
-    for (const server of servers) server.hear()
+  #resumeAll(): void {
+    const servers = [...this.#rateLimited]
+    this.#rateLimited.clear()
+    for (const server of servers) server.resume()
   }
 }
 
 /** Returns a function that schedules `then` after a delay. Calls have no effect while it is already scheduled. */
-function alarm(milliseconds: number, then: () => void): () => void {
+function createTimer(milliseconds: number, then: () => void): () => void {
   let isSet = false
   const ring = (): void => {
     isSet = false

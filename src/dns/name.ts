@@ -7,30 +7,30 @@
 export type Name = string
 
 /** The maximum bytes of a name and of a label (RFC 1035, section 2.3.4). */
-export const MAX_NAME = 255
-const MAX_LABEL = 63
+export const MAX_NAME_BYTES = 255
+const MAX_LABEL_BYTES = 63
 
 export const ROOT: Name = '\0'
 
 /** Encodes a label that can be prepended to a name. */
-export function labelOf(text: string): string {
+export function encodeLabel(text: string): string {
   return String.fromCharCode(text.length) + text.toLowerCase()
 }
 
 /** Parses a name such as `web.default.svc`, with or without the final dot. Returns `undefined` if it is invalid. */
-export function nameOf(text: string): Name | undefined {
+export function parseName(text: string): Name | undefined {
   let name = ''
   const whole = text.endsWith('.') ? text.slice(0, -1) : text
   if (whole === '') return text === '' ? undefined : ROOT
   for (const label of whole.split('.')) {
-    if (label.length > MAX_LABEL || !/^[!-~]+$/.test(label)) return undefined
-    name += labelOf(label)
+    if (label.length > MAX_LABEL_BYTES || !/^[!-~]+$/.test(label)) return undefined
+    name += encodeLabel(label)
   }
-  return name.length < MAX_NAME ? name + ROOT : undefined
+  return name.length < MAX_NAME_BYTES ? name + ROOT : undefined
 }
 
 /** Returns the labels of `name` that precede `parent`. */
-export function labelsOf(name: Name, parent: Name = ROOT): string[] {
+export function splitLabels(name: Name, parent: Name = ROOT): string[] {
   const labels: string[] = []
   for (let at = 0; at < name.length - parent.length; at += name.charCodeAt(at) + 1)
     labels.push(name.slice(at + 1, at + 1 + name.charCodeAt(at)))
@@ -48,8 +48,8 @@ export function isWithin(name: Name, parent: Name): boolean {
 }
 
 /** Formats a name for display. Bytes other than letters, digits, `-`, `_` and `*` are escaped as `\DDD`. */
-export function textOf(name: Name): string {
-  const escaped = labelsOf(name).map((label) =>
+export function formatName(name: Name): string {
+  const escaped = splitLabels(name).map((label) =>
     label.replace(/[^-_*0-9a-z]/g, (byte) => `\\${String(byte.charCodeAt(0)).padStart(3, '0')}`),
   )
   return `${escaped.join('.')}.`

@@ -2,18 +2,18 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { encode } from './encode.ts'
-import { textOf } from './name.ts'
+import { formatName } from './name.ts'
 import { readQuery, type Query } from './query.ts'
-import { answersOf, refusal, render, replyOf, spansOf } from './reply.ts'
-import { questionOf, tell } from './told.ts'
-import { NotDns } from './wire.ts'
+import { readAnswers, encodeRejection, render, createReply, readSpans } from './reply.ts'
+import { buildQuery, formatMessage } from './told.ts'
+import { MalformedMessageError } from './wire.ts'
 
 const seed = 20_260_101
-const a = questionOf('Web.Default.svc.cluster.local', 'A')
+const a = buildQuery('Web.Default.svc.cluster.local', 'A')
 
 test('readQuery lowercases the name', () => {
-  const { name, ...query } = readQuery(questionOf('Web.x', 'AAAA', { id: 7, size: 1400, dnssec: true })) as Query
-  assert.equal(textOf(name), 'web.x.')
+  const { name, ...query } = readQuery(buildQuery('Web.x', 'AAAA', { id: 7, size: 1400, dnssec: true })) as Query
+  assert.equal(formatName(name), 'web.x.')
   assert.deepEqual(query, { id: 7, bits: 0x100, type: 28, end: 23, edns: { size: 1400, dnssec: true } })
 })
 
@@ -21,7 +21,7 @@ test('readQuery lowercases the name', () => {
 function said(message: Buffer): string | undefined {
   const query = readQuery(message)
   if (query === undefined) return undefined
-  return 'code' in query ? tell(refusal(message, query)).join('\n') : 'answer'
+  return 'code' in query ? formatMessage(encodeRejection(message, query)).join('\n') : 'answer'
 }
 
 const changed = (change: (message: Buffer) => void, from = a): Buffer => {
@@ -31,7 +31,7 @@ const changed = (change: (message: Buffer) => void, from = a): Buffer => {
 }
 
 test('readQuery rejects invalid messages with the same codes as other DNS servers', () => {
-  const edns = questionOf('x', 'A', { size: 512 })
+  const edns = buildQuery('x', 'A', { size: 512 })
   assert.equal(said(a), 'answer')
   assert.equal(said(a.subarray(0, 11)), undefined)
   assert.equal(said(changed((m) => (m[2]! |= 0x80))), undefined, 'an answer')
@@ -42,11 +42,11 @@ test('readQuery rejects invalid messages with the same codes as other DNS server
   assert.equal(said(changed((m) => (m[12] = 0xc0))), 'FORMERR rd', 'a pointer')
   assert.equal(said(Buffer.concat([a, Buffer.alloc(5000)])), 'FORMERR rd', 'too long')
   assert.equal(said(changed((m) => (m[m.length - 1] = 3))), 'REFUSED rd', 'another class')
-  assert.equal(said(questionOf('cluster.local', 'AXFR')), 'REFUSED rd')
+  assert.equal(said(buildQuery('cluster.local', 'AXFR')), 'REFUSED rd')
   assert.equal(said(changed((m) => (m[m.length - 5] = 1), edns)), 'NOERROR rd\nadditional . OPT 1232', 'EDNS 1')
   const badVersion = changed((m) => (m[m.length - 5] = 1), edns)
   assert.equal(
-    refusal(badVersion, { code: 16, end: 19, edns: true })[24],
+    encodeRejection(badVersion, { code: 16, end: 19, edns: true })[24],
     1,
     'BADVERS is 16: the upper bits are in EDNS',
   )
@@ -59,7 +59,7 @@ test('readQuery never throws, and every parsed query can be answered', () => {
   const bytes = fc.uint8Array({ maxLength: 80 }).map((array) => Buffer.from(array))
   const mutated = fc
     .tuple(
-      fc.constantFrom(a, questionOf('a.b', 'SRV', { size: 900 })),
+      fc.constantFrom(a, buildQuery('a.b', 'SRV', { size: 900 })),
       fc.array(fc.tuple(fc.nat(60), fc.nat(255))),
       fc.nat(60),
     )
@@ -74,11 +74,11 @@ test('readQuery never throws, and every parsed query can be answered', () => {
       if (query === undefined) return
       const out =
         'code' in query
-          ? refusal(asked, query)
-          : render(encode(query, { code: 0, answers: [] }), query, { asked, tcp: false, age: 0, turn: 0 })
+          ? encodeRejection(asked, query)
+          : render(encode(query, { code: 0, answers: [] }), query, { asked, tcp: false, age: 0, rotation: 0 })
       assert.ok(out.length <= asked.length + 11)
       assert.equal(out.readUInt16BE(0), asked.readUInt16BE(0))
-      if (out[5] === 1) assert.equal([...spansOf(out)].length, out[11])
+      if (out[5] === 1) assert.equal([...readSpans(out)].length, out[11])
     }),
     { seed, numRuns: 20_000 },
   )
@@ -101,11 +101,11 @@ test('reading an arbitrary upstream response throws only MalformedMessageError',
       const bytes = Buffer.from(whole.subarray(0, whole.length - (cut > 50 ? cut - 50 : 0)))
       for (const [at, value] of changes) if (at >= 4 && at < bytes.length) bytes[at] = value
       try {
-        const reply = replyOf(bytes)
-        const copy = encode(query, { code: 0, answers: answersOf(reply) })
+        const reply = createReply(bytes)
+        const copy = encode(query, { code: 0, answers: readAnswers(reply) })
         assert.ok(copy.bytes.length <= 65_535)
       } catch (error) {
-        assert.ok(error instanceof NotDns, String(error))
+        assert.ok(error instanceof MalformedMessageError, String(error))
       }
     }),
     { seed, numRuns: 20_000 },

@@ -28,36 +28,36 @@ export const CODE = {
   BAD_VERSION: 16,
 } as const
 
-interface Owned {
+interface RecordBase {
   readonly name: Name
   /** The TTL in seconds. */
   readonly ttl: number
 }
 
-export interface AddressRecord extends Owned {
+export interface AddressRecord extends RecordBase {
   readonly type: typeof TYPE.A | typeof TYPE.AAAA
   readonly address: Uint8Array
 }
 
-export interface PointerRecord extends Owned {
+export interface PointerRecord extends RecordBase {
   readonly type: typeof TYPE.CNAME | typeof TYPE.NS | typeof TYPE.PTR
   readonly target: Name
 }
 
-export interface ServiceRecord extends Owned {
+export interface ServiceRecord extends RecordBase {
   readonly type: typeof TYPE.SRV
   readonly weight: number
   readonly port: number
   readonly target: Name
 }
 
-export interface TextRecord extends Owned {
+export interface TextRecord extends RecordBase {
   readonly type: typeof TYPE.TXT
   /** At most 255 bytes. */
   readonly text: string
 }
 
-export interface StartRecord extends Owned {
+export interface SoaRecord extends RecordBase {
   readonly type: typeof TYPE.SOA
   readonly server: Name
   readonly mailbox: Name
@@ -67,10 +67,10 @@ export interface StartRecord extends Owned {
 }
 
 /** An opaque record from an upstream resolver. Names in its data are uncompressed. */
-export interface OtherRecord extends Owned {
+export interface OtherRecord extends RecordBase {
   readonly type: 'other'
   readonly code: number
   readonly data: Uint8Array
 }
 
-export type DnsRecord = AddressRecord | PointerRecord | ServiceRecord | TextRecord | StartRecord | OtherRecord
+export type DnsRecord = AddressRecord | PointerRecord | ServiceRecord | TextRecord | SoaRecord | OtherRecord

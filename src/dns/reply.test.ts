@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encode } from './encode.ts'
-import { labelOf } from './name.ts'
+import { encodeLabel } from './name.ts'
 import { readQuery, type Query } from './query.ts'
 import type { DnsRecord } from './record.ts'
-import { render, type Sending } from './reply.ts'
-import { questionOf, tell, type AskOptions } from './told.ts'
+import { render, type RenderOptions } from './reply.ts'
+import { buildQuery, formatMessage, type QueryOptions } from './told.ts'
 
-function reply(count: number, options: AskOptions & Partial<Sending> = {}, additional = 0): string[] {
-  const asked = questionOf('wEb.x', 'A', options)
+function reply(count: number, options: QueryOptions & Partial<RenderOptions> = {}, additional = 0): string[] {
+  const asked = buildQuery('wEb.x', 'A', options)
   const query = readQuery(asked) as Query
   const record = (i: number, front = ''): DnsRecord => ({
     name: front + query.name,
@@ -19,9 +19,9 @@ function reply(count: number, options: AskOptions & Partial<Sending> = {}, addit
   const answer = encode(query, {
     code: 0,
     answers: Array.from({ length: count }, (_, i) => record(i)),
-    additional: Array.from({ length: additional }, (_, i) => record(i, labelOf(`x${i}`))),
+    additional: Array.from({ length: additional }, (_, i) => record(i, encodeLabel(`x${i}`))),
   })
-  return tell(render(answer, query, { asked, tcp: false, age: 0, turn: 0, ...options }))
+  return formatMessage(render(answer, query, { asked, tcp: false, age: 0, rotation: 0, ...options }))
 }
 
 test("render preserves the case of the query name and reduces TTLs by the reply's age", () => {
@@ -31,7 +31,7 @@ test("render preserves the case of the query name and reduces TTLs by the reply'
 
 test('render rotates addresses round-robin', () => {
   const order = (turn: number): string =>
-    reply(3, { turn })
+    reply(3, { rotation: turn })
       .slice(1)
       .map((line) => line.at(-1))
       .join('')

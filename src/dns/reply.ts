@@ -2,12 +2,21 @@
  * Encoded replies. A reply is built once, then rendered for each client with that client's query id, letter case and
  * size limit.
  */
-import type { Query, Refused } from './query.ts'
+import type { Query, RejectedQuery } from './query.ts'
 import { TYPE, type DnsRecord } from './record.ts'
-import { EDNS, FLAG, HEADER, MAX_MESSAGE, readName, readRecord, spanAt, type Span } from './wire.ts'
+import {
+  OPT_RECORD_BYTES,
+  FLAG,
+  HEADER_BYTES,
+  MAX_MESSAGE_BYTES,
+  readName,
+  readRecord,
+  readSpan,
+  type Span,
+} from './wire.ts'
 
 /** Consecutive address records with the same name and size. */
-interface Run {
+interface AddressRun {
   readonly start: number
   readonly size: number
   readonly count: number
@@ -17,27 +26,27 @@ export interface Reply {
   /** The header, question and records, without the OPT record. */
   readonly bytes: Buffer
   /** The records to rotate round-robin, which spreads clients that use the first address. */
-  readonly run: Run | undefined
+  readonly run: AddressRun | undefined
 }
 
 /** The largest UDP response. Larger datagrams are fragmented on some paths, and fragments get lost (RFC 9715). */
-export const MAX_UDP = 1232
-const MIN_UDP = 512
+export const MAX_UDP_BYTES = 1232
+const MIN_UDP_BYTES = 512
 
 /** @param bytes a complete message without an OPT record, which is copied. @throws NotDns */
-export function replyOf(bytes: Buffer): Reply {
+export function createReply(bytes: Buffer): Reply {
   // A cached slice of Node's buffer pool would keep the whole pool in memory.
   const own = Buffer.allocUnsafeSlow(bytes.length)
   bytes.copy(own)
-  return { bytes: own, run: runOf(own) }
+  return { bytes: own, run: findAddressRun(own) }
 }
 
 /** Yields the position of each record after a message's single question. @throws NotDns */
-export function* spansOf(bytes: Buffer): Generator<Span & { readonly section: 0 | 1 | 2 }> {
-  let at = HEADER + readName(bytes, HEADER).length + 4
+export function* readSpans(bytes: Buffer): Generator<Span & { readonly section: 0 | 1 | 2 }> {
+  let at = HEADER_BYTES + readName(bytes, HEADER_BYTES).length + 4
   for (const section of [0, 1, 2] as const) {
     for (let left = bytes.readUInt16BE(6 + 2 * section); left > 0; left--) {
-      const span = spanAt(bytes, at)
+      const span = readSpan(bytes, at)
       at = span.end
       yield { ...span, section }
     }
@@ -45,9 +54,9 @@ export function* spansOf(bytes: Buffer): Generator<Span & { readonly section: 0 
 }
 
 /** Finds the final address records of the answer section, if several share one compressed name. */
-function runOf(bytes: Buffer): Run | undefined {
-  let run: (Run & { readonly owner: number }) | undefined
-  for (const { start, fixed, type, end, section } of spansOf(bytes)) {
+function findAddressRun(bytes: Buffer): AddressRun | undefined {
+  let run: (AddressRun & { readonly owner: number }) | undefined
+  for (const { start, fixed, type, end, section } of readSpans(bytes)) {
     if (section !== 0) break
     const owner = bytes.readUInt16BE(start)
     const size = end - start
@@ -58,18 +67,18 @@ function runOf(bytes: Buffer): Run | undefined {
   return run !== undefined && run.count > 1 ? run : undefined
 }
 
-export function codeOf({ bytes }: Reply): number {
+export function getResponseCode({ bytes }: Reply): number {
   return bytes[3]! & 15
 }
 
 /** Returns the records of the answer section for use in another message. @throws NotDns */
-export function answersOf({ bytes }: Reply): DnsRecord[] {
+export function readAnswers({ bytes }: Reply): DnsRecord[] {
   const records: DnsRecord[] = []
-  for (const span of spansOf(bytes)) if (span.section === 0) records.push(readRecord(bytes, span))
+  for (const span of readSpans(bytes)) if (span.section === 0) records.push(readRecord(bytes, span))
   return records
 }
 
-export interface Sending {
+export interface RenderOptions {
   /** The query message. */
   readonly asked: Buffer
   /** Whether the client uses TCP, where the UDP size limit does not apply. */
@@ -77,15 +86,19 @@ export interface Sending {
   /** The age of the reply in seconds. */
   readonly age: number
   /** A counter that increases with each response and drives round-robin rotation. */
-  readonly turn: number
+  readonly rotation: number
 }
 
 /** Renders a reply for one client. */
-export function render({ bytes, run }: Reply, query: Query, { asked, tcp, age, turn }: Sending): Buffer {
+export function render(
+  { bytes, run }: Reply,
+  query: Query,
+  { asked, tcp, age, rotation: turn }: RenderOptions,
+): Buffer {
   const { edns, end } = query
-  const extra = edns === undefined ? 0 : EDNS
-  const maxBytes = tcp ? MAX_MESSAGE : Math.min(MAX_UDP, Math.max(MIN_UDP, edns?.size ?? 0))
-  const out = Buffer.allocUnsafe(Math.max(bytes.length, HEADER) + extra)
+  const extra = edns === undefined ? 0 : OPT_RECORD_BYTES
+  const maxBytes = tcp ? MAX_MESSAGE_BYTES : Math.min(MAX_UDP_BYTES, Math.max(MIN_UDP_BYTES, edns?.size ?? 0))
+  const out = Buffer.allocUnsafe(Math.max(bytes.length, HEADER_BYTES) + extra)
   bytes.copy(out)
   if (run !== undefined) {
     const { start, size, count } = run
@@ -93,13 +106,13 @@ export function render({ bytes, run }: Reply, query: Query, { asked, tcp, age, t
     bytes.copy(out, start, start + first, start + count * size)
     bytes.copy(out, start + count * size - first, start, start + first)
   }
-  if (age > 0) grow(out.subarray(0, bytes.length), age)
+  if (age > 0) reduceTtls(out.subarray(0, bytes.length), age)
   // The name is echoed in its original case, which some clients check to detect spoofing.
-  asked.copy(out, HEADER, HEADER, end)
+  asked.copy(out, HEADER_BYTES, HEADER_BYTES, end)
   out.writeUInt16BE(query.id, 0)
   out[2]! |= (query.bits >> 8) & (FLAG.RECURSION_DESIRED >> 8)
   out[3]! |= query.bits & FLAG.CHECKING_DISABLED
-  const length = bytes.length + extra > maxBytes ? shorten(out, bytes.length, maxBytes - extra) : bytes.length
+  const length = bytes.length + extra > maxBytes ? truncate(out, bytes.length, maxBytes - extra) : bytes.length
   if (edns !== undefined) {
     out.writeUInt16BE(out.readUInt16BE(10) + 1, 10)
     writeEdns(out, length, 0, edns.dnssec)
@@ -108,11 +121,11 @@ export function render({ bytes, run }: Reply, query: Query, { asked, tcp, age, t
 }
 
 /** Drops the trailing records that do not fit. @returns the new length */
-function shorten(out: Buffer, length: number, maxBytes: number): number {
+function truncate(out: Buffer, length: number, maxBytes: number): number {
   const counts = [0, 0, 0]
   let end = 0
   let cut = false
-  for (const span of spansOf(out.subarray(0, length))) {
+  for (const span of readSpans(out.subarray(0, length))) {
     if (span.end > maxBytes) {
       // Dropping additional records does not set TC, because the client can query them separately.
       cut = span.section !== 2
@@ -121,35 +134,35 @@ function shorten(out: Buffer, length: number, maxBytes: number): number {
     end = span.end
     counts[span.section]!++
   }
-  if (end === 0) end = HEADER + readName(out, HEADER).length + 4
+  if (end === 0) end = HEADER_BYTES + readName(out, HEADER_BYTES).length + 4
   if (cut) out[2]! |= FLAG.TRUNCATED >> 8
   for (const [section, count] of counts.entries()) out.writeUInt16BE(count, 6 + 2 * section)
   return end
 }
 
 /** Subtracts `age` seconds from every TTL. */
-function grow(out: Buffer, age: number): void {
-  for (const { fixed } of spansOf(out)) out.writeUInt32BE(Math.max(0, out.readUInt32BE(fixed + 4) - age), fixed + 4)
+function reduceTtls(out: Buffer, age: number): void {
+  for (const { fixed } of readSpans(out)) out.writeUInt32BE(Math.max(0, out.readUInt32BE(fixed + 4) - age), fixed + 4)
 }
 
 /** Writes the OPT record at offset `at`. @param code the response code, whose upper bits the record holds */
 export function writeEdns(out: Buffer, at: number, code: number, dnssec: boolean): void {
   out[at] = 0
   out.writeUInt16BE(TYPE.OPT, at + 1)
-  out.writeUInt16BE(MAX_UDP, at + 3)
+  out.writeUInt16BE(MAX_UDP_BYTES, at + 3)
   // The extended response code, the EDNS version and the DO bit.
   out.writeUInt32BE(((code >> 4) << 24) | (dnssec ? 0x8000 : 0), at + 5)
   out.writeUInt16BE(0, at + 9)
 }
 
 /** Encodes an error response without records. */
-export function refusal(asked: Buffer, { code, end, edns }: Refused): Buffer {
-  const out = Buffer.alloc(end + (edns ? EDNS : 0))
+export function encodeRejection(asked: Buffer, { code, end, edns }: RejectedQuery): Buffer {
+  const out = Buffer.alloc(end + (edns ? OPT_RECORD_BYTES : 0))
   asked.copy(out, 0, 0, end)
   const copiedFlags = asked.readUInt16BE(2) & (0x7800 | FLAG.RECURSION_DESIRED | FLAG.CHECKING_DISABLED)
   out.writeUInt16BE(FLAG.RESPONSE | copiedFlags | (code & 15), 2)
-  out.writeUInt16BE(end > HEADER ? 1 : 0, 4)
-  out.fill(0, 6, HEADER)
+  out.writeUInt16BE(end > HEADER_BYTES ? 1 : 0, 4)
+  out.fill(0, 6, HEADER_BYTES)
   if (edns) {
     out[11] = 1
     writeEdns(out, end, code, false)

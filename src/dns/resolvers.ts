@@ -4,9 +4,9 @@ import { isIP } from 'node:net'
 import type { Resolver } from './contract.ts'
 
 /** The file is read again after this long. */
-const FRESH = 10_000
+const RELOAD_INTERVAL_MS = 10_000
 /** An unresponsive resolver is tried last for this long. */
-const PENALTY = 10_000
+const DEMOTION_MS = 10_000
 
 export interface ResolversOptions {
   /** @default the `nameserver` entries of `file` */
@@ -19,7 +19,7 @@ export interface ResolversOptions {
 
 export class Resolvers {
   readonly #options: ResolversOptions
-  readonly #silent = new Map<string, number>()
+  readonly #demotedUntil = new Map<string, number>()
   #read: Promise<readonly Resolver[]> | undefined
   #until = 0
 
@@ -32,23 +32,23 @@ export class Resolvers {
     const { resolvers, clock } = this.#options
     const now = clock()
     if (resolvers === undefined && (this.#read === undefined || this.#until <= now)) {
-      this.#until = now + FRESH
+      this.#until = now + RELOAD_INTERVAL_MS
       this.#read = readResolvers(this.#options.file ?? '/etc/resolv.conf')
     }
     const all = resolvers ?? (await this.#read!)
-    if (this.#silent.size === 0) return all
-    for (const [key, until] of this.#silent) if (until <= now) this.#silent.delete(key)
-    const isSilent = (resolver: Resolver): boolean => this.#silent.has(keyOf(resolver))
+    if (this.#demotedUntil.size === 0) return all
+    for (const [key, until] of this.#demotedUntil) if (until <= now) this.#demotedUntil.delete(key)
+    const isSilent = (resolver: Resolver): boolean => this.#demotedUntil.has(getResolverKey(resolver))
     return [...all.filter((each) => !isSilent(each)), ...all.filter(isSilent)]
   }
 
   /** Moves an unresponsive resolver to the end of the list for a while. */
-  blame(resolver: Resolver): void {
-    this.#silent.set(keyOf(resolver), this.#options.clock() + PENALTY)
+  demote(resolver: Resolver): void {
+    this.#demotedUntil.set(getResolverKey(resolver), this.#options.clock() + DEMOTION_MS)
   }
 }
 
-const keyOf = ({ address, port = 53 }: Resolver): string => `${address} ${port}`
+const getResolverKey = ({ address, port = 53 }: Resolver): string => `${address} ${port}`
 
 async function readResolvers(file: string): Promise<readonly Resolver[]> {
   const text = await readFile(file, 'utf8').catch(() => '')

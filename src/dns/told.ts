@@ -1,46 +1,46 @@
 /** Builds queries and formats responses for tests, using an independent third-party codec. */
 import { decode, encode, type Answer, type DecodedPacket, type RecordType } from 'dns-packet'
 
-export interface AskOptions {
+export interface QueryOptions {
   readonly id?: number
   /** The UDP payload size advertised with EDNS. @default EDNS is not used */
   readonly size?: number
   readonly dnssec?: boolean
 }
 
-const DESIRED = 0x0100
+const RECURSION_DESIRED = 0x0100
 
-export function questionOf(name: string, type: string, { id = 1, size, dnssec = false }: AskOptions = {}): Buffer {
+export function buildQuery(name: string, type: string, { id = 1, size, dnssec = false }: QueryOptions = {}): Buffer {
   const edns = { type: 'OPT' as const, name: '.' as const, udpPayloadSize: size ?? 0, extendedRcode: 0, ednsVersion: 0 }
   return encode({
     type: 'query',
     id,
-    flags: DESIRED,
+    flags: RECURSION_DESIRED,
     questions: [{ name, type: type as RecordType }],
     ...(size !== undefined && { additionals: [{ ...edns, flags: dnssec ? 0x8000 : 0, flag_do: dnssec, options: [] }] }),
   })
 }
 
-function dataOf(record: Answer): string {
+function formatData(record: Answer): string {
   if (record.type === 'OPT') return `${record.udpPayloadSize}${record.flag_do ? ' do' : ''}`
   const { data } = record as { readonly data: unknown }
   if (Array.isArray(data)) return data.map((text) => JSON.stringify(String(text))).join(' ')
   return typeof data === 'object' && data !== null ? Object.values(data).join(' ') : String(data)
 }
 
-const line = (record: Answer): string =>
-  `${record.name} ${'ttl' in record ? `${record.ttl} ` : ''}${record.type} ${dataOf(record)}`
+const formatRecord = (record: Answer): string =>
+  `${record.name} ${'ttl' in record ? `${record.ttl} ` : ''}${record.type} ${formatData(record)}`
 
 /** Formats a message as a status line such as `NOERROR aa rd`, followed by one line per record. */
-export function tell(message: Buffer): string[] {
+export function formatMessage(message: Buffer): string[] {
   const packet = decode(message) as DecodedPacket & { readonly rcode: string }
   const flags = ['aa', 'tc', 'rd', 'ra', 'ad', 'cd'].filter(
     (flag) => packet[`flag_${flag}` as keyof DecodedPacket] === (true as unknown),
   )
   return [
     [packet.rcode, ...flags].join(' '),
-    ...(packet.answers ?? []).map(line),
-    ...(packet.authorities ?? []).map((record) => `authority ${line(record)}`),
-    ...(packet.additionals ?? []).map((record) => `additional ${line(record)}`),
+    ...(packet.answers ?? []).map(formatRecord),
+    ...(packet.authorities ?? []).map((record) => `authority ${formatRecord(record)}`),
+    ...(packet.additionals ?? []).map((record) => `additional ${formatRecord(record)}`),
   ]
 }

@@ -2,8 +2,15 @@
 import type { Client, Informer } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
-import { NotYet, type ZonePod, type ZoneService, type ZoneSlice, type ZoneSource, type ZoneView } from './contract.ts'
-import { canonical } from './reverse.ts'
+import {
+  NotSyncedError,
+  type ZonePod,
+  type ZoneService,
+  type ZoneSlice,
+  type ZoneSource,
+  type ZoneView,
+} from './contract.ts'
+import { canonicalizeAddress } from './reverse.ts'
 
 const SERVICE_NAME = 'kubernetes.io/service-name'
 const ADDRESS = 'address'
@@ -37,8 +44,8 @@ export class ClusterView implements ZoneView {
 
   hasNamespace(name: string): boolean {
     // Every lookup checks the namespace first, so this is where the other informers are checked too.
-    for (const informer of [this.#services, this.#slices]) need(informer)
-    return need(this.#namespaces).get('', name) !== undefined
+    for (const informer of [this.#services, this.#slices]) requireSynced(informer)
+    return requireSynced(this.#namespaces).get('', name) !== undefined
   }
 
   service(namespace: string, name: string): ZoneService | undefined {
@@ -48,8 +55,10 @@ export class ClusterView implements ZoneView {
   serviceByHostName(hostName: string): ZoneService | undefined {
     const hostNameOf = this.#hostNameOf
     if (hostNameOf === undefined) return undefined
-    need(this.#slices)
-    need(this.#services).addIndex(HOST_NAME, ({ metadata }) => [hostNameOf(metadata.namespace!, metadata.name!)])
+    requireSynced(this.#slices)
+    requireSynced(this.#services).addIndex(HOST_NAME, ({ metadata }) => [
+      hostNameOf(metadata.namespace!, metadata.name!),
+    ])
     return this.#services.byIndex(HOST_NAME, hostName)[0]
   }
 
@@ -59,16 +68,16 @@ export class ClusterView implements ZoneView {
 
   podsAt(address: string): readonly ZonePod[] {
     this.#pods ??= this.#watchPods()
-    return need(this.#pods).byIndex(ADDRESS, address)
+    return requireSynced(this.#pods).byIndex(ADDRESS, address)
   }
 
   servicesAt(address: string): readonly ZoneService[] {
-    need(this.#services).addIndex(ADDRESS, ({ spec }) => addresses(spec?.clusterIPs ?? [spec?.clusterIP]))
+    requireSynced(this.#services).addIndex(ADDRESS, ({ spec }) => addresses(spec?.clusterIPs ?? [spec?.clusterIP]))
     return this.#services.byIndex(ADDRESS, address)
   }
 
   slicesAt(address: string): readonly ZoneSlice[] {
-    need(this.#slices).addIndex(ADDRESS, ({ endpoints }) =>
+    requireSynced(this.#slices).addIndex(ADDRESS, ({ endpoints }) =>
       addresses((endpoints ?? []).flatMap((endpoint) => endpoint.addresses ?? [])),
     )
     return this.#slices.byIndex(ADDRESS, address)
@@ -96,14 +105,14 @@ export class ClusterView implements ZoneView {
   }
 }
 
-/** @throws NotYet */
-function need<T extends KubeObject>(informer: Informer<T>): Informer<T> {
-  if (!informer.synced) throw new NotYet(informer.ready())
+/** @throws NotSyncedError */
+function requireSynced<T extends KubeObject>(informer: Informer<T>): Informer<T> {
+  if (!informer.synced) throw new NotSyncedError(informer.ready())
   return informer
 }
 
 function addresses(texts: readonly (string | undefined)[]): string[] {
-  return texts.map((text = '') => canonical(text)).filter((address) => address !== undefined)
+  return texts.map((text = '') => canonicalizeAddress(text)).filter((address) => address !== undefined)
 }
 
 /** Returns no addresses for finished and terminating pods, which clients should not connect to. */

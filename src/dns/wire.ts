@@ -1,14 +1,14 @@
 /** Reads names and records in the DNS wire format (RFC 1035, section 4), with bounds checks on every length. */
-import { MAX_NAME, type Name } from './name.ts'
+import { MAX_NAME_BYTES, type Name } from './name.ts'
 import { TYPE, type OtherRecord } from './record.ts'
 
-export const HEADER = 12
+export const HEADER_BYTES = 12
 /** The largest message over TCP. */
-export const MAX_MESSAGE = 65_535
+export const MAX_MESSAGE_BYTES = 65_535
 /** The size of an OPT record without options. */
-export const EDNS = 11
+export const OPT_RECORD_BYTES = 11
 /** Class IN, the only supported class. */
-export const INTERNET = 1
+export const CLASS_IN = 1
 
 /** Bits of the header's flags word. */
 export const FLAG = {
@@ -22,25 +22,25 @@ export const FLAG = {
 } as const
 
 /** The bytes are not a valid DNS message. */
-export class NotDns extends Error {}
+export class MalformedMessageError extends Error {}
 
 /** Holds the lowercased bytes of the name being read. */
-const scratch = Buffer.alloc(MAX_NAME)
+const scratch = Buffer.alloc(MAX_NAME_BYTES)
 
-/** Reads the name at offset `at`. Compression pointers must point backwards. @throws NotDns */
+/** Reads the name at offset `at`. Compression pointers must point backwards. @throws MalformedMessageError */
 export function readName(bytes: Buffer, at: number): Name {
   let length = 0
   for (let before = at; ;) {
     const size = bytes[at]
-    if (size === undefined) throw new NotDns('name extends past the end of the message')
+    if (size === undefined) throw new MalformedMessageError('name extends past the end of the message')
     if (size >= 0xc0) {
       const target = ((size & 0x3f) << 8) | (bytes[at + 1] ?? 0)
-      if (target >= before) throw new NotDns('compression pointer does not point backwards')
+      if (target >= before) throw new MalformedMessageError('compression pointer does not point backwards')
       at = before = target
       continue
     }
-    if (size > 63 || at + size >= bytes.length) throw new NotDns('invalid label length')
-    if (length + size + 1 > MAX_NAME) throw new NotDns('name is too long')
+    if (size > 63 || at + size >= bytes.length) throw new MalformedMessageError('invalid label length')
+    if (length + size + 1 > MAX_NAME_BYTES) throw new MalformedMessageError('name is too long')
     if (size === 0) break
     scratch[length++] = size
     for (const end = at + size; at < end;) {
@@ -53,11 +53,12 @@ export function readName(bytes: Buffer, at: number): Name {
   return scratch.toString('latin1', 0, length)
 }
 
-/** Returns the offset after the name at `at`. @throws NotDns */
+/** Returns the offset after the name at `at`. @throws MalformedMessageError */
 export function skipName(bytes: Buffer, at: number): number {
   for (;;) {
     const size = bytes[at]
-    if (size === undefined || (size > 63 && size < 0xc0)) throw new NotDns('name extends past the end of the message')
+    if (size === undefined || (size > 63 && size < 0xc0))
+      throw new MalformedMessageError('name extends past the end of the message')
     if (size === 0) return at + 1
     if (size >= 0xc0) return at + 2
     at += size + 1
@@ -73,17 +74,17 @@ export interface Span {
   readonly end: number
 }
 
-/** @throws NotDns */
-export function spanAt(bytes: Buffer, start: number): Span {
+/** @throws MalformedMessageError */
+export function readSpan(bytes: Buffer, start: number): Span {
   const fixed = skipName(bytes, start)
-  if (fixed + 10 > bytes.length) throw new NotDns('record extends past the end of the message')
+  if (fixed + 10 > bytes.length) throw new MalformedMessageError('record extends past the end of the message')
   const end = fixed + 10 + bytes.readUInt16BE(fixed + 8)
-  if (end > bytes.length) throw new NotDns('record extends past the end of the message')
+  if (end > bytes.length) throw new MalformedMessageError('record extends past the end of the message')
   return { start, fixed, type: bytes.readUInt16BE(fixed), end }
 }
 
 /** For types whose data may hold compressed names (RFC 3597, section 4): the offset and the number of those names. */
-const NAMES: ReadonlyMap<number, readonly [before: number, names: number]> = new Map([
+const COMPRESSIBLE_NAMES: ReadonlyMap<number, readonly [before: number, names: number]> = new Map([
   [TYPE.NS, [0, 1]],
   [TYPE.CNAME, [0, 1]],
   [TYPE.SOA, [0, 2]],
@@ -92,18 +93,18 @@ const NAMES: ReadonlyMap<number, readonly [before: number, names: number]> = new
   [TYPE.SRV, [6, 1]],
 ])
 
-/** Reads a record and decompresses its names, so that it can be copied to another message. @throws NotDns */
+/** Reads a record and decompresses its names, so that it can be copied to another message. @throws MalformedMessageError */
 export function readRecord(bytes: Buffer, { start, fixed, type, end }: Span): OtherRecord {
   const name = readName(bytes, start)
   const ttl = bytes.readUInt32BE(fixed + 4)
-  const [before, names] = NAMES.get(type) ?? [end - fixed - 10, 0]
+  const [before, names] = COMPRESSIBLE_NAMES.get(type) ?? [end - fixed - 10, 0]
   let at = fixed + 10 + before
   const pieces = [bytes.subarray(fixed + 10, at)]
   for (let i = 0; i < names; i++) {
     pieces.push(Buffer.from(readName(bytes, at), 'latin1'))
     at = skipName(bytes, at)
   }
-  if (at > end) throw new NotDns('name extends past the end of its record')
+  if (at > end) throw new MalformedMessageError('name extends past the end of its record')
   pieces.push(bytes.subarray(at, end))
   return { name, type: 'other', code: type, ttl, data: Buffer.concat(pieces) }
 }

@@ -2,14 +2,14 @@
  * Zones that are never forwarded. Reverse lookups of private addresses on the host would reveal the names of other
  * tenants' Services, and RFC 6303 recommends serving those zones locally anyway.
  */
-import { nameOf, type Name } from './name.ts'
+import { parseName, type Name } from './name.ts'
 import { CODE, TYPE } from './record.ts'
 import type { Answer } from './zone.ts'
 
 const range = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, i) => from + i)
 
 /** The reverse zones of private, shared, link-local and loopback addresses. */
-const PRIVATE: readonly string[] = [
+const PRIVATE_REVERSE_ZONES: readonly string[] = [
   ...[
     '10',
     '127',
@@ -21,15 +21,15 @@ const PRIVATE: readonly string[] = [
   ...['c.f', 'd.f', ...['8', '9', 'a', 'b'].map((digit) => `${digit}.e.f`)].map((prefix) => `${prefix}.ip6.arpa`),
 ]
 
-const TTL = 30
+const TTL_SECONDS = 30
 
-export class Withheld {
+export class BlockedZones {
   readonly #zones = new Set<Name>()
 
   /** @param more zones in addition to the private reverse zones. @throws Error if a name is invalid */
   constructor(more: readonly string[] = []) {
-    for (const text of [...PRIVATE, ...more]) {
-      const name = nameOf(text)
+    for (const text of [...PRIVATE_REVERSE_ZONES, ...more]) {
+      const name = parseName(text)
       if (name === undefined) throw new Error(`${JSON.stringify(text)} is not a valid domain name`)
       this.#zones.add(name)
     }
@@ -43,11 +43,11 @@ export class Withheld {
       const start = {
         name: zone,
         type: TYPE.SOA,
-        ttl: TTL,
+        ttl: TTL_SECONDS,
         server: zone,
         mailbox: zone,
         serial: 1,
-        minimum: TTL,
+        minimum: TTL_SECONDS,
       } as const
       return { code: CODE.NO_NAME, answers: [], authority: [start] }
     }

@@ -3,10 +3,10 @@ import { after, before, test } from 'node:test'
 import { resources } from '../client/resources.ts'
 import type { ZoneOptions } from './contract.ts'
 import { encode } from './encode.ts'
-import { zoneCluster, type ZoneCluster } from './fixture.ts'
+import { createZoneCluster, type ZoneCluster } from './fixture.ts'
 import { readQuery, type Query } from './query.ts'
 import { render } from './reply.ts'
-import { questionOf, tell } from './told.ts'
+import { buildQuery, formatMessage } from './told.ts'
 import { ClusterView } from './view.ts'
 import { Zone } from './zone.ts'
 
@@ -16,7 +16,7 @@ const http = { name: 'http', port: 80, protocol: 'TCP' }
 const web = { name: 'http', port: 8080, protocol: 'TCP' }
 
 before(async () => {
-  cluster = await zoneCluster()
+  cluster = await createZoneCluster()
   const { service, slice } = cluster
   await service('kubernetes', { clusterIP: '10.96.0.1', ports: [{ name: 'https', port: 443, protocol: 'TCP' }] })
   await service('web', { clusterIP: '10.96.3.4', ports: [http, { port: 81, name: 'x', protocol: 'UDP' }] })
@@ -40,12 +40,15 @@ after(async () => {
 })
 
 function ask(name: string, type: string, options?: ZoneOptions): string {
-  const asked = questionOf(name, type)
+  const asked = buildQuery(name, type)
   const query = readQuery(asked) as Query
   const answer = new Zone(options).answer(query, view)
   if (answer === undefined) return 'forwarded'
-  const message = render(encode(query, answer), query, { asked, tcp: true, age: 0, turn: 0 })
-  return [...tell(message), ...(answer.rest === undefined ? [] : [`rest ${JSON.stringify(answer.rest)}`])].join('\n')
+  const message = render(encode(query, answer), query, { asked, tcp: true, age: 0, rotation: 0 })
+  return [
+    ...formatMessage(message),
+    ...(answer.externalTarget === undefined ? [] : [`rest ${JSON.stringify(answer.externalTarget)}`]),
+  ].join('\n')
 }
 
 const SOA = 'authority cluster.local 5 SOA ns.dns.cluster.local hostmaster.cluster.local 1700000000 7200 1800 86400 5'
@@ -200,7 +203,7 @@ additional ns.dns.example.test 600 AAAA fd00::a`,
 
 test('Zone matches whole labels, not string suffixes', () => {
   assert.equal(ask('xcluster.local', 'A'), 'forwarded')
-  const asked = questionOf('x', 'A')
+  const asked = buildQuery('x', 'A')
   const label = Buffer.from('x\u0007cluster')
   const name = Buffer.concat([Buffer.from([label.length]), label, Buffer.from('\u0005local\u0000')])
   const query = readQuery(Buffer.concat([asked.subarray(0, 12), name, asked.subarray(-4)])) as Query

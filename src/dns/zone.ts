@@ -5,7 +5,7 @@
  */
 import { parseAddress } from '../machinery/ip.ts'
 import type { ZoneOptions, ZonePort, ZoneService, ZoneView } from './contract.ts'
-import { isWithin, labelOf, labelsOf, MAX_NAME, nameOf, type Name } from './name.ts'
+import { isWithin, encodeLabel, splitLabels, MAX_NAME_BYTES, parseName, type Name } from './name.ts'
 import {
   CODE,
   TYPE,
@@ -13,9 +13,9 @@ import {
   type DnsRecord,
   type PointerRecord,
   type ServiceRecord,
-  type StartRecord,
+  type SoaRecord,
 } from './record.ts'
-import { addressOfDashed, addressOfReverse, canonical, dashed } from './reverse.ts'
+import { parseDashedLabel, parseReverseName, canonicalizeAddress, toDashedLabel } from './reverse.ts'
 
 export interface Question {
   readonly name: Name
@@ -29,18 +29,18 @@ export interface Answer {
   /** Omitted from the response if they do not fit. */
   readonly additional?: readonly DnsRecord[]
   /** An external CNAME target. Its records of the queried type must be appended to the answers. */
-  readonly rest?: Name
+  readonly externalTarget?: Name
 }
 
 const VERSION = '1.1.0'
-const VERSION_TTL = 28_800
+const VERSION_TTL_SECONDS = 28_800
 /** The longest CNAME chain that is followed. */
-const MAX_LINKS = 10
+const MAX_CNAME_CHAIN = 10
 /** No message can hold more records than this. */
-const MOST = 4096
+const MAX_RECORDS = 4096
 
 /** An address that a name resolves to. */
-interface Place {
+interface ResolvedAddress {
   readonly address: string
   /** Returns the name that resolves to this address alone. */
   host(): Name
@@ -52,9 +52,9 @@ interface Place {
  * The result of a lookup: addresses, a CNAME target, or undefined if the name does not exist. The list is empty if the
  * name exists only for its subdomains or for other record types.
  */
-type Found = readonly Place[] | { readonly alias: string } | undefined
+type LookupResult = readonly ResolvedAddress[] | { readonly alias: string } | undefined
 
-const EMPTY: readonly Place[] = []
+const EMPTY: readonly ResolvedAddress[] = []
 
 const KUBE_DNS_PORTS: readonly ZonePort[] = [
   { name: 'dns', port: 53, protocol: 'UDP' },
@@ -74,19 +74,19 @@ export class Zone {
   /** @throws Error if the domain is invalid */
   constructor(options: ZoneOptions = {}) {
     const { domain = 'cluster.local', ttl = 5, addresses = [], hostDomains = [], ownsKubeDns = false } = options
-    const apex = nameOf(domain)
+    const apex = parseName(domain)
     if (apex === undefined) throw new Error(`the cluster domain ${JSON.stringify(domain)} is not a valid domain name`)
     this.apex = apex
-    this.#server = labelOf('ns') + labelOf('dns') + apex
-    this.#mailbox = labelOf('hostmaster') + apex
+    this.#server = encodeLabel('ns') + encodeLabel('dns') + apex
+    this.#mailbox = encodeLabel('hostmaster') + apex
     this.#ttl = ttl
     this.#addresses = addresses
-    this.#serviceZones = [domain, ...hostDomains].flatMap((each) => nameOf(`svc.${each}`) ?? [])
+    this.#serviceZones = [domain, ...hostDomains].flatMap((each) => parseName(`svc.${each}`) ?? [])
     this.#ownsKubeDns = ownsKubeDns
   }
 
   /** Returns whether {@link answer} might answer the question. */
-  concerns({ name, type }: Question): boolean {
+  mayAnswer({ name, type }: Question): boolean {
     return type === TYPE.PTR || isWithin(name, this.apex) || this.#serviceZones.some((zone) => isWithin(name, zone))
   }
 
@@ -95,20 +95,20 @@ export class Zone {
     if (!isWithin(name, this.apex) && this.#findByHostName(name, view) === undefined)
       return type === TYPE.PTR ? this.#reverse(name, view) : undefined
     if (type === TYPE.A || type === TYPE.AAAA) return this.#follow(name, type, view)
-    if (name === this.apex && type === TYPE.SOA) return { code: CODE.OK, answers: [this.#start(view)] }
-    if (name === this.apex && type === TYPE.NS) return this.#servers()
+    if (name === this.apex && type === TYPE.SOA) return { code: CODE.OK, answers: [this.#soaRecord(view)] }
+    if (name === this.apex && type === TYPE.NS) return this.#nsAnswer()
     const found = this.#find(name, view)
-    if (found === undefined) return this.#nothing(CODE.NO_NAME, view)
+    if (found === undefined) return this.#negativeAnswer(CODE.NO_NAME, view)
     if ('alias' in found) {
-      const target = type === TYPE.CNAME ? nameOf(found.alias) : undefined
+      const target = type === TYPE.CNAME ? parseName(found.alias) : undefined
       if (target !== undefined) return { code: CODE.OK, answers: [this.#pointer(name, TYPE.CNAME, target)] }
     } else if (type === TYPE.SRV) {
-      const services = this.#services(name, found)
+      const services = this.#srvAnswer(name, found)
       if (services.answers.length > 0) return services
-    } else if (type === TYPE.TXT && name === labelOf('dns-version') + this.apex) {
-      return { code: CODE.OK, answers: [{ name, type, ttl: VERSION_TTL, text: VERSION }] }
+    } else if (type === TYPE.TXT && name === encodeLabel('dns-version') + this.apex) {
+      return { code: CODE.OK, answers: [{ name, type, ttl: VERSION_TTL_SECONDS, text: VERSION }] }
     }
-    return this.#nothing(CODE.OK, view)
+    return this.#negativeAnswer(CODE.OK, view)
   }
 
   /**
@@ -118,7 +118,7 @@ export class Zone {
    */
   answerSelf({ name, type }: Question, source: string, view: ZoneView): Answer | undefined {
     if ((type !== TYPE.A && type !== TYPE.AAAA) || !isWithin(name, this.apex)) return undefined
-    const [host, subdomain, namespace = '', kind, ...more] = labelsOf(name, this.apex)
+    const [host, subdomain, namespace = '', kind, ...more] = splitLabels(name, this.apex)
     if (kind !== 'svc' || more.length > 0 || !view.hasNamespace(namespace)) return undefined
     const self = view.podsAt(source).find(({ metadata, spec }) => {
       const { hostname = metadata.name } = spec ?? {}
@@ -127,15 +127,15 @@ export class Zone {
     if (self === undefined) return undefined
     const places = (self.status?.podIPs ?? []).map(({ ip = '' }) => ({ address: ip, host: () => name, ports: [] }))
     const answers = this.#addressRecords(name, type, places)
-    return answers.length === 0 ? this.#nothing(CODE.OK, view) : { code: CODE.OK, answers }
+    return answers.length === 0 ? this.#negativeAnswer(CODE.OK, view) : { code: CODE.OK, answers }
   }
 
   /** Builds an NXDOMAIN or NODATA answer. The SOA record sets how long clients cache it. */
-  #nothing(code: number, view: ZoneView): Answer {
-    return { code, answers: [], authority: [this.#start(view)] }
+  #negativeAnswer(code: number, view: ZoneView): Answer {
+    return { code, answers: [], authority: [this.#soaRecord(view)] }
   }
 
-  #find(name: Name, view: ZoneView): Found {
+  #find(name: Name, view: ZoneView): LookupResult {
     return (isWithin(name, this.apex) ? this.#findOwn(name, view) : undefined) ?? this.#findByHostName(name, view)
   }
 
@@ -143,10 +143,10 @@ export class Zone {
    * The host's kubelet writes a pod's host-side name into /etc/hosts, so `hostname -f` and `hostname -d` return it. Members of a
    * StatefulSet announce that name to their peers. Only the cluster's own Services are found this way.
    */
-  #findByHostName(name: Name, view: ZoneView): Found {
+  #findByHostName(name: Name, view: ZoneView): LookupResult {
     const zone = this.#serviceZones.find((each) => isWithin(name, each))
     if (zone === undefined) return undefined
-    const labels = labelsOf(name, zone)
+    const labels = splitLabels(name, zone)
     const service = labels.length < 2 ? undefined : view.serviceByHostName(labels.splice(-2).join('.'))
     return service && this.#service(service.metadata.namespace!, service.metadata.name!, labels, view)
   }
@@ -159,8 +159,8 @@ export class Zone {
     return { metadata: { namespace, name }, spec: { clusterIPs: this.#addresses, ports: KUBE_DNS_PORTS } }
   }
 
-  #findOwn(name: Name, view: ZoneView): Found {
-    const labels = labelsOf(name, this.apex)
+  #findOwn(name: Name, view: ZoneView): LookupResult {
+    const labels = splitLabels(name, this.apex)
     const host = () => name
     const kind = labels.pop()
     if (kind === undefined) return EMPTY
@@ -176,74 +176,75 @@ export class Zone {
     const last = labels.pop()
     if (last === undefined) return EMPTY
     if (kind === 'svc') return this.#service(namespace, last, labels, view)
-    const address = labels.length === 0 ? addressOfDashed(last) : undefined
+    const address = labels.length === 0 ? parseDashedLabel(last) : undefined
     if (address === undefined || !view.podsAt(address).some(({ metadata }) => metadata.namespace === namespace))
       return undefined
     return [{ address, host, ports: [] }]
   }
 
   /** @param below the labels before the Service name: none, an endpoint's label, or `_port._protocol` */
-  #service(namespace: string, name: string, below: readonly string[], view: ZoneView): Found {
+  #service(namespace: string, name: string, below: readonly string[], view: ZoneView): LookupResult {
     const service = this.#findService(namespace, name, view)
     if (service === undefined || below.length > 2) return undefined
     const { type, externalName = '', ports = [] } = service.spec ?? {}
     if (type === 'ExternalName')
       return below.length === 0 && parseAddress(externalName) === undefined ? { alias: externalName } : undefined
-    const port = below.length === 2 ? bare(below[0]!) : ''
-    const protocol = below.length === 2 ? bare(below[1]!) : ''
-    const own = this.#hostOf(namespace, name)
+    const port = below.length === 2 ? stripUnderscore(below[0]!) : ''
+    const protocol = below.length === 2 ? stripUnderscore(below[1]!) : ''
+    const own = this.#serviceName(namespace, name)
     const addresses = clusterIps(service)
     if (addresses[0] !== 'None' && below.length !== 1) {
-      const asked = select(ports, port, protocol)
+      const asked = selectPorts(ports, port, protocol)
       return asked && addresses.map((address) => ({ address, host: () => own, ports: asked }))
     }
     const [endpoint = ''] = below.length === 1 ? below : []
     // `_protocol.service` is an empty non-terminal between the SRV names and the Service name.
     if (endpoint.startsWith('_'))
-      return select(ports, '', bare(endpoint))?.some((each) => each.name) ? EMPTY : undefined
-    const places: Place[] = []
+      return selectPorts(ports, '', stripUnderscore(endpoint))?.some((each) => each.name) ? EMPTY : undefined
+    const places: ResolvedAddress[] = []
     for (const slice of view.slices(namespace, name)) {
-      const asked = select(slice.ports ?? [], port, protocol)
+      const asked = selectPorts(slice.ports ?? [], port, protocol)
       if (asked === undefined) continue
       for (const { addresses: each = [], hostname, conditions } of slice.endpoints ?? []) {
         if (conditions?.ready === false) continue
         for (const address of each) {
-          const label = () => hostname ?? dashed(address)
+          const label = () => hostname ?? toDashedLabel(address)
           if (endpoint !== '' && label().toLowerCase() !== endpoint) continue
-          if (places.push({ address, host: () => labelOf(label()) + own, ports: asked }) === MOST) return places
+          if (places.push({ address, host: () => encodeLabel(label()) + own, ports: asked }) === MAX_RECORDS)
+            return places
         }
       }
     }
     return places.length > 0 ? places : undefined
   }
 
-  #hostOf(namespace: string, service: string): Name {
-    return labelOf(service) + labelOf(namespace) + labelOf('svc') + this.apex
+  #serviceName(namespace: string, service: string): Name {
+    return encodeLabel(service) + encodeLabel(namespace) + encodeLabel('svc') + this.apex
   }
 
   /** Resolves a name to addresses, following CNAMEs. */
   #follow(asked: Name, type: AddressRecord['type'], view: ZoneView): Answer {
     const answers: DnsRecord[] = []
-    for (let name = asked; answers.length <= MAX_LINKS;) {
+    for (let name = asked; answers.length <= MAX_CNAME_CHAIN;) {
       const found = this.#find(name, view)
-      if (found === undefined && answers.length === 0) return this.#nothing(CODE.NO_NAME, view)
+      if (found === undefined && answers.length === 0) return this.#negativeAnswer(CODE.NO_NAME, view)
       if (found === undefined) break
       if (!('alias' in found)) {
         const records = this.#addressRecords(name, type, found)
         if (records.length === 0) break
         return { code: CODE.OK, answers: answers.length === 0 ? records : [...answers, ...records] }
       }
-      const target = nameOf(found.alias)
+      const target = parseName(found.alias)
       // The CNAME is self-referential or is not a valid name.
       if (target === undefined || isWithin(target, name)) break
       answers.push(this.#pointer(name, TYPE.CNAME, target))
-      if (!isWithin(target, this.apex)) return { code: CODE.OK, answers, rest: target }
+      if (!isWithin(target, this.apex)) return { code: CODE.OK, answers, externalTarget: target }
       name = target
     }
-    return this.#nothing(CODE.OK, view)
+    return this.#negativeAnswer(CODE.OK, view)
   }
 
-  #addressRecords(name: Name, type: AddressRecord['type'], places: readonly Place[]): AddressRecord[] {
+  #addressRecords(name: Name, type: AddressRecord['type'], places: readonly ResolvedAddress[]): AddressRecord[] {
     const records: AddressRecord[] = []
     const seen = new Set<string>()
     for (const { address } of places) {
@@ -263,14 +264,14 @@ export class Zone {
   }
 
   /** Builds one SRV record per host and port, all with the same weight. */
-  #services(name: Name, places: readonly Place[]): Answer {
+  #srvAnswer(name: Name, places: readonly ResolvedAddress[]): Answer {
     const count = places.reduce((sum, { ports }) => sum + ports.length, 0)
     const weight = Math.max(1, Math.floor((100 / (count * 100)) * 100))
     const answers = new Map<string, ServiceRecord>()
     const additional = new Map<string, AddressRecord>()
     for (const { address, host: hostOf, ports } of places) {
       const host = hostOf()
-      if (host.length > MAX_NAME || answers.size >= MOST) continue
+      if (host.length > MAX_NAME_BYTES || answers.size >= MAX_RECORDS) continue
       for (const { port } of ports) {
         if (port === undefined) continue
         answers.set(host + port, { name, type: TYPE.SRV, ttl: this.#ttl, weight, port, target: host })
@@ -281,7 +282,7 @@ export class Zone {
     return { code: CODE.OK, answers: [...answers.values()], additional: [...additional.values()] }
   }
 
-  #servers(): Answer {
+  #nsAnswer(): Answer {
     const addresses = this.#addresses.map((address) => this.#address(this.#server, address))
     return {
       code: CODE.OK,
@@ -292,18 +293,18 @@ export class Zone {
 
   /** Builds the PTR records of a cluster address: its Service's name, or its endpoint name in each Service. */
   #reverse(name: Name, view: ZoneView): Answer | undefined {
-    const address = addressOfReverse(name)
+    const address = parseReverseName(name)
     if (address === undefined) return undefined
     const targets = new Set<Name>()
     const [service] = view.servicesAt(address)
     if (service !== undefined) {
-      targets.add(this.#hostOf(service.metadata.namespace!, service.metadata.name!))
+      targets.add(this.#serviceName(service.metadata.namespace!, service.metadata.name!))
     } else {
       for (const { metadata, endpoints } of view.slicesAt(address)) {
-        const host = this.#hostOf(metadata.namespace!, metadata.labels?.['kubernetes.io/service-name'] ?? '')
+        const host = this.#serviceName(metadata.namespace!, metadata.labels?.['kubernetes.io/service-name'] ?? '')
         for (const { addresses = [], hostname, conditions } of endpoints ?? [])
-          if (conditions?.ready !== false && addresses.some((each) => canonical(each) === address))
-            targets.add(labelOf(hostname ?? dashed(address)) + host)
+          if (conditions?.ready !== false && addresses.some((each) => canonicalizeAddress(each) === address))
+            targets.add(encodeLabel(hostname ?? toDashedLabel(address)) + host)
       }
     }
     if (targets.size === 0) return undefined
@@ -314,7 +315,7 @@ export class Zone {
     return { name, type, ttl: this.#ttl, target }
   }
 
-  #start(view: ZoneView): StartRecord {
+  #soaRecord(view: ZoneView): SoaRecord {
     return {
       name: this.apex,
       type: TYPE.SOA,
@@ -332,13 +333,13 @@ function clusterIps({ spec }: ZoneService): readonly string[] {
   return clusterIPs.filter((address) => address !== '')
 }
 
-const bare = (label: string): string => (label.startsWith('_') ? label.slice(1) : label)
+const stripUnderscore = (label: string): string => (label.startsWith('_') ? label.slice(1) : label)
 
 /**
  * Selects ports by name and protocol; an empty string matches any. Returns `undefined` if a filter is given and no port
  * matches.
  */
-function select(ports: readonly ZonePort[], name: string, protocol: string): readonly ZonePort[] | undefined {
+function selectPorts(ports: readonly ZonePort[], name: string, protocol: string): readonly ZonePort[] | undefined {
   if (name === '' && protocol === '') return ports
   const selected = ports.filter(
     (port) =>

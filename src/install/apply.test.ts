@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createCluster, resources } from '../index.ts'
-import { applyAll, present } from './apply.ts'
+import { applyAll, findExisting } from './apply.ts'
 
 test('applyAll reports an object as unchanged if only controllers have written to it', async () => {
   await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
@@ -15,7 +15,7 @@ test('applyAll reports an object as unchanged if only controllers have written t
   })
   const told: string[] = []
   for (const [i, object] of [budget(1), budget(1), budget(2)].entries()) {
-    const there = await present(client, [object], at.namespace)
+    const there = await findExisting(client, [object], at.namespace)
     if (i > 0) {
       const status = { currentHealthy: i, desiredHealthy: 1, disruptionsAllowed: 0, expectedPods: 1 }
       await client.patch(resources.poddisruptionbudgets, 'one', { type: 'merge', body: { status } }, { ...at, subresource: 'status' }) // prettier-ignore

@@ -1,18 +1,18 @@
 /** Applies the objects of an installation and removes obsolete ones. Objects of other owners are never changed. */
 import type { Client } from '../client/contract.ts'
-import { ifThere } from '../client/errors.ts'
+import { ignoreNotFound } from '../client/errors.ts'
 import { equalMembers } from '../machinery/equality.ts'
 import type { KubeObject } from '../machinery/object.ts'
 import { isReason } from '../machinery/status.ts'
-import { INSTALLATION } from '../manager/api/virtual-cluster.ts'
-import { isEscalationPolicy, KINDS, kindOf, titleOf, type InstalledKind } from './kinds.ts'
+import { INSTALLATION_ANNOTATION } from '../manager/api/virtual-cluster.ts'
+import { isEscalationPolicy, INSTALLED_KINDS, getInstalledKind, formatObjectRef, type InstalledKind } from './kinds.ts'
 import { OWN_LABELS } from './options.ts'
 
 /** The field manager for server-side apply. */
 const FIELD_MANAGER = 'tenantry-install'
 
 /** An object of the same name exists and belongs to another owner. */
-export class Foreign extends Error {
+export class ForeignObjectError extends Error {
   /** A sentence that tells the user how to resolve the conflict. */
   readonly hint: string
 
@@ -32,15 +32,15 @@ export interface ApplyOptions {
 }
 
 /** Returns the existing version of each object. @throws ForeignObjectError */
-export async function present(
+export async function findExisting(
   client: Client,
   objects: readonly KubeObject[],
   namespace: string,
 ): Promise<(KubeObject | undefined)[]> {
-  const there = await Promise.all(objects.map((object) => find(client, object)))
+  const there = await Promise.all(objects.map((object) => findObject(client, object)))
   // Installations that are restricted to namespaces share the CRD.
   const shares = !objects.some(({ kind }) => kind === 'ClusterRole')
-  for (const found of there) if (found !== undefined) refuseForeign(found, namespace, shares)
+  for (const found of there) if (found !== undefined) rejectForeign(found, namespace, shares)
   return there
 }
 
@@ -53,10 +53,10 @@ export async function applyAll(
 ): Promise<KubeObject[]> {
   const out: KubeObject[] = []
   for (const [index, object] of objects.entries()) {
-    const { resource } = kindOf(object)
+    const { resource } = getInstalledKind(object)
     const before = there[index]
     const patch = { type: 'apply', body: object, force: force || isWrittenByManagers(object) } as const
-    const query = { ...placeOf(object), dryRun, fieldManager: FIELD_MANAGER }
+    const query = { ...getNamespaceQuery(object), dryRun, fieldManager: FIELD_MANAGER }
     const now = await client.patch(resource, object.metadata.name!, patch, query)
     onDone?.(now, before === undefined ? 'created' : isSame(before, now) ? 'unchanged' : 'changed')
     out.push(now)
@@ -87,15 +87,19 @@ export interface Leftover {
  * Returns the objects of the installation in `namespace` that are not among `wanted`, in deletion order. Objects that
  * are already being deleted are left out.
  */
-export async function leftovers(client: Client, namespace: string, wanted: readonly KubeObject[]): Promise<Leftover[]> {
-  const keep = new Set(wanted.map(titleOf))
+export async function listLeftovers(
+  client: Client,
+  namespace: string,
+  wanted: readonly KubeObject[],
+): Promise<Leftover[]> {
+  const keep = new Set(wanted.map(formatObjectRef))
   const labelSelector = `${OWN_LABELS.managedBy}=tenantry,${OWN_LABELS.component}=manager`
   const lists = await Promise.all(
-    KINDS.map(async (kind): Promise<Leftover[]> => {
+    INSTALLED_KINDS.map(async (kind): Promise<Leftover[]> => {
       const { holds } = kind
-      return (await listOf(client, kind, { labelSelector, namespace }))
-        .filter(({ metadata }) => metadata.annotations?.[INSTALLATION] === namespace)
-        .filter((object) => object.metadata.deletionTimestamp === undefined && !keep.has(titleOf(object)))
+      return (await listObjects(client, kind, { labelSelector, namespace }))
+        .filter(({ metadata }) => metadata.annotations?.[INSTALLATION_ANNOTATION] === namespace)
+        .filter((object) => object.metadata.deletionTimestamp === undefined && !keep.has(formatObjectRef(object)))
         .map((object) => ({ object, holds }))
     }),
   )
@@ -103,11 +107,11 @@ export async function leftovers(client: Client, namespace: string, wanted: reado
 }
 
 /** Deletes the object with this uid. Succeeds if it no longer exists. */
-export async function remove(client: Client, object: KubeObject): Promise<void> {
+export async function deleteObject(client: Client, object: KubeObject): Promise<void> {
   const { metadata } = object
   try {
-    await client.delete(kindOf(object).resource, metadata.name!, {
-      ...placeOf(object),
+    await client.delete(getInstalledKind(object).resource, metadata.name!, {
+      ...getNamespaceQuery(object),
       preconditions: { uid: metadata.uid! },
     })
   } catch (error) {
@@ -115,12 +119,12 @@ export async function remove(client: Client, object: KubeObject): Promise<void> 
   }
 }
 
-async function find(client: Client, object: KubeObject): Promise<KubeObject | undefined> {
-  return ifThere(client.get(kindOf(object).resource, object.metadata.name!, placeOf(object)))
+async function findObject(client: Client, object: KubeObject): Promise<KubeObject | undefined> {
+  return ignoreNotFound(client.get(getInstalledKind(object).resource, object.metadata.name!, getNamespaceQuery(object)))
 }
 
 /** Lists the objects of a kind. A user without cluster-wide permission gets only those of the namespace. */
-async function listOf(
+async function listObjects(
   client: Client,
   { resource, anywhere }: InstalledKind,
   query: { readonly labelSelector: string; readonly namespace: string },
@@ -130,29 +134,32 @@ async function listOf(
   try {
     return (await client.list(resource, wide ? everywhere : query)).items
   } catch (error) {
-    if (wide && isReason(error, 'Forbidden')) return resource.namespaced ? listOf(client, { resource }, query) : []
+    if (wide && isReason(error, 'Forbidden')) return resource.namespaced ? listObjects(client, { resource }, query) : []
     // The cluster does not serve this kind.
     if (isReason(error, 'NotFound')) return []
     throw error
   }
 }
 
-function refuseForeign(object: KubeObject, namespace: string, shares: boolean): void {
+function rejectForeign(object: KubeObject, namespace: string, shares: boolean): void {
   const { labels = {}, annotations = {} } = object.metadata
-  const title = titleOf(object)
+  const title = formatObjectRef(object)
   const by = labels[OWN_LABELS.managedBy]
   if (by === 'Helm') {
     const release = annotations['meta.helm.sh/release-name'] ?? ''
-    throw new Foreign(`${title} belongs to the Helm release ${release}`, `Upgrade it with "helm upgrade ${release}".`)
+    throw new ForeignObjectError(
+      `${title} belongs to the Helm release ${release}`,
+      `Upgrade it with "helm upgrade ${release}".`,
+    )
   }
   if (by === 'clusterctl')
-    throw new Foreign(
+    throw new ForeignObjectError(
       `${title} was installed by clusterctl`,
       'Upgrade it with "clusterctl upgrade apply", after "tenantry install --clusterctl DIR".',
     )
-  const home = annotations[INSTALLATION]
+  const home = annotations[INSTALLATION_ANNOTATION]
   if (home !== undefined && home !== namespace) {
-    throw new Foreign(
+    throw new ForeignObjectError(
       `${title} belongs to the installation in namespace ${home}`,
       shares && isWrittenByManagers(object)
         ? 'To share it with that installation, use --set crd.install=false.'
@@ -160,9 +167,9 @@ function refuseForeign(object: KubeObject, namespace: string, shares: boolean): 
     )
   }
   if (isWrittenByManagers(object) || home !== undefined) return
-  throw new Foreign(`${title} exists and is not managed by Tenantry`, 'Delete or rename it.')
+  throw new ForeignObjectError(`${title} exists and is not managed by Tenantry`, 'Delete or rename it.')
 }
 
-function placeOf({ metadata }: KubeObject): { namespace?: string } {
+function getNamespaceQuery({ metadata }: KubeObject): { namespace?: string } {
   return metadata.namespace === undefined ? {} : { namespace: metadata.namespace }
 }

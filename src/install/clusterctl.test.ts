@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { loadAll } from 'js-yaml'
 import type { KubeObject } from '../machinery/object.ts'
-import { clusterctlFiles } from './clusterctl.ts'
-import { checked } from './values.ts'
+import { buildClusterctlFiles } from './clusterctl.ts'
+import { resolveOptions } from './values.ts'
 
 const place = { namespace: 'tenantry', version: '2.13.4' }
-const files = clusterctlFiles(checked({}), place)
+const files = buildClusterctlFiles(resolveOptions({}), place)
 const objects = (path: string): KubeObject[] => loadAll(files[path]!) as KubeObject[]
 
 test('clusterctlFiles contains no object whose deletion during an upgrade would lose data', () => {
@@ -21,7 +21,7 @@ test('clusterctlFiles contains no object whose deletion during an upgrade would 
 
 test('clusterctlFiles adds no claim template with an existing claim or without persistence', () => {
   for (const persistence of [{ existingClaim: 'mine' }, { enabled: false }]) {
-    const made = clusterctlFiles(checked({ persistence }), place)
+    const made = buildClusterctlFiles(resolveOptions({ persistence }), place)
     const text = made['control-plane-tenantry/v2.13.4/control-plane-components.yaml']!
     assert.doesNotMatch(text, /volumeClaimTemplates/)
   }

@@ -5,61 +5,63 @@
 import { dump } from 'js-yaml'
 import type { KubeObject } from '../machinery/object.ts'
 import { CLUSTER_API, kinds } from '../manager/cluster-api/contract.ts'
-import { infrastructureDefinitions } from '../manager/cluster-api/definitions.ts'
+import { infrastructureCrds } from '../manager/cluster-api/definitions.ts'
 import { KUBERNETES_VERSION } from '../cluster/version.ts'
 import type { VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
-import { objectsOf } from './objects.ts'
+import { renderObjects } from './objects.ts'
 import type { Options } from './values.ts'
 
 const NAME = 'tenantry'
-const CORE = `${CLUSTER_API.group}/${CLUSTER_API.version}`
-const OWN = `${kinds.controlPlanes.group}/${kinds.controlPlanes.version}`
+const CLUSTER_API_VERSION = `${CLUSTER_API.group}/${CLUSTER_API.version}`
+const PROVIDER_API_VERSION = `${kinds.controlPlanes.group}/${kinds.controlPlanes.version}`
 
 /** Returns the content of each file by its path in a local provider repository. */
-export function clusterctlFiles(
+export function buildClusterctlFiles(
   options: Options,
   { namespace, version }: { readonly namespace: string; readonly version: string },
 ): Readonly<Record<string, string>> {
-  const all = objectsOf(options, { namespace, version, serves: (api) => api === CORE }, 'clusterctl')
-  const names = new Set(infrastructureDefinitions.map(({ metadata }) => metadata.name))
+  const all = renderObjects(options, { namespace, version, serves: (api) => api === CLUSTER_API_VERSION }, 'clusterctl')
+  const names = new Set(infrastructureCrds.map(({ metadata }) => metadata.name))
   const isInfrastructure = ({ metadata }: KubeObject): boolean => names.has(metadata.name)
-  const metadata = yaml({
+  const metadata = formatYaml({
     apiVersion: 'clusterctl.cluster.x-k8s.io/v1alpha3',
     kind: 'Metadata',
-    releaseSeries: [{ major: numberOf(version, 0), minor: numberOf(version, 1), contract: CLUSTER_API.version }],
+    releaseSeries: [
+      { major: parseVersionPart(version, 0), minor: parseVersionPart(version, 1), contract: CLUSTER_API.version },
+    ],
   })
   const [controlPlane, infrastructure] = [`control-plane-${NAME}/v${version}`, `infrastructure-${NAME}/v${version}`]
   return {
-    [`${controlPlane}/control-plane-components.yaml`]: components(
+    [`${controlPlane}/control-plane-components.yaml`]: formatComponents(
       namespace,
-      withOwnClaim(all.filter((one) => !isInfrastructure(one))),
+      useClaimTemplate(all.filter((one) => !isInfrastructure(one))),
     ),
     [`${controlPlane}/metadata.yaml`]: metadata,
     // A separate namespace, so that deleting this provider with its namespace does not delete the virtual clusters.
-    [`${infrastructure}/infrastructure-components.yaml`]: components(
+    [`${infrastructure}/infrastructure-components.yaml`]: formatComponents(
       `${namespace}-infrastructure`,
       all.filter(isInfrastructure),
     ),
     [`${infrastructure}/metadata.yaml`]: metadata,
-    [`${infrastructure}/cluster-template.yaml`]: yaml(nothing, controlPlaneOf({}), cluster),
-    [`${infrastructure}/cluster-template-sandboxed.yaml`]: yaml(
-      nothing,
-      controlPlaneOf({ isolation: { profile: 'sandboxed', runtimeClass: '${TENANTRY_RUNTIME_CLASS}' } }),
+    [`${infrastructure}/cluster-template.yaml`]: formatYaml(infrastructureCluster, buildControlPlane({}), cluster),
+    [`${infrastructure}/cluster-template-sandboxed.yaml`]: formatYaml(
+      infrastructureCluster,
+      buildControlPlane({ isolation: { profile: 'sandboxed', runtimeClass: '${TENANTRY_RUNTIME_CLASS}' } }),
       cluster,
     ),
-    [`${infrastructure}/cluster-template-topology.yaml`]: yaml(topology),
-    [`${infrastructure}/clusterclass-${NAME}.yaml`]: yaml(...clusterClass),
+    [`${infrastructure}/cluster-template-topology.yaml`]: formatYaml(topology),
+    [`${infrastructure}/clusterclass-${NAME}.yaml`]: formatYaml(...clusterClass),
   }
 }
 
 /** Returns a clusterctl.yaml that points to the providers in `directory`. */
-export function clusterctlConfig(directory: string, version: string): string {
+export function buildClusterctlConfig(directory: string, version: string): string {
   const provider = (type: string, label: string, file: string) => ({
     name: NAME,
     type,
     url: `${directory}/${label}-${NAME}/v${version}/${file}`,
   })
-  return yaml({
+  return formatYaml({
     providers: [
       provider('ControlPlaneProvider', 'control-plane', 'control-plane-components.yaml'),
       provider('InfrastructureProvider', 'infrastructure', 'infrastructure-components.yaml'),
@@ -67,23 +69,23 @@ export function clusterctlConfig(directory: string, version: string): string {
   })
 }
 
-function numberOf(version: string, part: number): number {
+function parseVersionPart(version: string, part: number): number {
   return Number(version.split('.')[part])
 }
 
-function yaml(...objects: readonly object[]): string {
+function formatYaml(...objects: readonly object[]): string {
   return objects.map((one) => dump(one, { noRefs: true, lineWidth: -1 })).join('---\n')
 }
 
-function components(namespace: string, objects: readonly KubeObject[]): string {
-  return yaml({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }, ...objects)
+function formatComponents(namespace: string, objects: readonly KubeObject[]): string {
+  return formatYaml({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }, ...objects)
 }
 
 /**
  * Replaces the PersistentVolumeClaim with a claim template. A clusterctl upgrade deletes every object of the previous
  * version, but a claim that the StatefulSet created survives.
  */
-function withOwnClaim(objects: readonly KubeObject[]): readonly KubeObject[] {
+function useClaimTemplate(objects: readonly KubeObject[]): readonly KubeObject[] {
   const claim = objects.find(({ kind }) => kind === 'PersistentVolumeClaim')
   if (claim === undefined) return objects
   return objects.flatMap((one) => {
@@ -97,58 +99,71 @@ function withOwnClaim(objects: readonly KubeObject[]): readonly KubeObject[] {
 }
 
 /** Variables that clusterctl substitutes. */
-const named = { name: '${CLUSTER_NAME}', namespace: '${NAMESPACE}' }
+const clusterMetadata = { name: '${CLUSTER_NAME}', namespace: '${NAMESPACE}' }
 const version = `\${KUBERNETES_VERSION:=${KUBERNETES_VERSION}}`
 
 /** Created last, because Cluster API waits 30 seconds before it retries a missing reference. */
 const cluster = {
-  apiVersion: CORE,
+  apiVersion: CLUSTER_API_VERSION,
   kind: 'Cluster',
-  metadata: named,
+  metadata: clusterMetadata,
   spec: {
-    controlPlaneRef: { apiGroup: kinds.controlPlanes.group, kind: kinds.controlPlanes.kind, name: named.name },
+    controlPlaneRef: {
+      apiGroup: kinds.controlPlanes.group,
+      kind: kinds.controlPlanes.kind,
+      name: clusterMetadata.name,
+    },
     // A Cluster without an infrastructure reference never becomes Available.
-    infrastructureRef: { apiGroup: kinds.infrastructures.group, kind: kinds.infrastructures.kind, name: named.name },
+    infrastructureRef: {
+      apiGroup: kinds.infrastructures.group,
+      kind: kinds.infrastructures.kind,
+      name: clusterMetadata.name,
+    },
   },
 }
 
-const nothing = { apiVersion: OWN, kind: kinds.infrastructures.kind, metadata: named, spec: {} }
+const infrastructureCluster = {
+  apiVersion: PROVIDER_API_VERSION,
+  kind: kinds.infrastructures.kind,
+  metadata: clusterMetadata,
+  spec: {},
+}
 
-const controlPlaneOf = (virtualCluster: Partial<VirtualClusterSpec>): object => ({
-  apiVersion: OWN,
+const buildControlPlane = (virtualCluster: Partial<VirtualClusterSpec>): object => ({
+  apiVersion: PROVIDER_API_VERSION,
   kind: kinds.controlPlanes.kind,
-  metadata: named,
+  metadata: clusterMetadata,
   spec: { version, virtualCluster },
 })
 
 const topology = {
-  apiVersion: CORE,
+  apiVersion: CLUSTER_API_VERSION,
   kind: 'Cluster',
-  metadata: named,
+  metadata: clusterMetadata,
   spec: { topology: { classRef: { name: NAME }, version } },
 }
 
-const templateOf = ({ kind }: { readonly kind: string }, spec: object): object => ({
-  apiVersion: OWN,
+const buildTemplate = ({ kind }: { readonly kind: string }, spec: object): object => ({
+  apiVersion: PROVIDER_API_VERSION,
   kind,
-  metadata: { name: NAME, namespace: named.namespace },
+  metadata: { name: NAME, namespace: clusterMetadata.namespace },
   spec: { template: { spec } },
 })
 
-const referenceTo = ({ kind }: { readonly kind: string }): object => ({
-  templateRef: { apiVersion: OWN, kind, name: NAME },
+const buildTemplateRef = ({ kind }: { readonly kind: string }): object => ({
+  templateRef: { apiVersion: PROVIDER_API_VERSION, kind, name: NAME },
 })
 
 const clusterClass = [
   {
-    apiVersion: CORE,
+    apiVersion: CLUSTER_API_VERSION,
     kind: 'ClusterClass',
-    metadata: { name: NAME, namespace: named.namespace },
+    metadata: { name: NAME, namespace: clusterMetadata.namespace },
     spec: {
-      controlPlane: referenceTo(kinds.controlPlaneTemplates),
-      infrastructure: referenceTo(kinds.infrastructureTemplates),
+      controlPlane: buildTemplateRef(kinds.controlPlaneTemplates),
+      infrastructure: buildTemplateRef(kinds.infrastructureTemplates),
     },
   },
-  templateOf(kinds.controlPlaneTemplates, {}),
-  templateOf(kinds.infrastructureTemplates, {}),
+  buildTemplate(kinds.controlPlaneTemplates, {}),
+  buildTemplate(kinds.infrastructureTemplates, {}),
 ] as const

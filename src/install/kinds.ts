@@ -22,7 +22,7 @@ const servicemonitors: Resource = {
 }
 
 /** In deletion order: workloads first, and the objects that they depend on last. */
-export const KINDS: readonly InstalledKind[] = [
+export const INSTALLED_KINDS: readonly InstalledKind[] = [
   { resource: servicemonitors },
   { resource: workloads.statefulsets },
   { resource: workloads.daemonsets },
@@ -42,8 +42,8 @@ export const KINDS: readonly InstalledKind[] = [
 ]
 
 /** @throws Error for a kind that is not in the table */
-export function kindOf(object: KubeObject): InstalledKind {
-  const found = KINDS.find(({ resource }) => resource.kind === object.kind)
+export function getInstalledKind(object: KubeObject): InstalledKind {
+  const found = INSTALLED_KINDS.find(({ resource }) => resource.kind === object.kind)
   if (found === undefined) throw new Error(`${object.kind} is missing from the table of installed kinds`)
   return found
 }
@@ -54,6 +54,6 @@ export function isEscalationPolicy({ kind }: KubeObject): boolean {
 }
 
 /** Formats an object for messages: `StatefulSet tenantry/tenantry`. */
-export function titleOf({ kind, metadata: { namespace, name } }: KubeObject): string {
+export function formatObjectRef({ kind, metadata: { namespace, name } }: KubeObject): string {
   return `${kind!} ${namespace === undefined ? '' : `${namespace}/`}${name!}`
 }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { objectsOf } from './objects.ts'
-import { checked } from './values.ts'
+import { renderObjects } from './objects.ts'
+import { resolveOptions } from './values.ts'
 
 function findObject(kind: string, minor: number) {
   const place = { namespace: 'tenantry', version: '1.0.0', minor, serves: () => false }
-  return objectsOf(checked({ nodeServices: { enabled: true } }), place).find((one) => one.kind === kind)!
+  return renderObjects(resolveOptions({ nodeServices: { enabled: true } }), place).find((one) => one.kind === kind)!
 }
 
 test("a ResourceQuota covers the node agent's priority class, as GKE requires", () => {

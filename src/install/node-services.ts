@@ -1,12 +1,12 @@
 /** The DaemonSet of the node agent (`tenantry node`), which routes Service traffic for pods that bypass kube-proxy. */
 import { OWN_LABELS } from './options.ts'
 import { each, given, ifGiven, item, merged, namespace, not, option, since, when } from './template.ts'
-import { fromField, image, metadata, NAME, nodeServices } from './workload.ts'
+import { fromField, image, metadata, NAME, hasNodeAgent } from './workload.ts'
 
-export const NODE_SERVICES = `${NAME}-node`
+export const NODE_AGENT_NAME = `${NAME}-node`
 
 /** With V8's default size of the young generation, the agent would use 50% more memory. */
-export const NODE_FLAGS = '--max-semi-space-size=1'
+export const NODE_AGENT_V8_FLAGS = '--max-semi-space-size=1'
 
 const SELECTOR = { [OWN_LABELS.component]: 'node' } as const
 
@@ -16,10 +16,10 @@ const PRIORITY_CLASS = 'system-node-critical'
 const hasAppArmorField = since(30)
 
 /** GKE admits pods of the priority class outside kube-system only if a quota of their namespace covers that class. */
-export const priorityQuota = when(nodeServices, {
+export const priorityQuota = when(hasNodeAgent, {
   apiVersion: 'v1',
   kind: 'ResourceQuota',
-  metadata: metadata(NODE_SERVICES, { namespace }),
+  metadata: metadata(NODE_AGENT_NAME, { namespace }),
   spec: {
     // Higher than the number of nodes in any cluster.
     hard: { pods: '1M' },
@@ -27,10 +27,10 @@ export const priorityQuota = when(nodeServices, {
   },
 })
 
-export const daemon = when(nodeServices, {
+export const nodeAgentDaemonSet = when(hasNodeAgent, {
   apiVersion: 'apps/v1',
   kind: 'DaemonSet',
-  metadata: metadata(NODE_SERVICES, { namespace }),
+  metadata: metadata(NODE_AGENT_NAME, { namespace }),
   spec: {
     selector: { matchLabels: SELECTOR },
     updateStrategy: { rollingUpdate: { maxUnavailable: '10%' } },
@@ -42,7 +42,7 @@ export const daemon = when(nodeServices, {
         }),
       },
       spec: {
-        serviceAccountName: NODE_SERVICES,
+        serviceAccountName: NODE_AGENT_NAME,
         enableServiceLinks: false,
         terminationGracePeriodSeconds: 5,
         // Pods wait for the agent, as they do for a network plugin.
@@ -58,7 +58,7 @@ export const daemon = when(nodeServices, {
             image,
             imagePullPolicy: option('image.pullPolicy'),
             args: ['node'],
-            env: [fromField('NODE_NAME', 'spec.nodeName'), { name: 'NODE_OPTIONS', value: NODE_FLAGS }],
+            env: [fromField('NODE_NAME', 'spec.nodeName'), { name: 'NODE_OPTIONS', value: NODE_AGENT_V8_FLAGS }],
             terminationMessagePolicy: 'FallbackToLogsOnError',
             resources: ifGiven('nodeServices.resources'),
             securityContext: {

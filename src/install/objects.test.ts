@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { objectsOf } from './objects.ts'
-import { checked, gather } from './values.ts'
+import { renderObjects } from './objects.ts'
+import { resolveOptions, mergeSources } from './values.ts'
 
 function listRbacObjects(...set: string[]) {
-  const options = checked(gather({ set: ['nodeServices.enabled=true', ...set] }))
-  const objects = objectsOf(options, { namespace: 'tenantry', version: '0.1.0', serves: () => true })
+  const options = resolveOptions(mergeSources({ set: ['nodeServices.enabled=true', ...set] }))
+  const objects = renderObjects(options, { namespace: 'tenantry', version: '0.1.0', serves: () => true })
   return objects.filter(({ apiVersion }) => apiVersion === 'rbac.authorization.k8s.io/v1')
 }
 

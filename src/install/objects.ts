@@ -1,7 +1,7 @@
 /** All objects of an installation, in creation order. */
 import type { KubeObject } from '../machinery/object.ts'
 import { CLUSTER_API, kinds } from '../manager/cluster-api/contract.ts'
-import { controlPlaneDefinitions, infrastructureDefinitions } from '../manager/cluster-api/definitions.ts'
+import { controlPlaneCrds, infrastructureCrds } from '../manager/cluster-api/definitions.ts'
 import { formatCelLiteral } from '../manager/escalation/defaults.ts'
 import {
   BINDING_SPEC,
@@ -12,12 +12,18 @@ import {
   POLICY_MINOR_VERSION,
   POLICY_NAME,
 } from '../manager/escalation/policy.ts'
-import { LEASE } from '../manager/leader-election/elector.ts'
-import { definition } from '../manager/api/crd.ts'
+import { MANAGER_LEASE_NAME } from '../manager/leader-election/elector.ts'
+import { virtualClusterCrd } from '../manager/api/crd.ts'
 import type { Options } from './values.ts'
 import { readManagerDefaults } from './manager-defaults.ts'
-import { daemon, NODE_SERVICES, priorityQuota } from './node-services.ts'
-import { CLUSTER_API_RIGHTS, NODE_RIGHTS, OWN_RIGHTS, RIGHTS, type Right } from './rights.ts'
+import { nodeAgentDaemonSet, NODE_AGENT_NAME, priorityQuota } from './node-services.ts'
+import {
+  CLUSTER_API_PERMISSIONS,
+  NODE_AGENT_PERMISSIONS,
+  LEASE_PERMISSIONS,
+  MANAGER_PERMISSIONS,
+  type Permission,
+} from './rights.ts'
 import {
   all,
   each,
@@ -38,25 +44,25 @@ import {
 import {
   claim,
   disruptionBudget,
-  governing,
-  KEPT,
+  governingService,
+  KEEP_ANNOTATIONS,
   manager,
   metadata,
-  monitor,
+  serviceMonitor,
   NAME,
-  nodeServices,
-  policy,
+  hasNodeAgent,
+  networkPolicy,
 } from './workload.ts'
 
 const RBAC = 'rbac.authorization.k8s.io'
-const confined = given('namespaces')
-const rights = all(given('rbac.create'), given('rights.install'))
+const isNamespaced = given('namespaces')
+const createsRbac = all(given('rbac.create'), given('rights.install'))
 
 const crd = when(given('crd.install'), {
-  ...(definition as unknown as Members),
+  ...(virtualClusterCrd as unknown as Members),
   // Deleting the CRD would delete every virtual cluster.
-  metadata: metadata(definition.metadata.name!, {}, KEPT),
-  spec: withPlacement(when(confined, 'single', 'namespaces')),
+  metadata: metadata(virtualClusterCrd.metadata.name!, {}, KEEP_ANNOTATIONS),
+  spec: withPlacement(when(isNamespaced, 'single', 'namespaces')),
 })
 
 const escalationPolicy = (
@@ -74,15 +80,15 @@ const escalationPolicy = (
 )
 
 /** Whether Cluster API is installed, or is being installed together with Tenantry. */
-const managing = serves(`${CLUSTER_API.group}/${CLUSTER_API.version}`)
-const PROVIDER = `${NAME}-cluster-api`
+const hasClusterApi = serves(`${CLUSTER_API.group}/${CLUSTER_API.version}`)
+const PROVIDER_ROLE_NAME = `${NAME}-cluster-api`
 /** This label aggregates a ClusterRole into the role of Cluster API's controllers. */
-const AGGREGATED = { [`${CLUSTER_API.group}/aggregate-to-manager`]: 'true' }
-const definitionOf = ({ metadata: { name, labels }, ...others }: KubeObject): When =>
-  when(all(managing, given('crd.install')), {
+const AGGREGATION_LABELS = { [`${CLUSTER_API.group}/aggregate-to-manager`]: 'true' }
+const buildCrdTemplate = ({ metadata: { name, labels }, ...others }: KubeObject): When =>
+  when(all(hasClusterApi, given('crd.install')), {
     ...(others as unknown as Members),
     // Deleting the CRD would delete every control plane.
-    metadata: metadata(name!, {}, KEPT, labels),
+    metadata: metadata(name!, {}, KEEP_ANNOTATIONS, labels),
   })
 
 /** The templates, by the name of their file in the chart. */
@@ -92,22 +98,28 @@ export const TEMPLATES: Readonly<Record<string, readonly Template[]>> = {
   crd: [crd],
   rights: [
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: metadata(NAME, { namespace }) },
-    when(all(rights, not(confined)), role('ClusterRole', {}, RIGHTS)),
-    when(all(rights, not(confined)), binding('ClusterRole', {})),
+    when(all(createsRbac, not(isNamespaced)), buildRole('ClusterRole', {}, MANAGER_PERMISSIONS)),
+    when(all(createsRbac, not(isNamespaced)), buildBinding('ClusterRole', {})),
     each(
       'namespaces',
-      when(rights, role('Role', { namespace: item }, [...RIGHTS.filter(({ wide }) => wide !== true), ...OWN_RIGHTS])),
+      when(
+        createsRbac,
+        buildRole('Role', { namespace: item }, [
+          ...MANAGER_PERMISSIONS.filter(({ clusterWide: wide }) => wide !== true),
+          ...LEASE_PERMISSIONS,
+        ]),
+      ),
     ),
-    each('namespaces', when(rights, binding('Role', { namespace: item }))),
-    when(all(rights, not(confined)), role('Role', { namespace }, OWN_RIGHTS, LEASE)),
-    when(all(rights, not(confined)), binding('Role', { namespace }, LEASE)),
+    each('namespaces', when(createsRbac, buildBinding('Role', { namespace: item }))),
+    when(all(createsRbac, not(isNamespaced)), buildRole('Role', { namespace }, LEASE_PERMISSIONS, MANAGER_LEASE_NAME)),
+    when(all(createsRbac, not(isNamespaced)), buildBinding('Role', { namespace }, MANAGER_LEASE_NAME)),
   ],
   'cluster-api': [
-    ...[...controlPlaneDefinitions, ...infrastructureDefinitions].map(definitionOf),
-    when(all(managing, rights), {
+    ...[...controlPlaneCrds, ...infrastructureCrds].map(buildCrdTemplate),
+    when(all(hasClusterApi, createsRbac), {
       apiVersion: `${RBAC}/v1`,
       kind: 'ClusterRole',
-      metadata: metadata(`${PROVIDER}-core`, {}, {}, AGGREGATED),
+      metadata: metadata(`${PROVIDER_ROLE_NAME}-core`, {}, {}, AGGREGATION_LABELS),
       rules: [
         {
           apiGroups: [kinds.controlPlanes.group],
@@ -120,34 +132,46 @@ export const TEMPLATES: Readonly<Record<string, readonly Template[]>> = {
         { apiGroups: [kinds.controlPlanes.group], resources: ['virtualclusters'], verbs: ['escalate'] },
       ],
     }),
-    when(all(managing, rights, not(confined)), role('ClusterRole', {}, CLUSTER_API_RIGHTS, PROVIDER)),
-    when(all(managing, rights, not(confined)), binding('ClusterRole', {}, PROVIDER)),
-    each('namespaces', when(all(managing, rights), role('Role', { namespace: item }, CLUSTER_API_RIGHTS, PROVIDER))),
-    each('namespaces', when(all(managing, rights), binding('Role', { namespace: item }, PROVIDER))),
+    when(
+      all(hasClusterApi, createsRbac, not(isNamespaced)),
+      buildRole('ClusterRole', {}, CLUSTER_API_PERMISSIONS, PROVIDER_ROLE_NAME),
+    ),
+    when(all(hasClusterApi, createsRbac, not(isNamespaced)), buildBinding('ClusterRole', {}, PROVIDER_ROLE_NAME)),
+    each(
+      'namespaces',
+      when(
+        all(hasClusterApi, createsRbac),
+        buildRole('Role', { namespace: item }, CLUSTER_API_PERMISSIONS, PROVIDER_ROLE_NAME),
+      ),
+    ),
+    each(
+      'namespaces',
+      when(all(hasClusterApi, createsRbac), buildBinding('Role', { namespace: item }, PROVIDER_ROLE_NAME)),
+    ),
   ],
   'node-services': [
-    when(nodeServices, {
+    when(hasNodeAgent, {
       apiVersion: 'v1',
       kind: 'ServiceAccount',
-      metadata: metadata(NODE_SERVICES, { namespace }),
+      metadata: metadata(NODE_AGENT_NAME, { namespace }),
     }),
-    when(all(nodeServices, rights), role('ClusterRole', {}, NODE_RIGHTS, NODE_SERVICES)),
-    when(all(nodeServices, rights), binding('ClusterRole', {}, NODE_SERVICES, NODE_SERVICES)),
+    when(all(hasNodeAgent, createsRbac), buildRole('ClusterRole', {}, NODE_AGENT_PERMISSIONS, NODE_AGENT_NAME)),
+    when(all(hasNodeAgent, createsRbac), buildBinding('ClusterRole', {}, NODE_AGENT_NAME, NODE_AGENT_NAME)),
     priorityQuota,
-    daemon,
+    nodeAgentDaemonSet,
   ],
-  manager: [claim, governing, disruptionBudget, policy, manager, monitor],
+  manager: [claim, governingService, disruptionBudget, networkPolicy, manager, serviceMonitor],
 }
 
 /** Returns the CRD's spec with another default for `spec.placement`. */
 function withPlacement(standard: Template): Members {
-  const spec = structuredClone(definition['spec'])
+  const spec = structuredClone(virtualClusterCrd['spec'])
   const { properties } = spec.versions[0].schema.openAPIV3Schema.properties.spec
   properties.placement.default = standard
   return spec as Members
 }
 
-function role(kind: 'ClusterRole' | 'Role', place: Members, rights: readonly Right[], name = NAME): Members {
+function buildRole(kind: 'ClusterRole' | 'Role', place: Members, rights: readonly Permission[], name = NAME): Members {
   return {
     apiVersion: `${RBAC}/v1`,
     kind,
@@ -161,7 +185,7 @@ function role(kind: 'ClusterRole' | 'Role', place: Members, rights: readonly Rig
   }
 }
 
-function binding(kind: 'ClusterRole' | 'Role', place: Members, name = NAME, account = NAME): Members {
+function buildBinding(kind: 'ClusterRole' | 'Role', place: Members, name = NAME, account = NAME): Members {
   return {
     apiVersion: `${RBAC}/v1`,
     kind: `${kind}Binding`,
@@ -171,7 +195,7 @@ function binding(kind: 'ClusterRole' | 'Role', place: Members, name = NAME, acco
   }
 }
 
-export interface Place {
+export interface InstallTarget {
   readonly namespace: string
   /** The version of Tenantry. */
   readonly version: string
@@ -182,9 +206,9 @@ export interface Place {
 }
 
 /** Evaluates the templates with these options for a cluster. */
-export function objectsOf(
+export function renderObjects(
   options: Options,
-  place: Place,
+  place: InstallTarget,
   service: 'tenantry' | 'Helm' | 'clusterctl' = 'tenantry',
 ): KubeObject[] {
   const scope: Scope = {

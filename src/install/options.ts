@@ -3,7 +3,7 @@
  * chart, their schema and their documentation. An empty default leaves the field out, unless `about` says otherwise.
  */
 import { BYTES_PATTERN, DEFAULT_STORE_LIMIT } from '../manager/api/store-limit.ts'
-import { INSTALLATION } from '../manager/api/virtual-cluster.ts'
+import { INSTALLATION_ANNOTATION } from '../manager/api/virtual-cluster.ts'
 import type { Json } from './json.ts'
 
 export type OptionType =
@@ -36,7 +36,7 @@ export interface OptionSpec {
   readonly reserved?: readonly string[]
 }
 
-const QUANTITY = '^[0-9]+(\\.[0-9]+)?(m|k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$'
+const QUANTITY_PATTERN = '^[0-9]+(\\.[0-9]+)?(m|k|Ki|M|Mi|G|Gi|T|Ti|P|Pi|E|Ei)?$'
 
 /** The labels that the installation's selectors use. The syncer never sets these keys on a tenant's objects. */
 export const OWN_LABELS = {
@@ -46,7 +46,7 @@ export const OWN_LABELS = {
   version: 'app.kubernetes.io/version',
 } as const
 
-const RESERVED = Object.values(OWN_LABELS)
+const RESERVED_LABELS = Object.values(OWN_LABELS)
 
 export const OPTIONS = {
   'image.repository': {
@@ -93,7 +93,7 @@ export const OPTIONS = {
     type: 'text',
     default: '10Gi',
     about: 'Size of the volume. It can be increased later if the storage class allows expansion.',
-    pattern: QUANTITY,
+    pattern: QUANTITY_PATTERN,
     like: 'an amount such as 10Gi',
   },
   'persistence.storageClass': {
@@ -153,14 +153,19 @@ export const OPTIONS = {
   nodeSelector: { type: 'map', default: {}, about: "Node selector of the manager's pod." },
   tolerations: { type: 'objects', default: [], about: "Tolerations of the manager's pod." },
   affinity: { type: 'object', default: {}, about: "Affinity of the manager's pod." },
-  labels: { type: 'map', default: {}, about: 'Labels for every object of the installation.', reserved: RESERVED },
+  labels: {
+    type: 'map',
+    default: {},
+    about: 'Labels for every object of the installation.',
+    reserved: RESERVED_LABELS,
+  },
   annotations: {
     type: 'map',
     default: {},
     about: 'Annotations for every object of the installation.',
-    reserved: [INSTALLATION],
+    reserved: [INSTALLATION_ANNOTATION],
   },
-  podLabels: { type: 'map', default: {}, about: "Labels for the manager's pod.", reserved: RESERVED },
+  podLabels: { type: 'map', default: {}, about: "Labels for the manager's pod.", reserved: RESERVED_LABELS },
   podAnnotations: { type: 'map', default: {}, about: "Annotations for the manager's pod." },
   extraArgs: { type: 'texts', default: [], about: 'Additional arguments for "tenantry manager".' },
   extraEnv: { type: 'objects', default: [], about: "Additional environment variables of the manager's container." },

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../machinery/object.ts'
-import { progressOf, type Facts } from './progress.ts'
+import { describeProgress, type RolloutState } from './progress.ts'
 
 const set: KubeObject = {
   metadata: { uid: 'set', generation: 2 },
@@ -25,7 +25,8 @@ const warning = (uid: string, reason: string, message: string, lastTimestamp = '
   message,
   lastTimestamp,
 })
-const says = (facts: Partial<Facts>) => progressOf({ set, pod: undefined, claim: undefined, events: [], ...facts }).says
+const says = (facts: Partial<RolloutState>) =>
+  describeProgress({ set, pod: undefined, claim: undefined, events: [], ...facts }).says
 const container = (state: object, more: object = {}) => ({ containerStatuses: [{ ready: false, state, ...more }] })
 
 test('progressOf describes each reason why the pod does not start', () => {
@@ -72,7 +73,7 @@ test('progressOf describes each reason why the pod does not start', () => {
 
 test('progressOf is done when the pod of the latest revision is ready', () => {
   const ready = { containerStatuses: [{ ready: true, state: { running: {} } }] }
-  const facts: Facts = { set, pod: pod({ nodeName: 'a' }, ready), claim: undefined, events: [] }
-  assert.equal(progressOf(facts).done, true)
-  assert.equal(progressOf({ ...facts, set: { ...set, metadata: { uid: 'set', generation: 3 } } }).done, false)
+  const facts: RolloutState = { set, pod: pod({ nodeName: 'a' }, ready), claim: undefined, events: [] }
+  assert.equal(describeProgress(facts).done, true)
+  assert.equal(describeProgress({ ...facts, set: { ...set, metadata: { uid: 'set', generation: 3 } } }).done, false)
 })

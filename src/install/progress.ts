@@ -1,7 +1,7 @@
 /** Derives the progress of a rollout from the objects in the cluster. Pure: it performs no I/O. */
 import type { KubeObject } from '../machinery/object.ts'
 
-export interface Facts {
+export interface RolloutState {
   readonly set: KubeObject | undefined
   readonly pod: KubeObject | undefined
   readonly claim: KubeObject | undefined
@@ -28,7 +28,7 @@ interface ContainerStatus {
   readonly lastState?: State
 }
 
-const IMAGE = new Set([
+const IMAGE_PULL_REASONS = new Set([
   'ErrImagePull',
   'ImagePullBackOff',
   'ErrImageNeverPull',
@@ -36,48 +36,48 @@ const IMAGE = new Set([
   'RegistryUnavailable',
 ])
 
-export function progressOf(facts: Facts): Progress {
+export function describeProgress(facts: RolloutState): Progress {
   const { set, pod } = facts
   const waits = (says: string): Progress => ({ done: false, says })
   if (set === undefined || (set['status']?.observedGeneration ?? 0) < set.metadata.generation!)
     return waits('the StatefulSet controller has not observed the StatefulSet yet')
   if (pod === undefined) {
-    const refused = lastWarning(facts, set)
+    const refused = findLastWarning(facts, set)
     return waits(refused === undefined ? 'the pod is being created' : `the pod cannot be created: ${refused}`)
   }
   if (pod.metadata.deletionTimestamp !== undefined) return waits('the previous pod is terminating')
   const revision = pod.metadata.labels?.['controller-revision-hash']
   if (revision !== set['status'].updateRevision) return waits('the previous pod is being replaced')
   const status: ContainerStatus | undefined = pod['status']?.containerStatuses?.[0]
-  if (pod['spec'].nodeName === undefined) return waits(unscheduled(facts, pod))
+  if (pod['spec'].nodeName === undefined) return waits(describeUnscheduled(facts, pod))
   if (status?.ready === true) return { done: true, says: 'the manager is ready' }
-  return waits(unready(facts, pod, status))
+  return waits(describeUnready(facts, pod, status))
 }
 
-function unscheduled(facts: Facts, pod: KubeObject): string {
+function describeUnscheduled(facts: RolloutState, pod: KubeObject): string {
   const { claim } = facts
   const condition = (pod['status']?.conditions as KubeObject[] | undefined)?.find(
     (one) => one['type'] === 'PodScheduled',
   )
   const reason = condition?.['message'] as string | undefined
   const pending = claim !== undefined && claim['status']?.phase !== 'Bound'
-  const unbound = pending ? (lastWarning(facts, claim) ?? withoutClass(claim)) : undefined
+  const unbound = pending ? (findLastWarning(facts, claim) ?? describeMissingClass(claim)) : undefined
   if (unbound !== undefined) return `the volume ${claim!.metadata.name!} cannot be provisioned: ${unbound}`
   return reason === undefined ? 'the pod has not been scheduled yet' : `the pod cannot be scheduled: ${reason}`
 }
 
 /** A cluster without a default storage class reports that only in a Normal event, so there is no warning to quote. */
-function withoutClass(claim: KubeObject): string | undefined {
+function describeMissingClass(claim: KubeObject): string | undefined {
   return claim['spec'].storageClassName === undefined
     ? 'it names no storage class, and the cluster has no default; choose one with --set persistence.storageClass=NAME'
     : undefined
 }
 
-function unready(facts: Facts, pod: KubeObject, status: ContainerStatus | undefined): string {
+function describeUnready(facts: RolloutState, pod: KubeObject, status: ContainerStatus | undefined): string {
   const { waiting, running } = status?.state ?? {}
   const image = pod['spec'].containers[0].image as string
-  if (waiting?.reason !== undefined && IMAGE.has(waiting.reason))
-    return `the image ${image} cannot be pulled: ${lastWarning(facts, pod, 'Failed') ?? waiting.message ?? waiting.reason}`
+  if (waiting?.reason !== undefined && IMAGE_PULL_REASONS.has(waiting.reason))
+    return `the image ${image} cannot be pulled: ${findLastWarning(facts, pod, 'Failed') ?? waiting.message ?? waiting.reason}`
   const ended = status?.state?.terminated ?? status?.lastState?.terminated
   if (ended !== undefined) {
     const why = ended.message?.trim().split('\n').at(-1) ?? ended.reason ?? ''
@@ -85,13 +85,13 @@ function unready(facts: Facts, pod: KubeObject, status: ContainerStatus | undefi
   }
   if (running !== undefined) return 'the manager is starting'
   if (waiting?.message !== undefined) return `the container cannot be created: ${waiting.message}`
-  const trouble = lastWarning(facts, pod)
+  const trouble = findLastWarning(facts, pod)
   if (trouble !== undefined) return `the container cannot be created: ${trouble}`
   return `node ${pod['spec'].nodeName as string} is pulling the image and creating the container`
 }
 
 /** Returns the message of the latest Warning event about an object. */
-function lastWarning({ events }: Facts, about: KubeObject, reason?: string): string | undefined {
+function findLastWarning({ events }: RolloutState, about: KubeObject, reason?: string): string | undefined {
   const time = (event: KubeObject): string =>
     event['series']?.lastObservedTime ??
     event['lastTimestamp'] ??

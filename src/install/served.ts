@@ -3,7 +3,7 @@ import type { Client } from '../client/contract.ts'
 import { parseJson } from '../machinery/codec/json.ts'
 
 /** Returns the `group/version` of every served API, except the core group. */
-export async function servedApis(client: Client): Promise<ReadonlySet<string>> {
+export async function listServedApis(client: Client): Promise<ReadonlySet<string>> {
   const { groups } = parseJson(await client.raw('GET', '/apis')) as {
     groups: readonly { readonly versions: readonly { readonly groupVersion: string }[] }[]
   }

@@ -42,10 +42,10 @@ class Reader {
       case '=':
         return put(into, key, this.#value())
       case '[':
-        return put(into, key, this.#item(listOf(into, key), this.#index(), depth))
+        return put(into, key, this.#item(getList(into, key), this.#index(), depth))
       case '.': {
         if (depth >= MAX_DEPTH) throw new SetError(`a key has more than ${MAX_DEPTH} parts`)
-        const inner = objectOf(into, key)
+        const inner = getObject(into, key)
         if (this.done) throw new SetError(`key ${JSON.stringify(`${key}.`)} has no value`)
         this.member(inner, depth + 1)
         return put(into, key, inner)
@@ -67,7 +67,7 @@ class Reader {
     else if (end === '[') list[index] = this.#item(Array.isArray(there) ? (there as Json[]) : [], this.#index(), depth)
     else {
       if (depth >= MAX_DEPTH) throw new SetError(`a key has more than ${MAX_DEPTH} parts`)
-      const inner = isObject(there) ? there : empty()
+      const inner = isObject(there) ? there : createEmpty()
       this.member(inner, depth + 1)
       list[index] = inner
     }
@@ -119,7 +119,7 @@ class Reader {
 }
 
 /** Returns an object without a prototype, so that `__proto__` is an ordinary key. */
-function empty(): Values {
+function createEmpty(): Values {
   return Object.create(null) as Values
 }
 
@@ -127,14 +127,14 @@ function isObject(value: Json | undefined): value is Values {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-function objectOf(values: Values, key: string): Values {
+function getObject(values: Values, key: string): Values {
   const there = values[key]
-  if (there === undefined) return empty()
+  if (there === undefined) return createEmpty()
   if (!isObject(there)) throw new SetError(`${JSON.stringify(key)} already has a value that is not an object`)
   return there
 }
 
-function listOf(values: Values, key: string): Json[] {
+function getList(values: Values, key: string): Json[] {
   const there = values[key]
   if (there === undefined) return []
   if (!Array.isArray(there)) throw new SetError(`${JSON.stringify(key)} already has a value that is not a list`)

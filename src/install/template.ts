@@ -101,7 +101,7 @@ export function evaluate(template: Template, scope: Scope): Json | undefined {
   if (typeof template !== 'object') return template
   if (isList(template)) {
     return template.flatMap((one): readonly Json[] => {
-      if (!isList(one) && typeof one === 'object' && one['$'] === 'each') return eachOf(one as Each, scope)
+      if (!isList(one) && typeof one === 'object' && one['$'] === 'each') return expandEach(one as Each, scope)
       const value = evaluate(one, scope)
       return value === undefined ? [] : [value]
     })
@@ -116,50 +116,50 @@ export function evaluate(template: Template, scope: Scope): Json | undefined {
   }
   switch (template.$) {
     case 'when':
-      if (holds(template.condition, scope)) return evaluate(template.value, scope)
+      if (evaluateCondition(template.condition, scope)) return evaluate(template.value, scope)
       return template.otherwise === undefined ? undefined : evaluate(template.otherwise, scope)
     case 'merged':
-      return { ...(evaluate(template.members, scope) as object), ...(valueOf(template.with, scope) as object) }
+      return { ...(evaluate(template.members, scope) as object), ...(evaluateValue(template.with, scope) as object) }
     case 'each':
       throw new Error('"each" is allowed only in a list')
     default:
-      return valueOf(template, scope)
+      return evaluateValue(template, scope)
   }
 }
 
-export function holds(condition: Condition, scope: Scope): boolean {
+export function evaluateCondition(condition: Condition, scope: Scope): boolean {
   switch (condition.$) {
     case 'given':
-      return !isEmpty(valueOf(condition.value, scope))
+      return !isEmpty(evaluateValue(condition.value, scope))
     case 'serves':
       return scope.serves(condition.api)
     case 'since':
       return scope.minor >= condition.minor
     case 'not':
-      return !holds(condition.condition, scope)
+      return !evaluateCondition(condition.condition, scope)
     case 'all':
-      return condition.conditions.every((one) => holds(one, scope))
+      return condition.conditions.every((one) => evaluateCondition(one, scope))
   }
 }
 
-function eachOf({ of, as }: Each, scope: Scope): Json[] {
-  return ((valueOf(of, scope) ?? []) as Json[]).flatMap((one) => {
+function expandEach({ of, as }: Each, scope: Scope): Json[] {
+  return ((evaluateValue(of, scope) ?? []) as Json[]).flatMap((one) => {
     const value = evaluate(as, { ...scope, item: one })
     return value === undefined ? [] : [value]
   })
 }
 
-function valueOf(value: Value, scope: Scope): Json {
+function evaluateValue(value: Value, scope: Scope): Json {
   switch (value.$) {
     case 'option':
       return scope.option(value.name)
     case 'or': {
-      const found = valueOf(value.value, scope)
+      const found = evaluateValue(value.value, scope)
       if (!isEmpty(found)) return found
-      return typeof value.fallback === 'string' ? value.fallback : valueOf(value.fallback, scope)
+      return typeof value.fallback === 'string' ? value.fallback : evaluateValue(value.fallback, scope)
     }
     case 'text':
-      return value.parts.map((part) => (typeof part === 'string' ? part : scalarOf(part, scope))).join('')
+      return value.parts.map((part) => (typeof part === 'string' ? part : evaluateToString(part, scope))).join('')
     case 'release':
       return scope[value.what]
     case 'managerDefaults':
@@ -169,8 +169,8 @@ function valueOf(value: Value, scope: Scope): Json {
   }
 }
 
-function scalarOf(value: Value, scope: Scope): string {
-  const found = valueOf(value, scope)
+function evaluateToString(value: Value, scope: Scope): string {
+  const found = evaluateValue(value, scope)
   return typeof found === 'string' ? found : JSON.stringify(found)
 }
 

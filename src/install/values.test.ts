@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { OPTIONS, optionNames } from './options.ts'
-import { checked, gather, OptionError, type Given } from './values.ts'
+import { resolveOptions, mergeSources, OptionError, type ValueSources } from './values.ts'
 
-const options = (given: Given) => checked(gather(given))
+const options = (given: ValueSources) => resolveOptions(mergeSources(given))
 
 test('options that are not set have their defaults', () => {
   const all = options({})

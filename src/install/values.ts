@@ -6,7 +6,7 @@ import type { Json } from './json.ts'
 /** An invalid option. The message names the option and the fix. */
 export class OptionError extends Error {}
 
-export interface Given {
+export interface ValueSources {
   /** The contents of values files. Later files take precedence. */
   readonly files?: readonly Values[]
   /** The arguments of `--set`. */
@@ -16,9 +16,9 @@ export interface Given {
 }
 
 /** Merges the files and arguments into one object. @throws SetError */
-export function gather({ files = [], set = [], setString = [] }: Given): Values {
+export function mergeSources({ files = [], set = [], setString = [] }: ValueSources): Values {
   let values: Values = Object.create(null) as Values
-  for (const file of files) values = over(values, file)
+  for (const file of files) values = mergeValues(values, file)
   for (const text of set) setInto(values, text)
   for (const text of setString) setInto(values, text, true)
   return values
@@ -27,13 +27,13 @@ export function gather({ files = [], set = [], setString = [] }: Given): Values 
 export type Options = ReadonlyMap<OptionName, Json>
 
 /** Applies the defaults and validates every option. @throws OptionError */
-export function checked(given: Values): Options {
-  refuseUnknown(given, '')
+export function resolveOptions(given: Values): Options {
+  rejectUnknown(given, '')
   const out = new Map<OptionName, Json>()
   for (const name of optionNames) {
     const spec: OptionSpec = OPTIONS[name]
-    const value = withDefault(at(given, name), spec.default)
-    const wrong = problem(spec, value)
+    const value = withDefault(getAtPath(given, name), spec.default)
+    const wrong = validateValue(spec, value)
     if (wrong !== undefined) throw new OptionError(`${name} ${wrong}`)
     out.set(name, value ?? (spec.type === 'texts' || spec.type === 'objects' ? [] : {}))
   }
@@ -41,11 +41,11 @@ export function checked(given: Values): Options {
 }
 
 /** Merges objects recursively. `values` takes precedence. */
-function over(base: Values, values: Values): Values {
+function mergeValues(base: Values, values: Values): Values {
   const out = Object.assign(Object.create(null) as Values, base)
   for (const [key, value] of Object.entries(values)) {
     const there = out[key]
-    out[key] = isObject(there) && isObject(value) ? over(there, value) : value
+    out[key] = isObject(there) && isObject(value) ? mergeValues(there, value) : value
   }
   return out
 }
@@ -63,7 +63,7 @@ function withDefault(given: Json | undefined, standard: Json | undefined): Json 
   return out
 }
 
-function at(values: Values, name: string): Json | undefined {
+function getAtPath(values: Values, name: string): Json | undefined {
   let value: Json | undefined = values
   for (const part of name.split('.')) {
     if (value === null) return null
@@ -73,28 +73,28 @@ function at(values: Values, name: string): Json | undefined {
 }
 
 /** Rejects unknown keys, so that a misspelt option is not silently ignored. */
-function refuseUnknown(values: Values, prefix: string): void {
+function rejectUnknown(values: Values, prefix: string): void {
   for (const [key, value] of Object.entries(values)) {
     const name = prefix + key
     if (Object.hasOwn(OPTIONS, name)) continue
     const inside = optionNames.filter((known) => known.startsWith(`${name}.`))
     if (inside.length === 0) {
-      const whole = leaf(name, value)
-      throw new OptionError(`there is no option ${whole}${meant(whole)}`)
+      const whole = findLeafKey(name, value)
+      throw new OptionError(`there is no option ${whole}${suggestOption(whole)}`)
     }
-    if (isObject(value)) refuseUnknown(value, `${name}.`)
-    else if (value !== null) throw new OptionError(`${name} is not an option, but ${list(inside)} are`)
+    if (isObject(value)) rejectUnknown(value, `${name}.`)
+    else if (value !== null) throw new OptionError(`${name} is not an option, but ${formatList(inside)} are`)
   }
 }
 
 /** Returns the full dotted key of the first value below `name`. */
-function leaf(name: string, value: Json): string {
+function findLeafKey(name: string, value: Json): string {
   const [first] = isObject(value) ? Object.entries(value) : []
-  return first === undefined ? name : leaf(`${name}.${first[0]}`, first[1])
+  return first === undefined ? name : findLeafKey(`${name}.${first[0]}`, first[1])
 }
 
 /** Suggests a known option with the same last segment. */
-function meant(name: string): string {
+function suggestOption(name: string): string {
   const last = (text: string) => text.split('.').at(-1)!.toLowerCase()
   const near = optionNames.find((known) => last(known) === last(name))
   return near === undefined ? '' : `; did you mean ${near}?`
@@ -103,7 +103,7 @@ function meant(name: string): string {
 const STRING = 'a string: put it in quotes in a values file, or use --set-string'
 
 /** Returns why a value is invalid, as the rest of a sentence that starts with the option's name. */
-function problem(spec: OptionSpec, value: Json | undefined): string | undefined {
+function validateValue(spec: OptionSpec, value: Json | undefined): string | undefined {
   const is = `is ${JSON.stringify(value)}, it must be`
   switch (spec.type) {
     case 'text':
@@ -148,5 +148,5 @@ function isList(value: Json): value is readonly Json[] {
   return Array.isArray(value)
 }
 
-const list = (names: readonly string[]): string =>
+const formatList = (names: readonly string[]): string =>
   names.length === 1 ? names[0]! : `${names.slice(0, -1).join(', ')} and ${names.at(-1)!}`

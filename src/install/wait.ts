@@ -2,7 +2,7 @@
 import type { Client, Informer } from '../client/contract.ts'
 import { resources } from '../client/resources.ts'
 import { workloads } from '../controllers/resources.ts'
-import { progressOf } from './progress.ts'
+import { describeProgress } from './progress.ts'
 import { NAME } from './workload.ts'
 
 export interface WaitOptions {
@@ -31,7 +31,7 @@ export async function waitForManager(client: Client, options: WaitOptions): Prom
   let lastReason = ''
   const check = (): void => {
     if (!all.every((informer) => informer.synced)) return
-    const { done, says } = progressOf({
+    const { done, says } = describeProgress({
       set: sets.get(namespace, NAME),
       pod: pods.get(namespace, pod),
       claim: claim === undefined ? undefined : claims!.get(namespace, claim),

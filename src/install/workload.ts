@@ -1,6 +1,6 @@
 /** The manager's workload: a StatefulSet with one replica, which guarantees that two pods never share the volume. */
 import type { KubeObject } from '../machinery/object.ts'
-import { INSTALLATION } from '../manager/api/virtual-cluster.ts'
+import { INSTALLATION_ANNOTATION } from '../manager/api/virtual-cluster.ts'
 import { OWN_LABELS } from './options.ts'
 import {
   all,
@@ -25,11 +25,11 @@ export const NAME = 'tenantry'
 /** The ports for probes and metrics. They must match cli/serving/pod.ts. */
 const PORTS = { probes: 8081, metrics: 8443 } as const
 /** The manager's flag that restricts it to a namespace; see cli/commands/manager.ts. */
-const WORKS_IN = '--namespace='
+const NAMESPACE_FLAG = '--namespace='
 const SELECTOR = { [OWN_LABELS.component]: 'manager' } as const
 
 /** Helm keeps an object with this annotation when the release is uninstalled. */
-export const KEPT: Members = { 'helm.sh/resource-policy': 'keep' }
+export const KEEP_ANNOTATIONS: Members = { 'helm.sh/resource-policy': 'keep' }
 
 /** Returns the metadata that every object of the installation has. */
 export function metadata(name: string, place: Members = {}, annotations: Members = {}, more: Members = {}): Members {
@@ -44,17 +44,17 @@ export function metadata(name: string, place: Members = {}, annotations: Members
     name,
     ...place,
     labels: merged(labels, 'labels'),
-    annotations: merged({ [INSTALLATION]: namespace, ...annotations }, 'annotations'),
+    annotations: merged({ [INSTALLATION_ANNOTATION]: namespace, ...annotations }, 'annotations'),
   }
 }
 
-const claimed = all(given('persistence.enabled'), not(given('persistence.existingClaim')))
+const createsClaim = all(given('persistence.enabled'), not(given('persistence.existingClaim')))
 
-export const claim = when(claimed, {
+export const claim = when(createsClaim, {
   apiVersion: 'v1',
   kind: 'PersistentVolumeClaim',
   // The volume holds the data of all tenants.
-  metadata: metadata('tenantry-data', { namespace }, KEPT),
+  metadata: metadata('tenantry-data', { namespace }, KEEP_ANNOTATIONS),
   spec: {
     accessModes: [option('persistence.accessMode')],
     resources: { requests: { storage: option('persistence.size') } },
@@ -74,7 +74,7 @@ export const fromField = (name: string, fieldPath: string): Members => ({
 })
 
 /** The node agent reads pods and Services in all namespaces, so a restricted installation cannot have it. */
-export const nodeServices = all(given('nodeServices.enabled'), not(given('namespaces')))
+export const hasNodeAgent = all(given('nodeServices.enabled'), not(given('namespaces')))
 
 const metricsToken: Members = { name: option('metrics.tokenSecret'), key: 'token' }
 
@@ -90,9 +90,9 @@ const container: Members = {
   imagePullPolicy: option('image.pullPolicy'),
   args: [
     'manager',
-    each('namespaces', text(WORKS_IN, item)),
-    when(nodeServices, '--service-gate'),
-    when(nodeServices, image),
+    each('namespaces', text(NAMESPACE_FLAG, item)),
+    when(hasNodeAgent, '--service-gate'),
+    when(hasNodeAgent, image),
     '--store-limit',
     option('storeLimit'),
     when(not(given('escalationPolicy.enabled')), '--no-escalation-policy'),
@@ -180,16 +180,16 @@ export const manager: Members = {
 }
 
 /** Returns the namespaces that an installed manager is restricted to, or undefined if it is not restricted. */
-export function worksIn(set: KubeObject): readonly [string, ...string[]] | undefined {
+export function readManagerNamespaces(set: KubeObject): readonly [string, ...string[]] | undefined {
   const words: readonly string[] = set['spec']?.template?.spec?.containers?.[0]?.args ?? []
   const [first, ...others] = words
-    .filter((word) => word.startsWith(WORKS_IN))
-    .map((word) => word.slice(WORKS_IN.length))
+    .filter((word) => word.startsWith(NAMESPACE_FLAG))
+    .map((word) => word.slice(NAMESPACE_FLAG.length))
   return first === undefined ? undefined : [first, ...others]
 }
 
 /** The StatefulSet's headless governing Service. Prometheus discovers the pod through it. */
-export const governing: Members = {
+export const governingService: Members = {
   apiVersion: 'v1',
   kind: 'Service',
   metadata: metadata('tenantry-manager', { namespace }),
@@ -201,7 +201,7 @@ export const governing: Members = {
   },
 }
 
-export const monitor = when(given('serviceMonitor.enabled'), {
+export const serviceMonitor = when(given('serviceMonitor.enabled'), {
   apiVersion: 'monitoring.coreos.com/v1',
   kind: 'ServiceMonitor',
   metadata: metadata(NAME, { namespace }),
@@ -222,9 +222,9 @@ export const monitor = when(given('serviceMonitor.enabled'), {
 })
 
 /** Each virtual cluster has its own ports, and every listener controls access itself. */
-const OPEN = { port: 1024, endPort: 65_535 } as const
+const UNPRIVILEGED_PORTS = { port: 1024, endPort: 65_535 } as const
 
-export const policy = when(given('networkPolicy.enabled'), {
+export const networkPolicy = when(given('networkPolicy.enabled'), {
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
   metadata: metadata(NAME, { namespace }),
@@ -234,8 +234,8 @@ export const policy = when(given('networkPolicy.enabled'), {
     ingress: [
       {
         ports: [
-          { protocol: 'TCP', ...OPEN },
-          { protocol: 'UDP', ...OPEN },
+          { protocol: 'TCP', ...UNPRIVILEGED_PORTS },
+          { protocol: 'UDP', ...UNPRIVILEGED_PORTS },
         ],
       },
     ],

@@ -6,12 +6,12 @@ import type { Wire } from '../client/transport.ts'
 import { ownFile } from '../machinery/own-file.ts'
 import { StatusError } from '../machinery/status.ts'
 import type { Log } from './contract.ts'
-import type { Abort, Answer, Failure, Question, Request } from './messages.ts'
+import type { Abort, WorkerMessage, Failure, WorkerRequest, Request } from './messages.ts'
 
 /** The minimum major version of Node for the child process. */
-const NEEDED = 26
+const MIN_NODE_MAJOR = 26
 
-interface Waiting {
+interface PendingRequest {
   value(value: unknown): void
   error(error: Error): void
   piece?(text: string): void
@@ -19,7 +19,7 @@ interface Waiting {
 
 export class ClustersProcess {
   readonly #child: ChildProcess
-  readonly #waiting = new Map<number, Waiting>()
+  readonly #waiting = new Map<number, PendingRequest>()
   readonly #log: Log | undefined
   readonly #endHandlers: (() => void)[] = []
   readonly #exited: Promise<void>
@@ -29,14 +29,14 @@ export class ClustersProcess {
   static async start(log: Log | undefined): Promise<ClustersProcess> {
     const { NODE_OPTIONS: _, NODE_TEST_CONTEXT: __, NODE_V8_COVERAGE: ___, ...env } = process.env
     const worker = fileURLToPath(ownFile(import.meta.url, 'library/worker'))
-    const child = spawn(await runtime(env), [worker], { env, stdio: ['ignore', 'ignore', 'inherit', 'ipc'] })
+    const child = spawn(await findNodeBinary(env), [worker], { env, stdio: ['ignore', 'ignore', 'inherit', 'ipc'] })
     return new ClustersProcess(child, log)
   }
 
   private constructor(child: ChildProcess, log: Log | undefined) {
     this.#child = child
     this.#log = log
-    child.on('message', (message) => this.#hear(message as Answer))
+    child.on('message', (message) => this.#handleMessage(message as WorkerMessage))
     this.#exited = new Promise((resolve) => {
       const lost = (error: Error): void => {
         // Requests fail with the error; informers would stop without a trace.
@@ -52,9 +52,9 @@ export class ClustersProcess {
     child.channel?.unref()
   }
 
-  ask<T>(question: Question, signal?: AbortSignal): Promise<T> {
+  request<T>(question: WorkerRequest, signal?: AbortSignal): Promise<T> {
     return new Promise<T>((resolve, reject) => {
-      this.#put(question, { value: (value) => resolve(value as T), error: reject }, signal)
+      this.#sendRequest(question, { value: (value) => resolve(value as T), error: reject }, signal)
     })
   }
 
@@ -64,7 +64,7 @@ export class ClustersProcess {
       server,
       call: async ({ signal, guard, ...call }) => {
         guard?.()
-        return this.#logged(server, call, this.ask({ do: 'call', cluster, call }, signal))
+        return this.#logged(server, call, this.request({ do: 'call', cluster, call }, signal))
       },
       open: ({ signal, ...call }) => this.#logged(server, call, this.#open(cluster, call, signal)),
       close: () => Promise.resolve(),
@@ -113,7 +113,7 @@ export class ClustersProcess {
         over = how
         wake()
       }
-      const waiting: Waiting = {
+      const waiting: PendingRequest = {
         value: () => end({}),
         error: (error) => {
           end({ error })
@@ -126,7 +126,7 @@ export class ClustersProcess {
           wake()
         },
       }
-      id = this.#put({ do: 'open', cluster, call }, waiting, signal)
+      id = this.#sendRequest({ do: 'open', cluster, call }, waiting, signal)
     })
     const abort = (): void => this.#abort(id)
     return (async function* () {
@@ -144,7 +144,7 @@ export class ClustersProcess {
     })()
   }
 
-  #put(question: Question, waiting: Waiting, signal?: AbortSignal): number {
+  #sendRequest(question: WorkerRequest, waiting: PendingRequest, signal?: AbortSignal): number {
     const id = ++this.#last
     if (signal?.aborted === true || this.#ended !== undefined) {
       waiting.error(this.#ended ?? (signal!.reason as Error))
@@ -176,7 +176,7 @@ export class ClustersProcess {
   }
 
   /** A message can only be lost when the process exits, and the exit fails every pending request. */
-  #send(message: (Question & { readonly id: number }) | Abort): void {
+  #send(message: (WorkerRequest & { readonly id: number }) | Abort): void {
     this.#child.send(message, () => undefined)
   }
 
@@ -190,13 +190,13 @@ export class ClustersProcess {
     if (this.#waiting.size === 0) this.#child.channel?.unref()
   }
 
-  #hear(answer: Answer): void {
+  #handleMessage(answer: WorkerMessage): void {
     if ('warning' in answer) return this.#warn(answer.warning)
     // `console` would print a missing argument as "undefined".
     if ('log' in answer) return this.#log?.[answer.log](answer.msg, ...(answer.fields ? [answer.fields] : []))
     const waiting = this.#waiting.get(answer.id)
     if ('piece' in answer) waiting?.piece?.(answer.piece)
-    else if ('error' in answer) waiting?.error(errorOf(answer.error))
+    else if ('error' in answer) waiting?.error(decodeError(answer.error))
     else waiting?.value(answer.value)
   }
 
@@ -207,14 +207,14 @@ export class ClustersProcess {
   }
 }
 
-function errorOf({ message, code, status }: Failure): Error {
+function decodeError({ message, code, status }: Failure): Error {
   if (status !== undefined) return new StatusError(status)
   return Object.assign(new Error(message), code !== undefined && { code })
 }
 
 /** Returns the path of a recent enough Node: the running one, or the one that bin/runtime.js finds. */
-async function runtime(env: NodeJS.ProcessEnv): Promise<string> {
-  if (Number(process.versions.node.split('.')[0]) >= NEEDED) return process.execPath
+async function findNodeBinary(env: NodeJS.ProcessEnv): Promise<string> {
+  if (Number(process.versions.node.split('.')[0]) >= MIN_NODE_MAJOR) return process.execPath
   const program = ownFile(import.meta.url, 'index')
   const script = fileURLToPath(new URL('../bin/runtime.js', program))
   const { stdout } = await promisify(execFile)(process.execPath, [script], { env })

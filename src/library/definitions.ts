@@ -3,7 +3,7 @@ import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Connection } from '../client/connection.ts'
 import { HttpsClient } from '../client/https.ts'
-import { found, isTrue } from '../client/informer/found.ts'
+import { waitForObjects, isTrue } from '../client/informer/found.ts'
 import { resources } from '../client/resources.ts'
 import { decodeUserFile, isRecord } from '../machinery/codec/user-file.ts'
 import { equalJson } from '../machinery/equality.ts'
@@ -110,7 +110,9 @@ export async function installDefinitions(
       })
     }
     const names = definitions.map(({ name }) => name).join(', ')
-    const failures = await found(client, crds, {}, `${names}: served`, (stored) => findFailures(definitions, stored))
+    const failures = await waitForObjects(client, crds, {}, `${names}: served`, (stored) =>
+      findFailures(definitions, stored),
+    )
     if (failures.length > 0) throw new Error(failures.join('\n'))
     log.info(`CRDs are served at ${connection.server}: ${names}`)
   } finally {

@@ -54,20 +54,24 @@ export async function createCluster(options: CreateClusterOptions = {}): Promise
   const { log, ...rest } = options
   const running = await ClustersProcess.start(log)
   try {
-    const started = await running.ask<Started>({ do: 'start', options: located(rest), logs: log !== undefined })
+    const started = await running.request<Started>({
+      do: 'start',
+      options: resolveCrdPaths(rest),
+      logs: log !== undefined,
+    })
     let manager: Promise<Manager> | undefined
     const host: HostCluster = new HostCluster({
-      ...clusterOf(running, started, () => running.stop()),
+      ...createHandle(running, started, () => running.stop()),
       manager: () => (manager ??= connectManager(running, (plane) => openClient(running, plane))),
       [virtual]: async (asked) => {
         const { host: _, ...wanted } = asked
-        const made = await running.ask<Started>({ do: 'virtual', options: located(wanted) })
+        const made = await running.request<Started>({ do: 'virtual', options: resolveCrdPaths(wanted) })
         // Closing the host closes its virtual clusters, so there is nothing left to fail.
         const close = () =>
-          running.ask<void>({ do: 'close', cluster: made.cluster }).catch((error: unknown) => {
+          running.request<void>({ do: 'close', cluster: made.cluster }).catch((error: unknown) => {
             if (!running.ended) throw error
           })
-        return { ...clusterOf(running, made, close), host, object: made.object! }
+        return { ...createHandle(running, made, close), host, object: made.object! }
       },
     })
     return host
@@ -91,11 +95,11 @@ export async function createVirtualCluster(options: CreateVirtualClusterOptions)
 }
 
 /** Makes paths absolute, because a test may change its working directory after the child process has started. */
-function located<T extends { readonly crds?: string | readonly string[] }>(options: T): T {
+function resolveCrdPaths<T extends { readonly crds?: string | readonly string[] }>(options: T): T {
   return options.crds === undefined ? options : { ...options, crds: [options.crds].flat().map((path) => resolve(path)) }
 }
 
-function clusterOf(running: ClustersProcess, started: Started, end: () => Promise<void>): TestCluster {
+function createHandle(running: ClustersProcess, started: Started, end: () => Promise<void>): TestCluster {
   const { cluster, url, kubeconfig } = started
   const client = openClient(running, started)
   const clients = [client]
@@ -106,7 +110,7 @@ function clusterOf(running: ClustersProcess, started: Started, end: () => Promis
     url,
     kubeconfig,
     async addUser(user): Promise<AddedUser> {
-      const added = await running.ask<Started>({ do: 'user', cluster, user })
+      const added = await running.request<Started>({ do: 'user', cluster, user })
       const own = openClient(running, added)
       clients.push(own)
       return { kubeconfig: added.kubeconfig, client: own }

@@ -15,7 +15,7 @@ import type {
 export type Request = Omit<Call, 'signal' | 'guard'>
 
 /** A request to the clusters' process. `cluster` is the number from a {@link Started}. */
-export type Question =
+export type WorkerRequest =
   | { readonly do: 'start'; readonly options: Omit<CreateClusterOptions, 'log'>; readonly logs: boolean }
   | { readonly do: 'virtual'; readonly options: Omit<CreateVirtualClusterOptions, 'host'> }
   | { readonly do: 'user'; readonly cluster: number; readonly user: User }
@@ -55,7 +55,7 @@ export interface Failure {
   readonly status?: Status
 }
 
-export type Answer =
+export type WorkerMessage =
   | { readonly id: number; readonly value: unknown }
   | { readonly id: number; readonly error: Failure }
   /** A chunk of the stream that `open` returns. A `value` message ends the stream. */

@@ -9,7 +9,7 @@ export async function connectManager(
   running: ClustersProcess,
   openClient: (started: Started) => Client,
 ): Promise<Manager> {
-  const channel = new BlockingChannel<ManagerCall>(await running.ask<ChannelAddress>({ do: 'manager' }))
+  const channel = new BlockingChannel<ManagerCall>(await running.request<ChannelAddress>({ do: 'manager' }))
   let isOpen = true
   running.onEnd(() => {
     isOpen = false
@@ -21,7 +21,7 @@ export async function connectManager(
     return channel.call({ method, args: args.filter((arg) => arg !== undefined) }) as T
   }
   const ask = async (method: ManagerCall['method'], args: unknown[] = [], signal?: AbortSignal): Promise<void> =>
-    void (await running.ask({ do: 'manage', call: { method, args } }, signal))
+    void (await running.request({ do: 'manage', call: { method, args } }, signal))
 
   const syncer: Syncer = {
     start: () => Promise.resolve(),

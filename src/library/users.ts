@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Connection } from '../client/connection.ts'
 import type { Client, Resource } from '../client/contract.ts'
-import { found } from '../client/informer/found.ts'
+import { waitForObjects } from '../client/informer/found.ts'
 import { requestOf } from '../machinery/pki/new-request.ts'
 import type { User } from './contract.ts'
 
@@ -15,7 +15,7 @@ const requests: Resource = {
 }
 
 /** @param to the admin's connection to the cluster */
-export async function newUser(client: Client, to: Connection, { name, groups = [] }: User): Promise<Connection> {
+export async function createUser(client: Client, to: Connection, { name, groups = [] }: User): Promise<Connection> {
   const { request, key } = requestOf({ commonName: name, organizations: groups })
   const made = await client.create(requests, {
     metadata: { name: `tenantry-${randomUUID()}` },
@@ -29,7 +29,7 @@ export async function newUser(client: Client, to: Connection, { name, groups = [
     { type: 'Approved', status: 'True', reason: 'Asked', message: 'requested by a test through addUser' },
   ]
   await client.update(requests, { ...made, status: { conditions } }, { subresource: 'approval' })
-  const certificate = await found(client, requests, {}, `the certificate of ${name} is signed`, (all) => {
+  const certificate = await waitForObjects(client, requests, {}, `the certificate of ${name} is signed`, (all) => {
     const own = all.find(({ metadata }) => metadata.uid === made.metadata.uid)
     return (own?.['status'] as { certificate?: string } | undefined)?.certificate
   })

@@ -1,7 +1,7 @@
 /** The child process that runs a test's clusters. It serves requests until the test's process disconnects. */
 import { SYNCER_USER } from '../apiserver/authn/engine.ts'
 import { HttpsClient } from '../client/https.ts'
-import { podsCanBeMade } from '../client/informer/found.ts'
+import { waitForDefaultServiceAccount } from '../client/informer/found.ts'
 import { formatKubeconfig, loadKubeconfig, parseKubeconfig } from '../client/kubeconfig.ts'
 import type { Connection } from '../client/connection.ts'
 import { Transport, type TransportOptions } from '../client/transport.ts'
@@ -12,8 +12,16 @@ import type { ControlPlane } from '../manager/engines/engine.ts'
 import type { Manager } from '../manager/manager.ts'
 import { serveBlockingCalls } from './blocking-channel.ts'
 import { installDefinitions, readDefinitions } from './definitions.ts'
-import type { Abort, Answer, Failure, ManagerCall, Question, RunningControlPlane, Started } from './messages.ts'
-import { newUser } from './users.ts'
+import type {
+  Abort,
+  WorkerMessage,
+  Failure,
+  ManagerCall,
+  WorkerRequest,
+  RunningControlPlane,
+  Started,
+} from './messages.ts'
+import { createUser } from './users.ts'
 
 interface Served {
   readonly connection: Connection
@@ -22,17 +30,17 @@ interface Served {
 }
 
 const served = new Map<number, Served>()
-const asked = new Map<number, AbortController>()
+const pendingRequests = new Map<number, AbortController>()
 let last = 0
 let host: HostCluster | undefined
 
 /** The test's process may disconnect while a message is being written; without a callback, that error is fatal. */
-const tell = (answer: Answer): void => void (process.connected && process.send!(answer, () => undefined))
+const sendMessage = (answer: WorkerMessage): void => void (process.connected && process.send!(answer, () => undefined))
 
 const forward = (level: keyof Log) => (msg: string, fields?: Record<string, unknown>) =>
-  tell({ log: level, msg, ...(fields !== undefined && { fields }) })
+  sendMessage({ log: level, msg, ...(fields !== undefined && { fields }) })
 const log: Log = { debug: forward('debug'), info: forward('info'), warn: forward('warn'), error: forward('error') }
-const warn = (warning: string): void => tell({ warning })
+const warn = (warning: string): void => sendMessage({ warning })
 
 function serve(
   connection: Connection,
@@ -46,7 +54,7 @@ function serve(
   return { cluster, url, kubeconfig, ...(namespace !== undefined && { namespace }) }
 }
 
-async function start({ options, logs }: Question & { do: 'start' }): Promise<Started> {
+async function start({ options, logs }: WorkerRequest & { do: 'start' }): Promise<Started> {
   const { existing, crds, ...rest } = options
   const definitions = await readDefinitions(crds, warn)
   if (existing !== undefined) {
@@ -66,22 +74,22 @@ async function start({ options, logs }: Question & { do: 'start' }): Promise<Sta
   return serve(connection, host.kubeconfig)
 }
 
-function embeddedHost(): HostCluster {
+function requireEmbeddedHost(): HostCluster {
   if (host !== undefined) return host
   throw new Error('an existing cluster has its own manager: create virtual clusters there with "tenantry create"')
 }
 
-async function startVirtual({ options }: Question & { do: 'virtual' }): Promise<Started> {
+async function startVirtual({ options }: WorkerRequest & { do: 'virtual' }): Promise<Started> {
   const { crds, ...rest } = options
   const definitions = await readDefinitions(crds, warn)
-  const made = await createVirtualCluster({ ...rest, host: embeddedHost() } as CreateVirtualClusterOptions)
+  const made = await createVirtualCluster({ ...rest, host: requireEmbeddedHost() } as CreateVirtualClusterOptions)
   const close = async (): Promise<void> => {
     await made[Symbol.asyncDispose]()
     log.info(`virtual cluster "${rest.name}" is deleted`)
   }
   try {
     const connection = parseKubeconfig(made.kubeconfig)
-    await podsCanBeMade(made.client)
+    await waitForDefaultServiceAccount(made.client)
     log.info(`virtual cluster "${rest.name}" is ready at ${made.url}`)
     await installDefinitions(connection, definitions, log)
     return { ...serve(connection, made.kubeconfig, close), object: made.object }
@@ -138,12 +146,12 @@ function callManager(manager: Manager, { method, args }: ManagerCall, signal?: A
   }
 }
 
-async function answer(id: number, question: Question, signal: AbortSignal): Promise<unknown> {
+async function handleRequest(id: number, question: WorkerRequest, signal: AbortSignal): Promise<unknown> {
   if (question.do === 'start') return start(question)
   if (question.do === 'virtual') return startVirtual(question)
-  if (question.do === 'manage') return callManager(await embeddedHost().manager(), question.call, signal)
+  if (question.do === 'manage') return callManager(await requireEmbeddedHost().manager(), question.call, signal)
   if (question.do === 'manager') {
-    const manager = await embeddedHost().manager()
+    const manager = await requireEmbeddedHost().manager()
     return serveBlockingCalls<ManagerCall>((call) => callManager(manager, call))
   }
   const cluster = served.get(question.cluster)
@@ -152,7 +160,7 @@ async function answer(id: number, question: Question, signal: AbortSignal): Prom
   if (question.do === 'user') {
     const client = new HttpsClient(cluster.connection)
     try {
-      const connection = await newUser(client, cluster.connection, question.user)
+      const connection = await createUser(client, cluster.connection, question.user)
       return serve(connection, formatKubeconfig(question.user.name, connection))
     } finally {
       await client.close()
@@ -164,35 +172,35 @@ async function answer(id: number, question: Question, signal: AbortSignal): Prom
     return cluster.close()
   }
   const pieces = await cluster.transport.open({ ...question.call, signal })
-  tell({ id, piece: '' })
+  sendMessage({ id, piece: '' })
   const text = new TextDecoder()
-  for await (const piece of pieces) tell({ id, piece: text.decode(piece, { stream: true }) })
+  for await (const piece of pieces) sendMessage({ id, piece: text.decode(piece, { stream: true }) })
   return undefined
 }
 
-function failureOf(error: unknown): Failure {
+function encodeError(error: unknown): Failure {
   const { message, code } = error as { message: string; code?: unknown }
   if (error instanceof StatusError) return { message, status: error.status }
   return { message, ...(typeof code === 'string' && { code }) }
 }
 
-process.on('message', (message: (Question & { readonly id: number }) | Abort) => {
-  if ('abort' in message) return asked.get(message.abort)?.abort()
+process.on('message', (message: (WorkerRequest & { readonly id: number }) | Abort) => {
+  if ('abort' in message) return pendingRequests.get(message.abort)?.abort()
   const { id, ...question } = message
   const ended = new AbortController()
-  asked.set(id, ended)
-  answer(id, question as Question, ended.signal)
+  pendingRequests.set(id, ended)
+  handleRequest(id, question as WorkerRequest, ended.signal)
     .then(
-      (value) => tell({ id, value: value ?? null }),
-      (error: unknown) => tell({ id, error: failureOf(error) }),
+      (value) => sendMessage({ id, value: value ?? null }),
+      (error: unknown) => sendMessage({ id, error: encodeError(error) }),
     )
-    .finally(() => asked.delete(id))
+    .finally(() => pendingRequests.delete(id))
 })
 
 // Ctrl-C also reaches the test's process, whose exit disconnects the channel.
 process.on('SIGINT', () => undefined)
 process.once('disconnect', () => {
-  for (const ended of asked.values()) ended.abort()
+  for (const ended of pendingRequests.values()) ended.abort()
   // Closing the host stops its virtual clusters.
   void Promise.resolve(host?.[Symbol.asyncDispose]()).finally(() => process.exit())
 })

@@ -1,23 +1,23 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { allOf, hasOne, withOne, withoutOne, type Few } from './few.ts'
+import { listMembers, hasMember, withMember, withoutMember, type SmallSet } from './few.ts'
 
 test('a set of few members is a set', () => {
   const [a, b, c] = [{ a: 1 }, { b: 2 }, { c: 3 }] as object[] as [object, object, object]
-  let few: Few<object> = undefined
-  assert.deepEqual(allOf(few), [])
-  for (const one of [a, a, b, b]) few = withOne(few, one)
-  assert.deepEqual(allOf(few), [a, b])
+  let few: SmallSet<object> = undefined
+  assert.deepEqual(listMembers(few), [])
+  for (const one of [a, a, b, b]) few = withMember(few, one)
+  assert.deepEqual(listMembers(few), [a, b])
   assert.deepEqual(
-    [a, b, c].map((one) => hasOne(few, one)),
+    [a, b, c].map((one) => hasMember(few, one)),
     [true, true, false],
   )
-  const before = allOf(few)
-  few = withoutOne(few, c)
-  few = withoutOne(few, a)
-  assert.deepEqual(allOf(few), [b])
-  assert.equal(hasOne(few, a), false)
-  few = withoutOne(few, b)
+  const before = listMembers(few)
+  few = withoutMember(few, c)
+  few = withoutMember(few, a)
+  assert.deepEqual(listMembers(few), [b])
+  assert.equal(hasMember(few, a), false)
+  few = withoutMember(few, b)
   assert.equal(few, undefined)
   assert.deepEqual(before, [a, b])
 })

@@ -4,24 +4,24 @@
  */
 
 /** Members are functions or objects, never sets. */
-export type Few<T extends object> = undefined | T | Set<T>
+export type SmallSet<T extends object> = undefined | T | Set<T>
 
-export function withOne<T extends object>(few: Few<T>, one: T): Few<T> {
+export function withMember<T extends object>(few: SmallSet<T>, one: T): SmallSet<T> {
   if (few === undefined || few === one) return one
   return few instanceof Set ? few.add(one) : new Set([few, one])
 }
 
-export function withoutOne<T extends object>(few: Few<T>, one: T): Few<T> {
+export function withoutMember<T extends object>(few: SmallSet<T>, one: T): SmallSet<T> {
   if (few === one) return undefined
   if (few instanceof Set && few.delete(one) && few.size === 0) return undefined
   return few
 }
 
-export function hasOne<T extends object>(few: Few<T>, one: T): boolean {
+export function hasMember<T extends object>(few: SmallSet<T>, one: T): boolean {
   return few === one || (few instanceof Set && few.has(one))
 }
 
 /** Those of now, whatever is done to the set meanwhile. */
-export function allOf<T extends object>(few: Few<T>): readonly T[] {
+export function listMembers<T extends object>(few: SmallSet<T>): readonly T[] {
   return few === undefined ? [] : few instanceof Set ? Array.from(few) : [few]
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TOO_LARGE, patternWeight, refuseHeavy } from './pattern-weight.ts'
+import { TOO_LARGE, patternWeight, rejectExpensivePattern } from './pattern-weight.ts'
 import { leastTime } from './time-fixture.ts'
 
 test('patterns that people write are light', () => {
@@ -12,7 +12,7 @@ test('patterns that people write are light', () => {
     '[]a-z]{3}|[^]]|[[:alpha:]]',
   ]) {
     assert.ok(patternWeight(pattern) < 10_000, pattern)
-    refuseHeavy(pattern)
+    rejectExpensivePattern(pattern)
   }
 })
 
@@ -36,7 +36,8 @@ test('a pattern that is slow to compile is rejected quickly', () => {
     '{1'.repeat(50_000),
     '\\'.repeat(100_000),
   ]) {
-    const refused = () => assert.throws(() => refuseHeavy(pattern), { message: TOO_LARGE }, pattern.slice(0, 20))
+    const refused = () =>
+      assert.throws(() => rejectExpensivePattern(pattern), { message: TOO_LARGE }, pattern.slice(0, 20))
     assert.ok(leastTime(100, refused) < 100, pattern.slice(0, 20))
   }
 })

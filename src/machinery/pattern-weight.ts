@@ -9,7 +9,7 @@ const MAX_WEIGHT = 25_000
 export const TOO_LARGE = 'error parsing regexp: expression too large'
 
 /** @throws Error in Go's words when compiling would take too long */
-export function refuseHeavy(pattern: string): void {
+export function rejectExpensivePattern(pattern: string): void {
   if (patternWeight(pattern) > MAX_WEIGHT) throw new Error(TOO_LARGE)
 }
 

@@ -24,7 +24,7 @@ export const spent = (): number => {
 }
 
 /** The longest event-loop tick, in milliseconds, while `work` ran: the time that another request would wait. */
-export async function longestTurn<T>(work: () => Promise<T>): Promise<{ result: T; longest: number }> {
+export async function longestTick<T>(work: () => Promise<T>): Promise<{ result: T; longest: number }> {
   let longest = 0
   let last = spent()
   let running = true

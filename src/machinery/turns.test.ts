@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Turns } from './turns.ts'
+import { Semaphore } from './turns.ts'
 
 test('no more work at once than may, in order, whatever fails', async () => {
-  const turns = new Turns(2)
+  const turns = new Semaphore(2)
   const begun: number[] = []
   const ends = Array.from({ length: 5 }, () => Promise.withResolvers<void>())
   const all = ends.map(({ promise }, i) =>

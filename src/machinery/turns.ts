@@ -1,5 +1,5 @@
 /** A counting semaphore: limits how many tasks run at once and queues the rest. */
-export class Turns {
+export class Semaphore {
   #free: number
   readonly #waiting: (() => void)[] = []
 

@@ -5,54 +5,54 @@ import type { Client, Informer } from '../client/contract.ts'
 import { createEventRecorder } from '../client/events.ts'
 import type { FairQueue, Taken } from '../client/queue.ts'
 import { resources } from '../client/resources.ts'
-import { insist } from '../client/retry.ts'
+import { retryTransient } from '../client/retry.ts'
 import type { Log } from '../controllers/contract.ts'
 import { equalJson } from '../machinery/equality.ts'
 import type { Store } from '../store/contract.ts'
 import type { SyncerOptions } from '../syncer/syncer.ts'
 import { labels } from '../syncer/identity.ts'
 import { Syncer } from '../syncer/syncer.ts'
-import { forgetLogs } from './controller/audit-logs.ts'
-import { Claims } from './leader-election/ownership.ts'
+import { removeExpiredAuditLogs } from './controller/audit-logs.ts'
+import { ClusterOwnership } from './leader-election/ownership.ts'
 import { Provider } from './cluster-api/provider.ts'
 import type { ControlPlane, Engine } from './engines/engine.ts'
-import { installDefinition, installedIn } from './api/install-crd.ts'
+import { installCrd, getInstallationNamespace } from './api/install-crd.ts'
 import { preparePolicy, reconcilePolicy, type EscalationOptions } from './escalation/host.ts'
 import { FencedClient } from './leader-election/fenced-client.ts'
 import type { PortRange } from './networking/dns-ports.ts'
-import { Fronts } from './networking/host-services.ts'
+import { ControlPlaneServices } from './networking/host-services.ts'
 import type { IsolationDefaults } from './isolation/profiles.ts'
-import { followKubeconfigs } from './controller/kubeconfig-secret.ts'
+import { watchKubeconfigs } from './controller/kubeconfig-secret.ts'
 import type { MemoryBudget } from './memory/budget.ts'
-import { Names } from './networking/dns-servers.ts'
+import { DnsServers } from './networking/dns-servers.ts'
 import { readHostDomains } from './networking/resolv-conf.ts'
 import { Reconciler } from './controller/reconciler.ts'
-import { keyOf, States, STATES } from './state/registry.ts'
-import { References } from './controller/config-references.ts'
-import { Tenure } from './leader-election/elector.ts'
+import { keyOf, StateRegistry, REGISTRY_KEYSPACE } from './state/registry.ts'
+import { ConfigReferences } from './controller/config-references.ts'
+import { LeaderElector } from './leader-election/elector.ts'
 import { Transfers } from './backup/transfers.ts'
-import { Notes } from './controller/status-writer.ts'
-import { tellStanding, type InUse } from './controller/usage-status.ts'
-import { Waits } from './controller/sync-latency.ts'
+import { StatusWriter } from './controller/status-writer.ts'
+import { updateUsageStatus, type ActiveCluster } from './controller/usage-status.ts'
+import { SyncLatencies } from './controller/sync-latency.ts'
 import {
-  CLUSTER_NAME,
-  LOST_STATE,
-  MANAGER,
-  STATE,
-  TRANSFER,
+  CLUSTER_NAME_LABEL,
+  LOST_STATE_ANNOTATION,
+  MANAGER_ANNOTATION,
+  STATE_ANNOTATION,
+  TRANSFER_ANNOTATION,
   type VirtualCluster,
   type VirtualClusterSpec,
 } from './api/virtual-cluster.ts'
 import { getUid, toStateId, type ObjectUid, type StateId } from './api/ids.ts'
 
 /** The interval at which expired audit logs are removed. */
-const DAY = 86_400_000
+const AUDIT_CLEANUP_INTERVAL_MS = 86_400_000
 /** The delay before a control plane that has exited is restarted. */
-const RESTART_PAUSE = 1000
+const RESTART_DELAY_MS = 1000
 /** Events are delayed so that they do not compete with the writes that a user is waiting for. */
-const EVENT_PAUSE = 100
+const EVENT_DELAY_MS = 100
 /** The interval of usage updates in the status. */
-const STANDING = 10_000
+const USAGE_INTERVAL_MS = 10_000
 
 export interface ManagerOptions extends EscalationOptions {
   readonly host: Client
@@ -105,14 +105,14 @@ interface Item {
 
 export class Manager {
   readonly #options: ManagerOptions
-  readonly #tenure: Tenure
+  readonly #elector: LeaderElector
   /** Writes only while this process is the leader. */
   readonly #host: Client
   readonly #queue: FairQueue<Item>
   #reconciler: Reconciler | undefined
-  readonly #references: References
-  readonly #fronts: Fronts
-  readonly #names: Names
+  readonly #references: ConfigReferences
+  readonly #services: ControlPlaneServices
+  readonly #dns: DnsServers
   readonly #transfers: Transfers
   readonly #provider: Provider
   readonly syncer: Syncer
@@ -121,21 +121,21 @@ export class Manager {
   #workers: Promise<void>[] = []
   /** Deletions in progress. They wait for pods to terminate, so they run outside the workers. */
   readonly #deletions = new Set<Promise<void>>()
-  readonly #waits = new Waits()
-  readonly #ending = new AbortController()
+  readonly #latencies = new SyncLatencies()
+  readonly #stopping = new AbortController()
 
   constructor(options: ManagerOptions) {
     this.#options = options
     this.#queue = options.newQueue()
-    this.#tenure = new Tenure({
+    this.#elector = new LeaderElector({
       host: options.host,
       clock: options.clock,
       ...(options.leaseSeconds !== undefined && { seconds: options.leaseSeconds }),
       log: options.log,
-      onReturn: () => this.#returned(),
-      onLost: (reason) => this.#lost(reason),
+      onReturn: () => this.#releaseTakenOver(),
+      onLost: (reason) => this.#onLeadershipLost(reason),
     })
-    this.#host = new FencedClient(options.host, this.#tenure)
+    this.#host = new FencedClient(options.host, this.#elector)
     const now = () => options.clock.now()
     this.syncer = new Syncer({
       host: this.#host,
@@ -145,22 +145,25 @@ export class Manager {
       rules: { clusterDomain: readHostDomains().cluster[0] ?? 'cluster.local', ...options.rules },
       ...(options.turn !== undefined && { turn: options.turn }),
       onWait: (direction, tenant, milliseconds) => {
-        if (direction === 'down') this.#waits.add(tenant.uid, milliseconds)
+        if (direction === 'down') this.#latencies.add(tenant.uid, milliseconds)
         options.onWait?.(direction, tenant, milliseconds)
       },
       onRemove: (tenant) => {
-        this.#waits.forget(tenant.uid)
+        this.#latencies.forget(tenant.uid)
         options.onRemove?.(tenant)
       },
       onOverheads: () => {
         for (const object of this.#informer?.list() ?? [])
-          if (object.status?.isolation?.quota !== undefined) this.#again(getUid(object))
+          if (object.status?.isolation?.quota !== undefined) this.#enqueueByUid(getUid(object))
       },
     })
-    this.#references = new References(this.#host, (uid) => this.#again(uid))
-    this.#fronts = new Fronts(this.#host, options.advertised, { pod: options.pod, clock: options.clock })
-    this.#names = new Names({
-      services: this.#fronts,
+    this.#references = new ConfigReferences(this.#host, (uid) => this.#enqueueByUid(uid))
+    this.#services = new ControlPlaneServices(this.#host, options.advertised, {
+      pod: options.pod,
+      clock: options.clock,
+    })
+    this.#dns = new DnsServers({
+      services: this.#services,
       portRange: options.dnsPortRange,
       log: options.log,
       now,
@@ -175,11 +178,11 @@ export class Manager {
       engines: options.engines,
       budget: options.budget,
       plane: (id) => this.#reconciler?.tracker.running.get(id)?.plane,
-      again: (object) => this.#again(getUid(object)),
+      enqueue: (object) => this.#enqueueByUid(getUid(object)),
     })
     this.#provider = new Provider({
       client: this.#host,
-      fenced: (client) => new FencedClient(client, this.#tenure),
+      fenced: (client) => new FencedClient(client, this.#elector),
       newQueue: () => options.newQueue(),
       clock: options.clock,
       log: options.log,
@@ -193,26 +196,27 @@ export class Manager {
   async start(): Promise<void> {
     const { engines, store, place } = this.#options
     const { host, log } = this.#options
-    await insist(() => installDefinition(host, log, () => preparePolicy(this.#options)))
-    const { seed: data } = (await store.open(STATES)).identity
+    await retryTransient(() => installCrd(host, log, () => preparePolicy(this.#options)))
+    const { seed: data } = (await store.open(REGISTRY_KEYSPACE)).identity
     // Other managers look for the Lease there, so a host has one manager unless each is given its own namespace.
-    const namespace = this.#options.namespace ?? (await insist(() => installedIn(host))) ?? 'default'
-    await this.#tenure.take({ namespace, data, ...(place !== undefined && { place }) }, this.#ending.signal)
-    await insist(() => reconcilePolicy(this.#options))
+    const namespace =
+      this.#options.namespace ?? (await retryTransient(() => getInstallationNamespace(host))) ?? 'default'
+    await this.#elector.acquire({ namespace, data, ...(place !== undefined && { place }) }, this.#stopping.signal)
+    await retryTransient(() => reconcilePolicy(this.#options))
     await this.syncer.start()
     const informer = this.#host.informer<VirtualCluster>(resources.virtualclusters)
     this.#informer = informer
-    await Promise.all([informer.ready(), this.#fronts.ready()])
+    await Promise.all([informer.ready(), this.#services.ready()])
     const onHost = this.syncer.clustersOnHost()
-    const states = await States.open({
+    const states = await StateRegistry.open({
       store,
-      listStoredIds: (engine) => engines[engine].kept(),
+      listStoredIds: (engine) => engines[engine].listStoredIds(),
       virtualClusters: informer,
       onHost,
-      arrived: (id) => this.#transfers.incoming(id) !== undefined,
+      arrived: (id) => this.#transfers.getPendingRestore(id) !== undefined,
     })
-    const ownership = new Claims(this.#options.host, this.#tenure)
-    const statusWriter = new Notes({
+    const ownership = new ClusterOwnership(this.#options.host, this.#elector)
+    const statusWriter = new StatusWriter({
       host: this.#host,
       ownership,
       virtualClusters: informer,
@@ -221,50 +225,56 @@ export class Manager {
     const reconciler = this.#createReconciler(states, ownership, statusWriter)
     this.#reconciler = reconciler
     this.#finishDeletions(informer, states, reconciler)
-    this.#tellStrangers(informer, states, onHost)
+    this.#warnAboutOrphans(informer, states, onHost)
     const enqueue = ({ namespace, name }: Item) => this.#queue.add(`${namespace}/${name}`, 'virtualcluster', { namespace, name }) // prettier-ignore
     const changes = informer.onEvent((event) => {
-      statusWriter.heard(event.object)
+      statusWriter.observe(event.object)
       const { namespace, name } = event.object.metadata
       const own = {
-        [STATE]: reconciler.tracker.getStateId(getUid(event.object)),
-        [MANAGER]: this.#tenure.namespace,
-        [LOST_STATE]: undefined,
-        [TRANSFER]: undefined,
+        [STATE_ANNOTATION]: reconciler.tracker.getStateId(getUid(event.object)),
+        [MANAGER_ANNOTATION]: this.#elector.namespace,
+        [LOST_STATE_ANNOTATION]: undefined,
+        [TRANSFER_ANNOTATION]: undefined,
       }
-      if (event.type === 'update' && !asksForWork(event.old, event.object, own)) return
+      if (event.type === 'update' && !needsReconcile(event.old, event.object, own)) return
       enqueue({ namespace: namespace!, name: name! })
     })
     this.#unsubscribe.push(
       changes,
-      this.#fronts.onChange((owner) => {
+      this.#services.onChange((owner) => {
         if (informer.get(owner.namespace, owner.name) !== undefined) enqueue(owner)
       }),
-      followKubeconfigs(this.#host, (owner, text) => {
+      watchKubeconfigs(this.#host, (owner, text) => {
         const object = informer.get(owner.namespace, owner.name)
         if (object !== undefined && !reconciler.isKubeconfigCurrent(object, text)) enqueue(owner)
       }),
     )
-    this.#unsubscribe.push(every(this.#options.clock, DAY, () => void this.#forgetLogs(informer)))
-    void this.#forgetLogs(informer)
+    this.#unsubscribe.push(
+      every(this.#options.clock, AUDIT_CLEANUP_INTERVAL_MS, () => void this.#removeExpiredAuditLogs(informer)),
+    )
+    void this.#removeExpiredAuditLogs(informer)
     for (let i = 0; i < (this.#options.workers ?? 64); i++) this.#workers.push(this.#work(reconciler))
-    this.#unsubscribe.push(this.#tellStanding(informer, reconciler, statusWriter))
+    this.#unsubscribe.push(this.#startUsageUpdates(informer, reconciler, statusWriter))
     this.#provider.start()
   }
 
   /** One timer for all virtual clusters. */
-  #tellStanding(informer: Informer<VirtualCluster>, reconciler: Reconciler, statusWriter: Notes): () => void {
+  #startUsageUpdates(
+    informer: Informer<VirtualCluster>,
+    reconciler: Reconciler,
+    statusWriter: StatusWriter,
+  ): () => void {
     const { clock, log } = this.#options
     let updating = false
-    return every(clock, STANDING, () => {
+    return every(clock, USAGE_INTERVAL_MS, () => {
       if (updating) return
       updating = true
-      tellStanding({
+      updateUsageStatus({
         statusWriter,
-        inUse: () => this.#inUse(informer, reconciler),
+        listActive: () => this.#listActive(informer, reconciler),
         outdatedPods: (id) => this.syncer.outdatedPods(id),
-        wait: (id, reported) => this.#waits.of(id, reported),
-        onTold: (id) => this.#waits.forget(id),
+        getLatencyMs: (id, reported) => this.#latencies.getReportable(id, reported),
+        onReported: (id) => this.#latencies.forget(id),
       })
         .catch((error: unknown) =>
           log.debug('cannot update the usage in the status of virtual clusters', { error: String(error) }),
@@ -277,7 +287,7 @@ export class Manager {
    * Yields only the virtual clusters that are being synced. Most clusters are idle, and reading their objects would
    * keep the decoded copies in memory.
    */
-  *#inUse(informer: Informer<VirtualCluster>, reconciler: Reconciler): Generator<InUse> {
+  *#listActive(informer: Informer<VirtualCluster>, reconciler: Reconciler): Generator<ActiveCluster> {
     for (const { uid, namespace, name, client } of this.syncer.known()) {
       const id = toStateId(uid)
       const object = informer.get(namespace, name)
@@ -285,15 +295,15 @@ export class Manager {
     }
   }
 
-  async #forgetLogs(informer: Informer<VirtualCluster>): Promise<void> {
+  async #removeExpiredAuditLogs(informer: Informer<VirtualCluster>): Promise<void> {
     const { auditDir, clock, log } = this.#options
     const isThere = (namespace: string, name: string) => informer.get(namespace, name) !== undefined
-    await forgetLogs(auditDir, isThere, clock.now()).catch((error: unknown) =>
+    await removeExpiredAuditLogs(auditDir, isThere, clock.now()).catch((error: unknown) =>
       log.warn('cannot remove expired audit logs', { error: String(error) }),
     )
   }
 
-  #createReconciler(states: States, ownership: Claims, statusWriter: Notes): Reconciler {
+  #createReconciler(states: StateRegistry, ownership: ClusterOwnership, statusWriter: StatusWriter): Reconciler {
     const { engines, log, clock, volatile } = this.#options
     const now = () => clock.now()
     const host = this.#host
@@ -305,9 +315,9 @@ export class Manager {
     return new Reconciler({
       clock,
       reach: this.#options.reach,
-      services: this.#fronts,
+      services: this.#services,
       ...(this.#options.isolation !== undefined && { isolation: this.#options.isolation }),
-      dns: this.#names,
+      dns: this.#dns,
       references: this.#references,
       host,
       engines,
@@ -318,11 +328,11 @@ export class Manager {
       volatile,
       syncer: this.syncer,
       now,
-      signal: this.#ending.signal,
+      signal: this.#stopping.signal,
       requeue: ({ metadata: { namespace = '', name = '' } }, delayMs) =>
         this.#queue.addAfter(`${namespace}/${name}`, 'virtualcluster', { namespace, name }, delayMs),
       event: (object, type, reason, message) =>
-        void clock.after(EVENT_PAUSE, () => recorder.record(object, { type, reason, message })),
+        void clock.after(EVENT_DELAY_MS, () => recorder.record(object, { type, reason, message })),
     })
   }
 
@@ -337,28 +347,28 @@ export class Manager {
     this.#references.close()
     this.#options.budget.close()
     this.#queue.close()
-    this.#ending.abort(new Error('the manager is stopping'))
+    this.#stopping.abort(new Error('the manager is stopping'))
     await this.#transfers.close()
     await this.#provider.stop()
     await Promise.all([...this.#workers, ...this.#deletions])
     await this.syncer.stop()
-    await this.#names.closeAll()
+    await this.#dns.closeAll()
     await Promise.all(Object.values(this.#options.engines).map((engine) => engine.close()))
-    await this.#tenure.end()
+    await this.#elector.release()
   }
 
   /** Runs when leadership resumes after a lapse. Managers in other namespaces may have taken over clusters in the meantime. */
-  async #returned(): Promise<void> {
+  async #releaseTakenOver(): Promise<void> {
     if (this.#reconciler === undefined) return
     const { items } = await this.#options.host.list<VirtualCluster>(resources.virtualclusters)
     for (const { metadata } of items) {
-      const manager = metadata.annotations?.[MANAGER]
-      if (manager !== undefined && manager !== this.#tenure.namespace)
+      const manager = metadata.annotations?.[MANAGER_ANNOTATION]
+      if (manager !== undefined && manager !== this.#elector.namespace)
         await this.#reconciler.tracker.release(metadata.namespace!, metadata.name!)
     }
   }
 
-  #lost(reason: string): void {
+  #onLeadershipLost(reason: string): void {
     this.#options.log.error(`${reason}: this manager is no longer the leader and stops`)
     this.#options.onLost?.(reason)
   }
@@ -370,8 +380,8 @@ export class Manager {
 
   /** Reconciles a virtual cluster whose certificates, and therefore its kubeconfig, were renewed. `state` is its state id. */
   renewed(state: string): void {
-    const object = this.#ofState(toStateId(state))
-    if (object !== undefined) this.#again(getUid(object))
+    const object = this.#findByStateId(toStateId(state))
+    if (object !== undefined) this.#enqueueByUid(getUid(object))
   }
 
   /** Reconciles a virtual cluster again. */
@@ -379,13 +389,13 @@ export class Manager {
     this.#queue.add(`${namespace}/${name}`, 'virtualcluster', { namespace, name })
   }
 
-  #ofState(state: StateId): VirtualCluster | undefined {
+  #findByStateId(state: StateId): VirtualCluster | undefined {
     return this.#informer?.list().find((vc) => this.#reconciler?.tracker.getStateId(getUid(vc)) === state)
   }
 
   /** Restarts a control plane that has exited unexpectedly, after a delay. `state` is its state id. */
   revisit(state: string): void {
-    const object = this.#ofState(toStateId(state))
+    const object = this.#findByStateId(toStateId(state))
     if (object === undefined) return
     this.#reconciler!.tracker.detach(toStateId(state))
     const { namespace, name } = object.metadata
@@ -393,11 +403,11 @@ export class Manager {
       `${namespace!}/${name!}`,
       'virtualcluster',
       { namespace: namespace!, name: name! },
-      RESTART_PAUSE,
+      RESTART_DELAY_MS,
     )
   }
 
-  #again(uid: ObjectUid): void {
+  #enqueueByUid(uid: ObjectUid): void {
     const object = this.#informer?.list().find((vc) => vc.metadata.uid === uid)
     if (object === undefined) return
     const { namespace, name } = object.metadata
@@ -405,7 +415,7 @@ export class Manager {
   }
 
   /** Resumes interrupted deletions whose VirtualCluster no longer exists. */
-  #finishDeletions(informer: Informer<VirtualCluster>, states: States, reconciler: Reconciler): void {
+  #finishDeletions(informer: Informer<VirtualCluster>, states: StateRegistry, reconciler: Reconciler): void {
     const { log } = this.#options
     const waiting = new Set(
       informer
@@ -421,10 +431,10 @@ export class Manager {
       const finish = async () => {
         await reconciler.finishDeletion(tombstone)
         // A new VirtualCluster with the same name reuses the Services.
-        if (informer.get(namespace, name) === undefined) await this.#fronts.remove({ namespace, name })
+        if (informer.get(namespace, name) === undefined) await this.#services.remove({ namespace, name })
       }
       const step = finish().catch((error: unknown) => {
-        if (!this.#ending.signal.aborted) log.warn(`cannot finish the deletion of virtual cluster ${of}`, { id, error: String(error) }) // prettier-ignore
+        if (!this.#stopping.signal.aborted) log.warn(`cannot finish the deletion of virtual cluster ${of}`, { id, error: String(error) }) // prettier-ignore
       })
       this.#deletions.add(step)
       void step.then(() => this.#deletions.delete(step))
@@ -432,12 +442,12 @@ export class Manager {
   }
 
   /** Warns about host objects of unknown states. They may be another manager's, so they are never deleted. */
-  #tellStrangers(
+  #warnAboutOrphans(
     informer: Informer<VirtualCluster>,
-    states: States,
+    states: StateRegistry,
     onHost: ReadonlyMap<string, ReadonlySet<string>>,
   ): void {
-    const known = new Set(informer.list().flatMap((vc) => [keyOf(vc), vc.metadata.uid!, vc.metadata.annotations?.[STATE]])) // prettier-ignore
+    const known = new Set(informer.list().flatMap((vc) => [keyOf(vc), vc.metadata.uid!, vc.metadata.annotations?.[STATE_ANNOTATION]])) // prettier-ignore
     for (const { id } of states.tombstones) known.add(id)
     for (const [id, owners] of onHost) {
       if (known.has(id) || [...owners].some((of) => known.has(of))) continue
@@ -453,7 +463,7 @@ export class Manager {
       const taken = await this.#queue.take()
       if (taken === undefined) return
       const object = this.#informer!.get(taken.item.namespace, taken.item.name)
-      const step = this.#step(reconciler, taken, object)
+      const step = this.#process(reconciler, taken, object)
       if (object !== undefined && object.metadata.deletionTimestamp === undefined) await step
       else {
         this.#deletions.add(step)
@@ -463,7 +473,7 @@ export class Manager {
   }
 
   /** Never rejects. */
-  async #step(reconciler: Reconciler, taken: Taken<Item>, object: VirtualCluster | undefined): Promise<void> {
+  async #process(reconciler: Reconciler, taken: Taken<Item>, object: VirtualCluster | undefined): Promise<void> {
     const { flow, key, item } = taken
     try {
       if (object === undefined) {
@@ -474,10 +484,10 @@ export class Manager {
             { id: gone },
           )
       } else if ((await reconciler.reconcile(object)) === 'requeue-after-lease')
-        this.#queue.addAfter(flow, key, item, this.#tenure.milliseconds)
+        this.#queue.addAfter(flow, key, item, this.#elector.leaseDurationMs)
       this.#queue.forget(flow, key)
     } catch (error) {
-      if (this.#ending.signal.aborted) return
+      if (this.#stopping.signal.aborted) return
       this.#options.log.warn(`virtual cluster ${item.namespace}/${item.name} is not ready yet`, {
         error: error instanceof Error ? error.message : String(error),
       })
@@ -493,7 +503,7 @@ export class Manager {
  *
  * @param own the values that the annotations have when this manager wrote them
  */
-function asksForWork(
+function needsReconcile(
   old: VirtualCluster,
   now: VirtualCluster,
   own: Readonly<Record<string, string | undefined>>,
@@ -501,7 +511,7 @@ function asksForWork(
   const [before, after] = [old.metadata.annotations, now.metadata.annotations]
   return (
     !equalJson(old.spec, now.spec) ||
-    old.metadata.labels?.[CLUSTER_NAME] !== now.metadata.labels?.[CLUSTER_NAME] ||
+    old.metadata.labels?.[CLUSTER_NAME_LABEL] !== now.metadata.labels?.[CLUSTER_NAME_LABEL] ||
     old.metadata.deletionTimestamp !== now.metadata.deletionTimestamp ||
     Object.keys(own).some((key) => after?.[key] !== before?.[key] && after?.[key] !== own[key])
   )

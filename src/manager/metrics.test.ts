@@ -8,8 +8,8 @@ test('syncerMetrics records queue waits by tenant and direction, and deletes the
   const registry = new Registry()
   const metrics = syncerMetrics(registry)
   const tenant = { namespace: 'tenantry', name: 'a' } as Tenant
-  metrics.waited('down', tenant, 20)
-  metrics.waited('up', tenant, 2)
+  metrics.observeWait('down', tenant, 20)
+  metrics.observeWait('up', tenant, 2)
   const text = registry.render()
   assert.match(text, /tenantry_syncer_queue_wait_seconds_count\{virtual_cluster="tenantry\/a",direction="down"\} 1/)
   assert.match(text, /_bucket\{virtual_cluster="tenantry\/a",direction="down",le="0.01"\} 0/)

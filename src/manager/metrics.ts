@@ -4,11 +4,11 @@ import type { Tenant } from '../syncer/types.ts'
 import type { Direction } from '../syncer/engine/queues.ts'
 import type { MemoryBudget } from './memory/budget.ts'
 
-const WAITS = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60]
+const WAIT_BUCKETS_SECONDS = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60]
 const DIRECTIONS: readonly Direction[] = ['down', 'up', 'events', 'requests']
 
 export interface SyncerMetrics {
-  waited(direction: Direction, tenant: Tenant, milliseconds: number): void
+  observeWait(direction: Direction, tenant: Tenant, milliseconds: number): void
   /** Deletes the series of a removed tenant. */
   forget(tenant: Tenant): void
 }
@@ -18,11 +18,11 @@ export function syncerMetrics(registry: Registry): SyncerMetrics {
     name: 'tenantry_syncer_queue_wait_seconds',
     help: "Time that a virtual cluster's work items waited in the syncer's queues, by direction (down: to the host, up: to the tenant).",
     labels: ['virtual_cluster', 'direction'],
-    buckets: WAITS,
+    buckets: WAIT_BUCKETS_SECONDS,
   })
   const label = (tenant: Tenant): string => `${tenant.namespace}/${tenant.name}`
   return {
-    waited: (direction, tenant, milliseconds) => waits.observe(milliseconds / 1000, [label(tenant), direction]),
+    observeWait: (direction, tenant, milliseconds) => waits.observe(milliseconds / 1000, [label(tenant), direction]),
     forget(tenant) {
       for (const direction of DIRECTIONS) waits.delete([label(tenant), direction])
     },

@@ -10,18 +10,18 @@ import { startCluster } from '../cluster/cluster.ts'
 import type { Cluster } from '../cluster/contract.ts'
 import { Runtime } from '../cluster/runtime/runtime.ts'
 import { simulatedNodes } from '../cluster/simulated.ts'
-import { openStore, placeOf, type StoreChoice } from '../cluster/storage/store.ts'
+import { openStore, getStoreLocation, type StoreChoice } from '../cluster/storage/store.ts'
 import type { Log } from '../controllers/contract.ts'
-import { hostControllers, type HostLoops } from '../controllers/sets.ts'
+import { hostControllers, type HostControllerSet } from '../controllers/sets.ts'
 import type { HostRules } from '../syncer/policy/host-rules.ts'
 import { DedicatedEngine } from './engines/dedicated.ts'
 import { PackedEngine, packedId } from './engines/packed.ts'
-import { hostConnections } from './pod-proxy/connections.ts'
+import { createHostConnections } from './pod-proxy/connections.ts'
 import type { IsolationDefaults } from './isolation/profiles.ts'
-import { hostLogs } from './pod-proxy/logs.ts'
+import { createLogSource } from './pod-proxy/logs.ts'
 import { Manager, type ManagerOptions } from './manager.ts'
 import { createBudget } from './memory/setup.ts'
-import { hostServices } from './pod-proxy/service-resolver.ts'
+import { createServiceResolver } from './pod-proxy/service-resolver.ts'
 import { budgetMetrics, syncerMetrics } from './metrics.ts'
 import { HostUsage } from './pod-proxy/resource-metrics.ts'
 import { toStateId, type StateId } from './api/ids.ts'
@@ -48,7 +48,7 @@ export async function startHost(
     readonly port?: number
     readonly nodes?: number
     readonly address?: string
-    readonly controllers?: HostLoops
+    readonly controllers?: HostControllerSet
   },
 ): Promise<Cluster> {
   return startCluster({
@@ -116,7 +116,7 @@ export function createManager({
   storeLimitBytes,
   memoryLimitBytes,
 }: ManagerSetup): Manager {
-  const place = placeOf({ store, dataDir })
+  const place = getStoreLocation({ store, dataDir })
   const auditDir = join(dataDir, 'audit')
   // An embedded host has no network of its own, so tenants' webhooks and aggregated APIs may call only this machine.
   const reach = embedded === undefined ? given : { outside: false, ...given }
@@ -129,14 +129,20 @@ export function createManager({
   const metrics = syncerMetrics(runtime.registry)
   const streams = new Streams(connection, runtime.clock)
   embedded?.onRenewal(() => streams.use(parseKubeconfig(embedded.kubeconfig)))
-  const sources = (stateId: StateId) => hostLogs({ streams, syncer: () => manager.syncer, now: runtime.now }, stateId)
+  const sources = (stateId: StateId) =>
+    createLogSource({ streams, syncer: () => manager.syncer, now: runtime.now }, stateId)
   const services = (stateId: StateId) =>
-    hostServices({ host, syncer: () => manager.syncer, by, vacant, random: runtime.random }, stateId)
+    createServiceResolver({ host, syncer: () => manager.syncer, by, vacant, random: runtime.random }, stateId)
   const serviceRange = () => manager.syncer.serviceRange
   const serviceHost = (stateId: StateId) => manager.syncer.services(stateId)
   const usage = new HostUsage({ host, syncer: () => manager.syncer, now: runtime.now })
   const connections = (stateId: StateId) =>
-    hostConnections({ streams, syncer: () => manager.syncer }, stateId, services(stateId), usage.of(stateId))
+    createHostConnections(
+      { streams, syncer: () => manager.syncer },
+      stateId,
+      services(stateId),
+      usage.forCluster(stateId),
+    )
   const budget = createBudget(runtime, { storeLimitBytes, memoryLimitBytes }, (cluster) => manager.enqueue(cluster))
   budgetMetrics(runtime.registry, () => budget)
   const manager: Manager = new Manager({
@@ -199,7 +205,7 @@ export function createManager({
     clock: runtime.clock,
     log,
     turn: ({ uid }, underWay) => runtime.fairShare.follow(packedId(toStateId(uid)), underWay),
-    onWait: (direction, tenant, milliseconds) => metrics.waited(direction, tenant, milliseconds),
+    onWait: (direction, tenant, milliseconds) => metrics.observeWait(direction, tenant, milliseconds),
     onRemove: (tenant) => metrics.forget(tenant),
   })
   return manager

@@ -1,5 +1,5 @@
 import type { BaseEntry, Entry, RangeIdentity } from './contract.ts'
-import { checkKey, compareKeys, isBefore, isNotBehind, partition } from './key.ts'
+import { checkKey, compareKeys, isBefore, isNotAfterPrefix, partition } from './key.ts'
 
 /** A base array and its sorted keys. All keyspaces that share the array share one index. */
 interface BaseIndex {
@@ -108,7 +108,7 @@ export class BaseLayer {
   }
 
   end(prefix: string): number {
-    return partition(this.#index.keys, isNotBehind, prefix)
+    return partition(this.#index.keys, isNotAfterPrefix, prefix)
   }
 
   key(position: number): string {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { after, before, describe, it } from 'node:test'
 import fc from 'fast-check'
 import {
-  Compacted,
-  RevisionMismatch,
+  CompactedError,
+  RevisionMismatchError,
   type BaseEntry,
   type Entry,
   type Range,
@@ -12,7 +12,7 @@ import {
   type Write,
 } from './contract.ts'
 import { StoreError } from './error.ts'
-import { Frozen } from './frozen.ts'
+import { RangeSnapshot } from './frozen.ts'
 import { compareKeys } from './key.ts'
 import type { StoreOptions } from './memory.ts'
 
@@ -67,7 +67,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         const events: string[] = []
         range.watch('core/pods/', 100, (event) => events.push(story(event)))
         assert.deepEqual(events, ['101 put core/pods/d/a 2 (was 1)'])
-        assert.throws(() => range.watch('core/pods/', 99, () => undefined), Compacted)
+        assert.throws(() => range.watch('core/pods/', 99, () => undefined), CompactedError)
         const under = range.write([put('core/pods/d/a', '3')])
         assert.throws(() => range.advance(200), /pending/)
         await under
@@ -80,7 +80,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         const key = (i: number) => `core/pods/d/${String(i).padStart(2, '0')}`
         await range.write(Array.from({ length: 20 }, (_, i) => put(key(i * 2), 'old')))
         const then = range.list('').entries
-        using frozen = new Frozen(range)
+        using frozen = new RangeSnapshot(range)
         const read: Entry[] = []
         for (let page, turn = 0; (page = frozen.page(3)) !== undefined; turn++) {
           read.push(...page)
@@ -167,12 +167,12 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
       it('writes only over the expected revision', async () => {
         const range = await fresh()
         await range.write([put(key, '1', 0)])
-        await assert.rejects(range.write([put(key, 'x', 0)]), new RevisionMismatch(key, 0, 2))
+        await assert.rejects(range.write([put(key, 'x', 0)]), new RevisionMismatchError(key, 0, 2))
         await assert.rejects(range.write([put(key, 'x', 7)]), { expected: 7, actual: 2 })
         await range.write([put(key, '2', 2)])
         await assert.rejects(range.write([del(key, 2)]), { expected: 2, actual: 3 })
         await range.write([del(key, 3)])
-        await assert.rejects(range.write([del(key)]), new RevisionMismatch(key, -1, 0))
+        await assert.rejects(range.write([del(key)]), new RevisionMismatchError(key, -1, 0))
         await assert.rejects(range.write([put(key, 'x', 3)]), { expected: 3, actual: 0 })
         assert.equal(range.revision, 4)
       })
@@ -214,7 +214,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
           key: 'core/configmaps/d/b',
           encode: () => ({ bytes: Buffer.alloc(++encoded) }),
         }
-        await assert.rejects(range.write([counted, put(key, 'x', 1)]), RevisionMismatch)
+        await assert.rejects(range.write([counted, put(key, 'x', 1)]), RevisionMismatchError)
         assert.equal(encoded, 0)
         const broken: Write = { type: 'put', key, encode: () => assert.fail('no form') }
         await assert.rejects(range.write([counted, broken]), /no form/)
@@ -291,7 +291,7 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
         assert.deepEqual([names(page.entries), page.remaining, page.revision], [['a'], 1, 4])
         assert.throws(() => range.list('core/pods/', { revision: 8 }), RangeError)
         range.compact(5)
-        assert.throws(() => range.list('core/pods/', { revision: 4 }), new Compacted(4, 5))
+        assert.throws(() => range.list('core/pods/', { revision: 4 }), new CompactedError(4, 5))
         assert.deepEqual(at(6).join(' '), 'a=2 c=1')
       })
 
@@ -379,11 +379,11 @@ export function contractSuite(name: string, make: (options?: StoreOptions) => Pr
       it('throws CompactedError for a compacted revision', async () => {
         const range = await fresh()
         for (let i = 0; i < 5; i++) await range.write([put('core/pods/d/a', String(i))])
-        assert.throws(() => range.watch('core/pods/', 0, () => undefined), new Compacted(0, 1))
+        assert.throws(() => range.watch('core/pods/', 0, () => undefined), new CompactedError(0, 1))
         range.compact(4)
         range.compact(3)
         assert.equal(range.compacted, 4)
-        assert.throws(() => range.watch('core/pods/', 3, () => undefined), new Compacted(3, 4))
+        assert.throws(() => range.watch('core/pods/', 3, () => undefined), new CompactedError(3, 4))
         const seen: number[] = []
         range.watch('core/pods/', 4, (event) => seen.push(event.revision))
         assert.deepEqual(seen, [5, 6])
@@ -634,7 +634,7 @@ class Model {
             ...(next.back === 0 ? {} : { revision }),
           })
         if (revision < this.#compacted) {
-          assert.throws(read, new Compacted(revision, this.#compacted))
+          assert.throws(read, new CompactedError(revision, this.#compacted))
           break
         }
         const expected = [...this.#states[revision - 1]!]
@@ -658,7 +658,7 @@ class Model {
         const from = Math.max(0, range.revision - next.back)
         const seen: string[] = []
         const start = () => range.watch(next.prefix, from, (event) => seen.push(story(event)))
-        if (from < this.#compacted) assert.throws(start, Compacted)
+        if (from < this.#compacted) assert.throws(start, CompactedError)
         else {
           start()
           this.#watches.push({ prefix: next.prefix, from, seen })

@@ -167,7 +167,7 @@ export interface Store {
 }
 
 /** A compare-and-swap failed. */
-export class RevisionMismatch extends Error {
+export class RevisionMismatchError extends Error {
   readonly key: string
   /** The expected revision, or -1 if the key only had to exist. */
   readonly expected: number
@@ -184,7 +184,7 @@ export class RevisionMismatch extends Error {
 }
 
 /** The requested revision is older than the retained history. */
-export class Compacted extends Error {
+export class CompactedError extends Error {
   readonly revision: number
   readonly compacted: number
 

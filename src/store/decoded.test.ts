@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Entry } from './contract.ts'
-import { dropDecoded, heldEntries, keepDecoded, limitDecoded, restDecoded } from './decoded.ts'
+import { dropDecoded, countHeldEntries, keepDecoded, limitDecoded, shrinkDecoded } from './decoded.ts'
 
 limitDecoded(24 << 20)
 
@@ -36,12 +36,12 @@ test('the decoded cache evicts the oldest entries first, and frees replaced entr
 test('the decoded cache keeps only the newest entries when idle', () => {
   const entries = ['a', 'b', 'c', 'd'].map((key) => entry(key, 2))
   for (const one of entries) keepDecoded(one)
-  assert.ok(restDecoded() >= 4 << 20)
+  assert.ok(shrinkDecoded() >= 4 << 20)
   assert.deepEqual(
     entries.map(({ object }) => object !== undefined),
     [false, false, true, true],
   )
-  assert.equal(restDecoded(), 0)
+  assert.equal(shrinkDecoded(), 0)
 })
 
 test('the decoded cache does not retain replaced entries, however many there are', () => {
@@ -52,7 +52,7 @@ test('the decoded cache does not retain replaced entries, however many there are
     if (before !== undefined) dropDecoded(before)
     before = now
   }
-  assert.ok(heldEntries() <= 2048, `${heldEntries()} entries`)
+  assert.ok(countHeldEntries() <= 2048, `${countHeldEntries()} entries`)
 })
 
 test('the decoded cache releases large replaced entries sooner', () => {
@@ -63,8 +63,8 @@ test('the decoded cache releases large replaced entries sooner', () => {
     if (before !== undefined) dropDecoded(before)
     before = now
   }
-  restDecoded()
-  const held = heldEntries()
+  shrinkDecoded()
+  const held = countHeldEntries()
   assert.ok(held <= 4, `${held} entries`)
   for (let i = 0; i < 200; i++) {
     const now = entry('large', 1)
@@ -72,5 +72,5 @@ test('the decoded cache releases large replaced entries sooner', () => {
     dropDecoded(before!)
     before = now
   }
-  assert.ok(heldEntries() <= held + 10, `${heldEntries()} entries`)
+  assert.ok(countHeldEntries() <= held + 10, `${countHeldEntries()} entries`)
 })

@@ -16,37 +16,37 @@ import { memoryPressure } from './pressure.ts'
 const DEFAULT_BYTES = Math.max(24 << 20, getHeapStatistics().heap_size_limit / 16)
 let maxBytes = DEFAULT_BYTES
 /** The limit when the process is idle. */
-const RESTING_BYTES = 4 << 20
+const IDLE_BYTES = 4 << 20
 
 /** The bytes of replaced entries that the ring may still reference. */
-const PAST_BYTES = 8 << 20
+const MAX_DROPPED_BYTES = 8 << 20
 
 /** The minimum size of the ring. */
-const SLOTS = 1024
+const MIN_SLOTS = 1024
 
 /** The cached entries and their weights. */
-const kept = new Map<Entry, number>()
+const cached = new Map<Entry, number>()
 /**
  * The entries in insertion order, including some that were dropped since. The ring grows; its oldest entry is at
  * `first`.
  */
-let ring: (Entry | undefined)[] = Array.from({ length: SLOTS })
+let ring: (Entry | undefined)[] = Array.from({ length: MIN_SLOTS })
 let first = 0
 let count = 0
 let bytes = 0
 /** The bytes of dropped entries that still occupy a slot. */
-let past = 0
+let droppedBytes = 0
 
 /** Records that an entry has a decoded form. */
 export function keepDecoded(entry: Entry): void {
-  if (kept.has(entry)) return
-  if (count === ring.length) makeRoom()
+  if (cached.has(entry)) return
+  if (count === ring.length) rebuildRing()
   const weight = weighDecoded(entry.bytes)
-  kept.set(entry, weight)
+  cached.set(entry, weight)
   ring[(first + count) % ring.length] = entry
   count++
   bytes += weight
-  while (bytes > maxBytes && count > 1) forget()
+  while (bytes > maxBytes && count > 1) evictOldest()
   memoryPressure.allocated(weight)
 }
 
@@ -83,24 +83,24 @@ export function weighDecoded(json: Buffer): number {
  *
  * @param most the bytes of entries that stay cached
  */
-export function restDecoded(most: number = RESTING_BYTES): number {
+export function shrinkDecoded(most: number = IDLE_BYTES): number {
   const before = bytes
-  while (bytes > most && count > 1) forget()
-  if (past > 0) makeRoom()
+  while (bytes > most && count > 1) evictOldest()
+  if (droppedBytes > 0) rebuildRing()
   return before - bytes
 }
 
 /** Evicts an entry that was replaced or deleted. */
 export function dropDecoded(entry: Entry): void {
-  if (!take(entry)) return
-  past += entry.bytes.length
-  if (past > PAST_BYTES) makeRoom()
+  if (!evict(entry)) return
+  droppedBytes += entry.bytes.length
+  if (droppedBytes > MAX_DROPPED_BYTES) rebuildRing()
 }
 
-function take(entry: Entry): boolean {
-  const weight = kept.get(entry)
+function evict(entry: Entry): boolean {
+  const weight = cached.get(entry)
   if (weight === undefined) return false
-  kept.delete(entry)
+  cached.delete(entry)
   entry.object = undefined
   bytes -= weight
   return true
@@ -110,24 +110,24 @@ function take(entry: Entry): boolean {
  * Evicts the oldest entry. An entry that was dropped and cached again is evicted at its first slot, which is early but
  * safe.
  */
-function forget(): void {
+function evictOldest(): void {
   const oldest = ring[first]!
   ring[first] = undefined
   first = (first + 1) % ring.length
   count--
-  if (!take(oldest)) past -= oldest.bytes.length
+  if (!evict(oldest)) droppedBytes -= oldest.bytes.length
 }
 
 /**
  * Rebuilds the ring without dropped entries. Otherwise updates of a few objects would fill it with replaced entries.
  */
-function makeRoom(): void {
-  const live = [...kept.keys()]
-  ring = Array.from({ length: Math.max(SLOTS, 2 ** Math.ceil(Math.log2(live.length + 1)) * 2) })
+function rebuildRing(): void {
+  const live = [...cached.keys()]
+  ring = Array.from({ length: Math.max(MIN_SLOTS, 2 ** Math.ceil(Math.log2(live.length + 1)) * 2) })
   for (const [i, entry] of live.entries()) ring[i] = entry
   first = 0
   count = live.length
-  past = 0
+  droppedBytes = 0
 }
 
 /** Lowers the bound, for a process that shares its memory limit with others. */
@@ -136,6 +136,6 @@ export function limitDecoded(most: number): void {
 }
 
 /** Returns the number of occupied slots, including dropped entries. For tests. */
-export function heldEntries(): number {
+export function countHeldEntries(): number {
   return count
 }

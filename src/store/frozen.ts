@@ -2,13 +2,13 @@
 import type { Entry, Range } from './contract.ts'
 import { compareKeys } from './key.ts'
 
-const PAGE = 200
+const PAGE_ENTRIES = 200
 
-export class Frozen implements Disposable {
+export class RangeSnapshot implements Disposable {
   /** The revision that all entries belong to. */
   readonly revision: number
   readonly #range: Range
-  readonly #end: () => void
+  readonly #stopWatch: () => void
   /** The values that unread keys had at `revision`, for keys that have changed since. */
   readonly #past = new Map<string, Entry | undefined>()
   /** The start of the next page, or undefined after the last page. */
@@ -17,14 +17,14 @@ export class Frozen implements Disposable {
   constructor(range: Range) {
     this.#range = range
     this.revision = range.revision
-    this.#end = range.watch('', this.revision, ({ entry: { key }, previous }) => {
+    this.#stopWatch = range.watch('', this.revision, ({ entry: { key }, previous }) => {
       const read = this.#next === undefined || compareKeys(key, this.#next) < 0
       if (!read && !this.#past.has(key)) this.#past.set(key, previous)
     })
   }
 
   /** Returns the next entries in key order, or undefined after the last page. A page may be empty. */
-  page(limit = PAGE): readonly Entry[] | undefined {
+  page(limit = PAGE_ENTRIES): readonly Entry[] | undefined {
     if (this.#next === undefined) return undefined
     const { entries, remaining } = this.#range.list('', { start: this.#next, limit })
     const last = remaining === 0 ? undefined : entries.at(-1)!.key
@@ -39,7 +39,7 @@ export class Frozen implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#end()
+    this.#stopWatch()
     this.#past.clear()
   }
 }

@@ -35,7 +35,7 @@ export function isBefore(key: string, bound: string): boolean {
   return compareKeys(key, bound) < 0
 }
 
-export function isNotBehind(key: string, prefix: string): boolean {
+export function isNotAfterPrefix(key: string, prefix: string): boolean {
   return comparePrefix(key, prefix) <= 0
 }
 

@@ -3,7 +3,7 @@ import type { OpenOptions, Range, Store } from './contract.ts'
 import { RenderCache } from './base.ts'
 import { StoreError } from './error.ts'
 import { defaultLimits, type HistoryLimits } from './history.ts'
-import { StoredRange, type Owner, type Transaction } from './range.ts'
+import { StoredRange, type RangeOwner, type Transaction } from './range.ts'
 import { NO_USAGE, type Usage } from './usage.ts'
 
 /** Options that every store has. */
@@ -34,7 +34,7 @@ export function memoryStore(options: StoreOptions = {}): Store {
   return new MemoryStore(options)
 }
 
-class MemoryStore implements Store, Owner {
+class MemoryStore implements Store, RangeOwner {
   readonly limits: HistoryLimits
   readonly rendered = new RenderCache()
   readonly now: () => number
@@ -42,7 +42,7 @@ class MemoryStore implements Store, Owner {
   readonly #seed: () => string
   readonly #ranges = new Map<string, StoredRange>()
   /** The keyspaces that have history. */
-  readonly #remembering = new Set<StoredRange>()
+  readonly #withHistory = new Set<StoredRange>()
   #waiting: Transaction[] = []
   #idle: PromiseWithResolvers<void> | undefined
   #closed = false
@@ -86,11 +86,11 @@ class MemoryStore implements Store, Owner {
     this.#ranges.delete(id)
     range.close(new StoreError('dropped', `keyspace ${id} was dropped`))
     await this.#idle?.promise
-    this.#remembering.delete(range)
+    this.#withHistory.delete(range)
   }
 
   compact(olderThan: number, maxBytes?: number): void {
-    compactAll(this.#remembering, this.now() - olderThan, maxBytes)
+    compactAll(this.#withHistory, this.now() - olderThan, maxBytes)
   }
 
   async check(): Promise<void> {
@@ -104,7 +104,7 @@ class MemoryStore implements Store, Owner {
     }
     await this.#idle?.promise
     this.#ranges.clear()
-    this.#remembering.clear()
+    this.#withHistory.clear()
   }
 
   submit(transaction: Transaction): void {
@@ -121,7 +121,7 @@ class MemoryStore implements Store, Owner {
     this.#waiting = []
     this.#idle = undefined
     for (const transaction of transactions) {
-      this.#remembering.add(transaction.range)
+      this.#withHistory.add(transaction.range)
       transaction.range.committed(transaction)
     }
     idle?.resolve()
@@ -142,6 +142,6 @@ export function checkBase(range: StoredRange, base: OpenOptions['base']): void {
 export function compactAll(ranges: Set<StoredRange>, before: number, maxBytes?: number): void {
   for (const range of ranges) {
     range.compactBefore(before, maxBytes)
-    if (range.remembered === 0) ranges.delete(range)
+    if (range.historySize === 0) ranges.delete(range)
   }
 }

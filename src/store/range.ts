@@ -1,9 +1,9 @@
 import { dropDecoded, keepDecoded } from './decoded.ts'
 import type { BaseEntry, Entry, ListOptions, ListResult, Range, RangeIdentity, StoreEvent, Write } from './contract.ts'
-import { Compacted, RevisionMismatch } from './contract.ts'
+import { CompactedError, RevisionMismatchError } from './contract.ts'
 import { BaseLayer, type RenderCache } from './base.ts'
 import { History, type HistoryLimits } from './history.ts'
-import { checkKey, compareKeys, isBefore, isNotBehind } from './key.ts'
+import { checkKey, compareKeys, isBefore, isNotAfterPrefix } from './key.ts'
 import { memoryPressure } from './pressure.ts'
 import { SortedKeys } from './sorted.ts'
 import { UsageCounter, type Usage } from './usage.ts'
@@ -24,7 +24,7 @@ export interface Transaction {
 }
 
 /** The store, as its keyspaces see it. */
-export interface Owner {
+export interface RangeOwner {
   readonly limits: HistoryLimits
   readonly rendered: RenderCache
   /** Milliseconds since the epoch. */
@@ -41,7 +41,7 @@ export interface Owner {
  */
 export class StoredRange implements Range {
   readonly identity: RangeIdentity
-  readonly #owner: Owner
+  readonly #owner: RangeOwner
   readonly #base: BaseLayer | undefined
   readonly #entries = new Map<string, Entry>()
   readonly #keys = new SortedKeys()
@@ -56,7 +56,7 @@ export class StoredRange implements Range {
   readonly #usage = new UsageCounter()
   #onUsage: (() => void) | undefined
 
-  constructor(owner: Owner, identity: RangeIdentity, revision: number, base: readonly BaseEntry[] | undefined) {
+  constructor(owner: RangeOwner, identity: RangeIdentity, revision: number, base: readonly BaseEntry[] | undefined) {
     this.#owner = owner
     this.identity = identity
     this.#revision = revision
@@ -96,7 +96,7 @@ export class StoredRange implements Range {
   }
 
   count(prefix: string): number {
-    const written = this.#keys.seek(isBefore, prefix).until(this.#keys.seek(isNotBehind, prefix))
+    const written = this.#keys.seek(isBefore, prefix).until(this.#keys.seek(isNotAfterPrefix, prefix))
     return written + (this.#base?.count(this.#base.first(prefix), this.#base.end(prefix)) ?? 0)
   }
 
@@ -112,7 +112,7 @@ export class StoredRange implements Range {
     const base = options.written === true ? undefined : this.#base
     let position = base?.first(from) ?? 0
     const end = base?.end(prefix) ?? 0
-    let total = cursor.until(this.#keys.seek(isNotBehind, prefix)) + (base?.count(position, end) ?? 0)
+    let total = cursor.until(this.#keys.seek(isNotAfterPrefix, prefix)) + (base?.count(position, end) ?? 0)
 
     // Entries that changed after `revision` are substituted by their earlier values.
     const past = revision === this.#revision ? undefined : this.#past(revision, prefix, from)
@@ -177,7 +177,7 @@ export class StoredRange implements Range {
   changed(prefix: string): number {
     let revision = this.#changes.get(prefix)
     if (revision === undefined) {
-      if (this.#changes.size >= MAX_CHANGES) this.#changes.clear()
+      if (this.#changes.size >= MAX_TRACKED_PREFIXES) this.#changes.clear()
       this.#changes.set(prefix, (revision = this.#revision))
     }
     return revision
@@ -203,7 +203,7 @@ export class StoredRange implements Range {
   // The members below are for the store.
 
   /** The number of events in the history. */
-  get remembered(): number {
+  get historySize(): number {
     return this.#history.size
   }
 
@@ -253,13 +253,13 @@ export class StoredRange implements Range {
       this.#revision = revision
     }
     if (this.#pending?.size === 0) this.#pending = undefined
-    if (this.#changes.size > 0) this.#note(events)
+    if (this.#changes.size > 0) this.#trackChanges(events)
     for (const event of events) this.#watchers.notify(event)
     for (const { previous } of events) if (previous !== undefined) dropDecoded(previous)
     transaction.resolve(transaction.changes.map((change) => change.entry))
   }
 
-  #note(events: readonly StoreEvent[]): void {
+  #trackChanges(events: readonly StoreEvent[]): void {
     for (const { entry, revision } of events) {
       for (const prefix of this.#changes.keys()) if (entry.key.startsWith(prefix)) this.#changes.set(prefix, revision)
     }
@@ -290,7 +290,7 @@ export class StoredRange implements Range {
       const newest = earlier.has(write.key) ? earlier.get(write.key) : this.latest(write.key)
       check(write, newest)
       const since = newest?.created ?? first + i
-      const next = { key: write.key, bytes: nothing, revision: first + i, created: since }
+      const next = { key: write.key, bytes: NO_BYTES, revision: first + i, created: since }
       earlier.set(write.key, write.type === 'put' ? next : undefined)
       return since
     })
@@ -310,7 +310,7 @@ export class StoredRange implements Range {
     this.#encoding = true
     try {
       const { bytes, object } = write.encode(revision)
-      if (bytes.length > MAX_VALUE) throw new RangeError(`value of ${write.key} has ${bytes.length} bytes`)
+      if (bytes.length > MAX_VALUE_BYTES) throw new RangeError(`value of ${write.key} has ${bytes.length} bytes`)
       const entry: Entry = { key: write.key, bytes, revision, created, object }
       if (object !== undefined) keepDecoded(entry)
       return { type: write.type, entry }
@@ -320,7 +320,7 @@ export class StoredRange implements Range {
   }
 
   #checkRevision(revision: number): void {
-    if (revision < this.#history.compacted) throw new Compacted(revision, this.#history.compacted)
+    if (revision < this.#history.compacted) throw new CompactedError(revision, this.#history.compacted)
   }
 
   /** Returns the values at `revision` of the keys, starting at `from`, that have changed since. */
@@ -335,21 +335,22 @@ export class StoredRange implements Range {
   }
 }
 
-const nothing = Buffer.alloc(0)
+const NO_BYTES = Buffer.alloc(0)
 
 /** The number of prefixes that `changed` tracks. Beyond it, tracking restarts and callers list again. */
-const MAX_CHANGES = 16
+const MAX_TRACKED_PREFIXES = 16
 
 /** Far above the API server's request limit and far below SQLite's, so that no value can make a commit fail. */
-const MAX_VALUE = 64 << 20
+const MAX_VALUE_BYTES = 64 << 20
 
 /** Bytes of the value that a change leaves, or undefined for a delete. */
 const sizeOf = ({ type, entry }: Change): number | undefined => (type === 'put' ? entry.bytes.length : undefined)
 
 function check(write: Write, newest: Entry | undefined): void {
   const actual = newest?.revision ?? 0
-  if (write.expect !== undefined && write.expect !== actual) throw new RevisionMismatch(write.key, write.expect, actual)
-  if (write.type === 'delete' && newest === undefined) throw new RevisionMismatch(write.key, write.expect ?? -1, 0)
+  if (write.expect !== undefined && write.expect !== actual)
+    throw new RevisionMismatchError(write.key, write.expect, actual)
+  if (write.type === 'delete' && newest === undefined) throw new RevisionMismatchError(write.key, write.expect ?? -1, 0)
 }
 
 function isFirst(key: string, other: string | undefined): boolean {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, it } from 'node:test'
 import fc from 'fast-check'
-import { isBefore, isNotBehind } from './key.ts'
+import { isBefore, isNotAfterPrefix } from './key.ts'
 import { SortedKeys } from './sorted.ts'
 import { leastTime } from '../machinery/time-fixture.ts'
 
@@ -33,7 +33,7 @@ describe('SortedKeys', () => {
         const sorted = [...model].sort(bytes)
         assert.deepEqual(all(keys), sorted)
         for (const prefix of ['', 'core/pods/n3/', 'core/pods/n5/p1', 'd']) {
-          const count = keys.seek(isBefore, prefix).until(keys.seek(isNotBehind, prefix))
+          const count = keys.seek(isBefore, prefix).until(keys.seek(isNotAfterPrefix, prefix))
           assert.equal(count, sorted.filter((one) => one.startsWith(prefix)).length)
         }
         for (const name of sorted) keys.remove(name)
@@ -50,6 +50,6 @@ describe('SortedKeys', () => {
       for (let i = 0; i < 100_000; i++) keys.add(`core/pods/default/pod-${(i * 7919) % 100_000}`)
     }
     assert.ok(leastTime(2000, fill) < 2000)
-    assert.equal(keys.seek(isBefore, '').until(keys.seek(isNotBehind, '')), 100_000)
+    assert.equal(keys.seek(isBefore, '').until(keys.seek(isNotAfterPrefix, '')), 100_000)
   })
 })

@@ -1,6 +1,6 @@
 import { compareKeys, isBefore, partition } from './key.ts'
 
-const CHUNK = 256
+const CHUNK_KEYS = 256
 
 /**
  * A sorted set of keys in chunks of at most 256. An insertion or removal moves the keys of at most one chunk, a lookup
@@ -19,7 +19,7 @@ export class SortedKeys {
     }
     if (compareKeys(tail.at(-1)!, key) < 0) {
       // Keys that arrive in order fill chunks completely.
-      if (tail.length < CHUNK) tail.push(key)
+      if (tail.length < CHUNK_KEYS) tail.push(key)
       else chunks.push([key])
       return
     }
@@ -28,7 +28,7 @@ export class SortedKeys {
     const index = partition(chunk, isBefore, key)
     if (chunk[index] === key) return
     chunk.splice(index, 0, key)
-    if (chunk.length > CHUNK) chunks.splice(at + 1, 0, chunk.splice(CHUNK >> 1))
+    if (chunk.length > CHUNK_KEYS) chunks.splice(at + 1, 0, chunk.splice(CHUNK_KEYS >> 1))
   }
 
   remove(key: string): void {
@@ -43,7 +43,7 @@ export class SortedKeys {
       return
     }
     const next = this.#chunks[at + 1]
-    if (next !== undefined && chunk.length + next.length <= CHUNK >> 1) {
+    if (next !== undefined && chunk.length + next.length <= CHUNK_KEYS >> 1) {
       for (const other of next) chunk.push(other)
       this.#chunks.splice(at + 1, 1)
     }

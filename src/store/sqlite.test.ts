@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { eventually } from '../../test/support/eventually.ts'
 import { base, contractSuite, del, put } from './contract.suite.ts'
-import { Compacted, type Range } from './contract.ts'
+import { CompactedError, type Range } from './contract.ts'
 import { StoreError } from './error.ts'
 import { sqliteStore } from './sqlite.ts'
 
@@ -102,7 +102,7 @@ describe('sqliteStore', () => {
     assert.deepEqual(again.identity, identity)
     assert.deepEqual([again.revision, again.compacted], [revision, revision])
     assert.deepEqual(dump(again), seen)
-    assert.throws(() => again.watch('core/pods/', revision - 1, () => undefined), Compacted)
+    assert.throws(() => again.watch('core/pods/', revision - 1, () => undefined), CompactedError)
     await assert.rejects(again.write([put('rbac/clusterroles//admin', 'x', 1)]), { actual: 0 })
     const events: number[] = []
     again.watch('core/pods/', revision, (event) => events.push(event.revision))

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { Turns } from '../machinery/turns.ts'
+import { Semaphore } from '../machinery/turns.ts'
 import type { Entry, OpenOptions, Range, Store } from './contract.ts'
 import { RenderCache } from './base.ts'
 import { copyBytes } from './bytes.ts'
@@ -7,7 +7,7 @@ import { StoreError } from './error.ts'
 import type { HistoryLimits } from './history.ts'
 import { checkBase, compactAll, withDefaults, type StoreOptions } from './memory.ts'
 import { memoryPressure } from './pressure.ts'
-import { StoredRange, type Owner, type Transaction } from './range.ts'
+import { StoredRange, type RangeOwner, type Transaction } from './range.ts'
 import { readRows, removed, rowSize, tombstone, writeRow } from './sqlite/frame.ts'
 import type { Opened, Page, RangeRecord, Rows } from './sqlite/protocol.ts'
 import { DatabaseThread } from './sqlite/thread.ts'
@@ -51,21 +51,21 @@ export async function sqliteStore(options: SqliteOptions): Promise<Store> {
 const BATCH_WRITES = 1024
 const BATCH_BYTES = 4 << 20
 /** The largest row buffer that is reused for the next commit. */
-const KEPT_BYTES = 8 << 20
+const MAX_REUSED_BUFFER_BYTES = 8 << 20
 /** The maximum number of event-loop ticks that a commit waits while each tick brings more writes. */
-const GATHERING = 4
+const MAX_GATHER_TICKS = 4
 /**
  * With this many transactions, a commit does not wait for more. Under load a tick is long, and a tenant's operation
  * often needs several consecutive commits.
  */
-const MANY = 8
+const EAGER_COMMIT_TRANSACTIONS = 8
 /** The number of transactions that a keyspace adds to a commit before the next keyspace is served. */
-const TURN = 32
+const TRANSACTIONS_PER_ROUND = 32
 
 /** After a successful write, `check` assumes for this long that the disk works. */
-const KNOWN = 5000
+const HEALTHY_FOR_MS = 5000
 /** The value of the last write time after a failed commit. */
-const TROUBLED = Number.NEGATIVE_INFINITY
+const LAST_COMMIT_FAILED = Number.NEGATIVE_INFINITY
 
 interface Job<T> extends PromiseWithResolvers<T> {
   readonly id: string
@@ -76,7 +76,7 @@ interface OpenJob extends Job<Opened> {
 }
 
 /** The queued transactions of one keyspace. The first `taken` are already part of a commit. */
-interface Line {
+interface RangeQueue {
   readonly transactions: Transaction[]
   taken: number
 }
@@ -87,7 +87,7 @@ interface Batch {
   readonly drops: readonly Job<void>[]
 }
 
-class SqliteStore implements Store, Owner {
+class SqliteStore implements Store, RangeOwner {
   readonly limits: HistoryLimits
   readonly rendered = new RenderCache()
   readonly now: () => number
@@ -98,17 +98,17 @@ class SqliteStore implements Store, Owner {
   readonly #open = new Set<StoredRange>()
   readonly #numbers = new WeakMap<StoredRange, number>()
   /** The keyspaces that have history. */
-  readonly #remembering = new Set<StoredRange>()
+  readonly #withHistory = new Set<StoredRange>()
   /** Drops and releases in progress. A load of the same keyspace waits for them. */
   readonly #dropping = new Map<string, Promise<void>>()
   /**
    * Two loads at a time: the first keyspaces are ready early, and the thread reads one while the event loop indexes
    * another.
    */
-  readonly #reading = new Turns(2)
+  readonly #reading = new Semaphore(2)
 
   /** The queued transactions by keyspace, in round-robin order. */
-  readonly #waiting = new Map<StoredRange, Line>()
+  readonly #waiting = new Map<StoredRange, RangeQueue>()
   #opens: OpenJob[] = []
   #drops: Job<void>[] = []
   #committing: Batch | undefined
@@ -119,7 +119,7 @@ class SqliteStore implements Store, Owner {
   #submitted = 0
   #taken = 0
   /** The time of the last successful write. */
-  #written = 0
+  #lastWriteAt = 0
   #idle: PromiseWithResolvers<void> | undefined
   /** The reason why the store no longer accepts writes. */
   #ended: StoreError | undefined
@@ -184,14 +184,14 @@ class SqliteStore implements Store, Owner {
   }
 
   compact(olderThan: number, maxBytes?: number): void {
-    compactAll(this.#remembering, this.now() - olderThan, maxBytes)
+    compactAll(this.#withHistory, this.now() - olderThan, maxBytes)
   }
 
   async check(): Promise<void> {
     if (this.#ended !== undefined) throw this.#ended
-    if (Math.abs(this.now() - this.#written) < KNOWN) return
+    if (Math.abs(this.now() - this.#lastWriteAt) < HEALTHY_FOR_MS) return
     await this.#thread.request({ type: 'check' })
-    this.#written = this.now()
+    this.#lastWriteAt = this.now()
   }
 
   close(): Promise<void> {
@@ -239,7 +239,7 @@ class SqliteStore implements Store, Owner {
     if (range.isWriting)
       await new Promise((settled) => this.submit({ range, changes: [], resolve: settled, reject: settled }))
     this.#open.delete(range)
-    this.#remembering.delete(range)
+    this.#withHistory.delete(range)
   }
 
   async #drop(id: string, open: Promise<StoredRange> | undefined): Promise<void> {
@@ -259,7 +259,7 @@ class SqliteStore implements Store, Owner {
     await job.promise
     if (range === undefined) return
     this.#open.delete(range)
-    this.#remembering.delete(range)
+    this.#withHistory.delete(range)
   }
 
   async #close(): Promise<void> {
@@ -270,7 +270,7 @@ class SqliteStore implements Store, Owner {
     await this.#thread.close()
     this.#ranges.clear()
     this.#open.clear()
-    this.#remembering.clear()
+    this.#withHistory.clear()
   }
 
   /** Rejects all later writes with this error. */
@@ -284,14 +284,14 @@ class SqliteStore implements Store, Owner {
   }
 
   get #hasMany(): boolean {
-    return this.#submitted - this.#taken >= MANY
+    return this.#submitted - this.#taken >= EAGER_COMMIT_TRANSACTIONS
   }
 
   /** Schedules a commit after the current tick, so that all writes of the tick share it. */
   #schedule(): void {
     if (!this.#isIdle) return
     this.#scheduled = true
-    this.#gather(GATHERING)
+    this.#gather(MAX_GATHER_TICKS)
   }
 
   /** A commit costs as much as several writes, so writes of consecutive ticks are grouped. */
@@ -326,7 +326,7 @@ class SqliteStore implements Store, Owner {
     let writes = 0
     let bytes = 0
     for (const [range, queue] of this.#waiting) {
-      const until = Math.min(queue.taken + TURN, queue.transactions.length)
+      const until = Math.min(queue.taken + TRANSACTIONS_PER_ROUND, queue.transactions.length)
       while (queue.taken < until && writes < BATCH_WRITES && bytes < BATCH_BYTES) {
         const transaction = queue.transactions[queue.taken++]!
         transactions.push(transaction)
@@ -372,19 +372,19 @@ class SqliteStore implements Store, Owner {
   #memoryFor(size: number): SharedArrayBuffer {
     if (size <= this.#memory.byteLength) return this.#memory
     const memory = new SharedArrayBuffer(2 ** Math.ceil(Math.log2(size)))
-    if (memory.byteLength <= KEPT_BYTES) this.#memory = memory
+    if (memory.byteLength <= MAX_REUSED_BUFFER_BYTES) this.#memory = memory
     return memory
   }
 
   #committed(batch: Batch, opened: readonly Opened[]): void {
     this.#committing = undefined
-    this.#written = this.now()
+    this.#lastWriteAt = this.now()
     // Under load the worker starts the next commit while this one is published. Otherwise the next commit waits for the
     // end of the tick and includes its writes, because a message to the worker costs more than a write.
     if (this.#hasMany) this.#flush()
     else this.#schedule()
     for (const transaction of batch.transactions) {
-      this.#remembering.add(transaction.range)
+      this.#withHistory.add(transaction.range)
       transaction.range.committed(transaction)
     }
     for (const [i, job] of batch.opens.entries()) job.resolve(opened[i]!)
@@ -394,8 +394,8 @@ class SqliteStore implements Store, Owner {
   #failed(batch: Batch, error: StoreError): void {
     this.#committing = undefined
     // Reports only the first of consecutive failures.
-    if (this.#written !== TROUBLED) this.onError(error)
-    this.#written = TROUBLED
+    if (this.#lastWriteAt !== LAST_COMMIT_FAILED) this.onError(error)
+    this.#lastWriteAt = LAST_COMMIT_FAILED
     // A failed commit is rolled back, and the next one may succeed. Only a dead worker or an invalid file is fatal.
     if (this.#thread.dead !== undefined || error.code === 'format') this.#end(error)
     const ranges = new Set(batch.transactions.map(({ range }) => range))

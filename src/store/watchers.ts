@@ -1,4 +1,4 @@
-import { withOne, withoutOne, type Few } from '../machinery/few.ts'
+import { withMember, withoutMember, type SmallSet } from '../machinery/few.ts'
 import type { StoreEvent } from './contract.ts'
 import { bucketOf } from './key.ts'
 
@@ -11,7 +11,7 @@ interface Watcher {
 
 /** The watchers of a keyspace, grouped by bucket. An event visits only its own bucket and the watchers of all keys. */
 export class Watchers {
-  #buckets: Map<string, Few<Watcher>> | undefined
+  #buckets: Map<string, SmallSet<Watcher>> | undefined
   readonly #onError: (error: unknown) => void
 
   constructor(onError: (error: unknown) => void) {
@@ -28,12 +28,12 @@ export class Watchers {
     if (bucket === undefined) throw new TypeError(`watched prefix ${JSON.stringify(prefix)} has no group and resource`)
     const watcher: Watcher = { prefix, after: Math.max(after, past.at(-1)?.revision ?? 0), listener }
     const buckets = (this.#buckets ??= new Map())
-    buckets.set(bucket, withOne(buckets.get(bucket), watcher))
+    buckets.set(bucket, withMember(buckets.get(bucket), watcher))
     for (const event of past) {
       if (event.revision > after && event.entry.key.startsWith(prefix)) this.#deliver(watcher, event)
     }
     return () => {
-      const left = withoutOne(buckets.get(bucket), watcher)
+      const left = withoutMember(buckets.get(bucket), watcher)
       if (left === undefined) buckets.delete(bucket)
       else buckets.set(bucket, left)
     }
@@ -47,11 +47,11 @@ export class Watchers {
 
   #notifyBucket(bucket: string, event: StoreEvent): void {
     const watchers = this.#buckets?.get(bucket)
-    if (watchers instanceof Set) for (const watcher of watchers) this.#tell(watcher, event)
-    else if (watchers !== undefined) this.#tell(watchers, event)
+    if (watchers instanceof Set) for (const watcher of watchers) this.#deliverIfMatching(watcher, event)
+    else if (watchers !== undefined) this.#deliverIfMatching(watchers, event)
   }
 
-  #tell(watcher: Watcher, event: StoreEvent): void {
+  #deliverIfMatching(watcher: Watcher, event: StoreEvent): void {
     if (event.revision > watcher.after && event.entry.key.startsWith(watcher.prefix)) this.#deliver(watcher, event)
   }
 

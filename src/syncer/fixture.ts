@@ -8,7 +8,7 @@ import { isGranted } from './resources/gateway/grants.ts'
 import { hostsOf } from './resources/publishing/host-names.ts'
 import { placement } from './translate/placement.ts'
 import { defaultRules, type HostRules } from './policy/host-rules.ts'
-import { defaultWalls, type Walls } from './policy/isolation.ts'
+import { defaultIsolation, type IsolationPolicy } from './policy/isolation.ts'
 
 export interface ViewOptions {
   readonly mode?: 'namespaces' | 'single'
@@ -17,7 +17,7 @@ export interface ViewOptions {
   /** Taints of the host's nodes. */
   readonly taints?: readonly string[]
   readonly rules?: Partial<HostRules>
-  readonly walls?: Partial<Walls>
+  readonly isolation?: Partial<IsolationPolicy>
   readonly nameServers?: readonly string[]
   /** The tenant's namespaces and their labels. */
   readonly namespaces?: Readonly<Record<string, StringMap>>
@@ -63,7 +63,7 @@ export function tenantView({
   closed = [],
   taints = [],
   rules = {},
-  walls = {},
+  isolation: walls = {},
   nameServers = [],
   namespaces = {},
   servers = [],
@@ -97,7 +97,7 @@ export function tenantView({
   return {
     tenant,
     rules: { ...defaultRules, ...rules },
-    walls: { ...defaultWalls, ...walls },
+    walls: { ...defaultIsolation, ...walls },
     nameServers,
     closedNodes: () => closed,
     labelledNodes: { keys: new Set(Object.keys(labelled)), nodes: () => nodesWith(labelled) },
@@ -106,7 +106,7 @@ export function tenantView({
       return { metadata: { name }, spec: { taints: taints.map((key) => ({ key, effect: 'NoSchedule' })) } }
     },
     ownResources: new Set(ownResources),
-    namespacesWith: (selector) =>
+    selectNamespaces: (selector) =>
       Object.keys(namespaces).filter((name) => matchesLabels(labelSelectorOf(selector), namespaces[name]!)),
     servers,
     hostAddresses,
@@ -126,7 +126,7 @@ export function tenantView({
     volume: () => undefined,
     snapshot: () => undefined,
     storage: {
-      resolveName: (_, namespace, name) => tenant.placement.sealed(namespace, name),
+      resolveName: (_, namespace, name) => tenant.placement.sealedName(namespace, name),
       listByVolume: () => [],
       listRetained: () => [],
     },
@@ -135,13 +135,13 @@ export function tenantView({
       services.find(({ metadata }) => metadata.namespace === namespace && metadata.name === name),
     gateway: (namespace, name) =>
       gateways.find(({ metadata }) => metadata.namespace === namespace && metadata.name === name),
-    granted: (own, target) =>
+    isGranted: (own, target) =>
       isGranted(
         grants.filter(({ metadata }) => metadata.namespace === target.namespace),
         own,
         target,
       ),
-    hostnameRefusal: (ingress) => {
+    checkHostnames: (ingress) => {
       const host = hostsOf(ingress).find((one) => taken.includes(one))
       return host === undefined ? undefined : `the host name ${host} is taken`
     },
@@ -151,7 +151,7 @@ export function tenantView({
     linkedServices: () => linked,
     keysOf: (kind, _, name) => keys[`${kind}/${name}`] ?? [],
     hasCopy: () => false,
-    addressRefusal: (address) => (refused.includes(address) ? 'it is refused' : undefined),
+    checkAddress: (address) => (refused.includes(address) ? 'it is refused' : undefined),
   }
 }
 

@@ -36,14 +36,15 @@ export const annotations = {
 } as const
 
 /** The value of the `tenantry.dev/view` label on objects that are copied from the host: see from-host/objects.ts. */
-export const SHOWN = 'shown'
+export const FROM_HOST_LABEL_VALUE = 'shown'
 
-export const isShown = ({ metadata }: KubeObject): boolean => metadata.labels?.[annotations.view] === SHOWN
+export const isCopiedFromHost = ({ metadata }: KubeObject): boolean =>
+  metadata.labels?.[annotations.view] === FROM_HOST_LABEL_VALUE
 
-export const MANAGER = 'tenantry'
+export const MANAGED_BY_VALUE = 'tenantry'
 
 /** Selects every host object of any tenant. */
-export const MANAGED_SELECTOR = `${labels.managedBy}=${MANAGER}`
+export const MANAGED_SELECTOR = `${labels.managedBy}=${MANAGED_BY_VALUE}`
 
 /** The tenant object that a host object belongs to. */
 export interface Identity {
@@ -56,7 +57,7 @@ export interface Identity {
 /** Reads the identity of a host object. Returns undefined if no syncer manages the object. */
 export function identityOf(host: KubeObject): Identity | undefined {
   const { labels: l, annotations: a } = host.metadata
-  if (l === undefined || a === undefined || l[labels.managedBy] !== MANAGER) return undefined
+  if (l === undefined || a === undefined || l[labels.managedBy] !== MANAGED_BY_VALUE) return undefined
   const tenant = l[labels.cluster]
   const name = a[annotations.name]
   const uid = a[annotations.uid]
@@ -65,7 +66,7 @@ export function identityOf(host: KubeObject): Identity | undefined {
 }
 
 /** Builds the labels and annotations that identify the host object of `source`. */
-export function marks(
+export function buildIdentityMetadata(
   source: KubeObject,
   tenant: { readonly uid: string; readonly namespace: string; readonly name: string },
 ): { readonly labels: StringMap; readonly annotations: StringMap } {
@@ -77,11 +78,11 @@ export function marks(
   if (source.metadata.namespace !== undefined) own[annotations.namespace] = source.metadata.namespace
   const controller = source.metadata.ownerReferences?.find((o) => o.controller === true)
   if (controller !== undefined) own[annotations.owner] = `${controller.kind}/${controller.name}`
-  return { labels: { [labels.managedBy]: MANAGER, [labels.cluster]: tenant.uid }, annotations: own }
+  return { labels: { [labels.managedBy]: MANAGED_BY_VALUE, [labels.cluster]: tenant.uid }, annotations: own }
 }
 
 /** On the copy of a generated Secret: the resourceVersion of the host's Secret. */
-export const SOURCE = `${DOMAIN}/source-version`
+export const SOURCE_VERSION_ANNOTATION = `${DOMAIN}/source-version`
 
 /** On the copy of a generated Secret: the keys of the labels and annotations that came from the host, as JSON. All others are the tenant's. */
 export const COPIED_KEYS_ANNOTATION = `${DOMAIN}/copied-keys`

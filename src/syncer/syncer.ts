@@ -4,18 +4,18 @@ import { systemClock, type Clock } from '../client/clock.ts'
 import type { Client } from '../client/contract.ts'
 import type { FairQueue } from '../client/queue.ts'
 import { resources } from '../client/resources.ts'
-import { Stretches } from '../client/stretches.ts'
+import { TimeBudget } from '../client/stretches.ts'
 import type { KubeObject, StringMap } from '../machinery/object.ts'
 import { isReason } from '../machinery/status.ts'
-import type { Complain, Complaint } from './engine/warning-events.ts'
+import type { RecordWarning, EventReason } from './engine/warning-events.ts'
 import type { Tenant } from './types.ts'
-import { Down } from './engine/to-host.ts'
+import { ToHostReconciler } from './engine/to-host.ts'
 import { HostWatch } from './engine/host-watch.ts'
 import { Host } from './host/host.ts'
 import { annotations, identityOf, labels } from './identity.ts'
-import { Limiter } from './throttle/concurrency-limiter.ts'
-import { Network } from './lifecycle/host-context.ts'
-import { Namespaces } from './host/namespaces.ts'
+import { ConcurrencyLimiter } from './throttle/concurrency-limiter.ts'
+import { HostContext } from './lifecycle/host-context.ts'
+import { HostNamespaces } from './host/namespaces.ts'
 import { isSimulated } from '../controllers/simulation/annotations.ts'
 import { isSimulatedAt, mayBeSimulated } from '../controllers/simulation/network.ts'
 import { NodeWriter } from './from-host/nodes/writer.ts'
@@ -23,22 +23,22 @@ import type { Blocker } from './engine/pending/blocker.ts'
 import { EventRecorder } from './engine/pending/recorder.ts'
 import { describeFailure, findSubjects, isTracked, type TrackedWork } from './engine/pending/subjects.ts'
 import { PendingTracker, type Outcome } from './engine/pending/tracker.ts'
-import { Purges } from './engine/purge.ts'
-import { syncRanges } from './from-host/service-cidrs.ts'
-import { Ranges } from './from-host/service-ranges.ts'
+import { Purger } from './engine/purge.ts'
+import { syncServiceCidrs } from './from-host/service-cidrs.ts'
+import { ServiceRanges } from './from-host/service-ranges.ts'
 import { Queues, type Direction, type Work } from './engine/queues.ts'
 import { defaultRules, type HostRules } from './policy/host-rules.ts'
-import { Scan } from './engine/resync.ts'
+import { PeriodicResync } from './engine/resync.ts'
 import { ServiceRequests } from './resources/service/requests.ts'
 import { ServiceWriter } from './resources/service/writer.ts'
 import { Session, type SessionEvents } from './tenant/session.ts'
-import { uselessness } from './resources/storage/own-volumes.ts'
+import { checkTenantVolume } from './resources/storage/own-volumes.ts'
 import { Retention } from './resources/storage/retention.ts'
 import { Certificates } from './resources/projected/certificates.ts'
 import type { Projected } from './resources/projected/projected.ts'
 import { Tokens } from './resources/projected/tokens.ts'
-import { Trust } from './resources/projected/trust-bundles.ts'
-import { Up } from './engine/to-tenant.ts'
+import { TrustBundles } from './resources/projected/trust-bundles.ts'
+import { ToTenantReconciler } from './engine/to-tenant.ts'
 import type { HookContext, HooksOf } from './lifecycle/hooks.ts'
 import { LegacyPods } from './lifecycle/pod/legacy-pods.ts'
 import { withdrawPods } from './lifecycle/pod/shutdown.ts'
@@ -76,35 +76,35 @@ export interface SyncerOptions {
 const WORKERS: Record<Direction, number> = { down: 256, up: 256, events: 8, requests: 32 }
 
 /** Time budget for starting work in one event-loop tick. */
-const STRETCH = 4
+const WORK_BUDGET_MS = 4
 /** The same budget for objects that existed before the tenant's sync started. */
-const REVIEW = 1
+const INITIAL_SYNC_BUDGET_MS = 1
 
 export class Syncer {
   readonly #options: SyncerOptions
   readonly #rules: HostRules
   readonly #host: Host
-  readonly #network: Network
-  readonly #namespaces: Namespaces
+  readonly #hostContext: HostContext
+  readonly #namespaces: HostNamespaces
   readonly #hooksOf: HooksOf
-  readonly #down: Down
-  readonly #up: Up
+  readonly #toHost: ToHostReconciler
+  readonly #toTenant: ToTenantReconciler
   readonly #retention: Retention
   readonly #nodes: NodeWriter
-  readonly #limiter: Limiter
+  readonly #limiter: ConcurrencyLimiter
   readonly #projected: Projected
   readonly #queues: Queues
   readonly #pending: PendingTracker<TrackedWork>
   readonly #recorder: EventRecorder
-  readonly #purges: Purges
+  readonly #purger: Purger
   readonly #requests: ServiceRequests
-  readonly #ranges: Ranges
+  readonly #ranges: ServiceRanges
   readonly #watch: HostWatch
-  readonly #scan: Scan
+  readonly #resync: PeriodicResync
   readonly #sessions = new Map<string, Session>()
   readonly #workers: Promise<void>[] = []
-  readonly #stretches = new Stretches(STRETCH, () => performance.now())
-  readonly #reviews = new Stretches(REVIEW, () => performance.now())
+  readonly #workBudget = new TimeBudget(WORK_BUDGET_MS, () => performance.now())
+  readonly #initialSyncBudget = new TimeBudget(INITIAL_SYNC_BUDGET_MS, () => performance.now())
   readonly #clock: Clock
   #stopped = false
 
@@ -114,7 +114,7 @@ export class Syncer {
     this.#clock = options.clock ?? systemClock
     const now = () => this.#clock.now()
     const steady = () => this.#clock.steady()
-    this.#limiter = new Limiter({ steady })
+    this.#limiter = new ConcurrencyLimiter({ steady })
     const host = new Host({
       client: options.host,
       limiter: this.#limiter,
@@ -131,14 +131,14 @@ export class Syncer {
         if (isTracked(work) && !work.session.stopped) this.#pending.noteQueued(work.session.tenant.uid, key, work)
       },
     )
-    const complain: Complain = (...about) => void this.#complain(...about)
+    const complain: RecordWarning = (...about) => void this.#recordWarning(...about)
     const projected = {
       tokens: new Tokens(host, now),
-      trust: new Trust(host),
+      trust: new TrustBundles(host),
       certificates: new Certificates(host, this.#clock, complain),
     }
     const sessions = this.#sessions
-    const namespaces = new Namespaces(host, steady)
+    const namespaces = new HostNamespaces(host, steady)
     const context: HookContext = {
       host,
       namespaces,
@@ -146,15 +146,15 @@ export class Syncer {
       sessions,
       now,
       steady,
-      recordWarning: (...about) => this.#complain(...about),
-      sync: (...key) => this.#down.sync(...key),
+      recordWarning: (...about) => this.#recordWarning(...about),
+      sync: (...key) => this.#toHost.sync(...key),
       getPending: ({ tenant }, kind, namespace, name) => this.#pending.get(tenant.uid, `${kind}/${namespace}/${name}`),
     }
     const legacyPods = new LegacyPods(context)
     this.#nodes = new NodeWriter(host)
     this.#retention = new Retention({ host, namespaces, queues, sessions, complain })
-    this.#ranges = new Ranges(options.host, () => {
-      for (const session of sessions.values()) queues.ranges(session)
+    this.#ranges = new ServiceRanges(options.host, () => {
+      for (const session of sessions.values()) queues.addServiceCidrs(session)
     })
     const writer = new ServiceWriter(host, legacyPods, namespaces, steady)
     this.#requests = new ServiceRequests({ writer, ranges: this.#ranges, queues, sessions, steady })
@@ -164,17 +164,17 @@ export class Syncer {
       requests: this.#requests,
       retention: this.#retention,
     })
-    const purges = new Purges(host, hooksOf)
+    const purges = new Purger(host, hooksOf)
     const onChange = (object: KubeObject, gone: boolean): void => {
-      purges.changed(object)
+      purges.notifyChange(object)
       if (!gone) return
-      this.#namespaces.gone(object)
-      this.#down.gone(object)
+      this.#namespaces.forgetHostObject(object)
+      this.#toHost.forgetHostObject(object)
     }
     const watch = new HostWatch({ client: options.host, host, projected, queues, sessions, hooksOf, onChange })
     const onError = (error: unknown): void => options.onError?.('periodic resync failed', { error: String(error) })
     this.#host = host
-    this.#network = new Network({
+    this.#hostContext = new HostContext({
       client: options.host,
       host,
       rules: this.#rules,
@@ -189,34 +189,43 @@ export class Syncer {
     this.#hooksOf = hooksOf
     this.#queues = queues
     this.#projected = projected
-    this.#purges = purges
+    this.#purger = purges
     this.#watch = watch
-    this.#scan = new Scan({ host, hooksOf, network: this.#network, watch, projected, queues, sessions, onError })
-    this.#down = new Down({
+    this.#resync = new PeriodicResync({
+      host,
+      hooksOf,
+      hostContext: this.#hostContext,
+      watch,
+      projected,
+      queues,
+      sessions,
+      onError,
+    })
+    this.#toHost = new ToHostReconciler({
       host,
       namespaces,
       hooksOf,
-      complain,
-      look: ({ tenant }, addresses) => this.#network.find(tenant, addresses),
+      recordWarning: complain,
+      resolveAddresses: ({ tenant }, addresses) => this.#hostContext.resolveAddresses(tenant, addresses),
     })
-    this.#up = new Up(host, hooksOf, complain)
+    this.#toTenant = new ToTenantReconciler(host, hooksOf, complain)
   }
 
   /** Fills the host caches and starts the workers. */
   async start(): Promise<void> {
-    await Promise.all([this.#host.ready(), this.#network.ready()])
+    await Promise.all([this.#host.ready(), this.#hostContext.ready()])
     await this.#ranges.start().catch((error: unknown) => {
       this.#options.onError?.("cannot determine the host's Service CIDRs yet", { error: String(error) })
     })
     this.#watch.start()
     this.#retention.start()
-    this.#network.start()
+    this.#hostContext.start()
     for (const direction of Object.keys(WORKERS) as Direction[]) {
       const width = this.#options.workers?.[direction] ?? WORKERS[direction]
-      for (let i = 0; i < width; i++) this.#workers.push(this.#work(direction, i))
+      for (let i = 0; i < width; i++) this.#workers.push(this.#runWorker(direction, i))
     }
     const interval = this.#options.scanInterval ?? 60_000
-    if (interval > 0) this.#scan.start(interval, this.#clock.after.bind(this.#clock))
+    if (interval > 0) this.#resync.start(interval, this.#clock.after.bind(this.#clock))
   }
 
   /**
@@ -235,43 +244,43 @@ export class Syncer {
       resources: () => this.#host.resources(),
       linkedServices: (namespace) => this.#host.renamedServices(tenant.uid, namespace),
       secretVersion: (namespace, name) => this.#host.informers.Secret.get(namespace, name)?.metadata.resourceVersion,
-      ...this.#network.sideOf(tenant),
+      ...this.#hostContext.lookupsFor(tenant),
     })
     this.#sessions.set(tenant.uid, session)
     queues.setWeight(tenant.uid, tenant.weight)
-    this.#requests.started(tenant.uid)
+    this.#requests.notifyStarted(tenant.uid)
     await session.ready()
     if (session.stopped) return
     const startSync = (): void => {
       session.start(this.#eventsOf(session))
-      this.#watch.revisit(session)
-      session.rewall()
-      if (this.#ranges.known.length > 0) queues.ranges(session)
-      queues.reviewed(session)
+      this.#watch.enqueueAll(session)
+      session.updateIsolation()
+      if (this.#ranges.known.length > 0) queues.addServiceCidrs(session)
+      queues.addInitialSyncMarker(session)
     }
     if (isNew) startSync()
-    else queues.review(startSync)
+    else queues.withLowPriority(startSync)
   }
 
   #eventsOf(session: Session): SessionEvents {
     const queues = this.#queues
     return {
-      down: (kind, namespace, name) => queues.object('down', session, kind, namespace, name),
-      up: (kind, namespace, name) => queues.object('up', session, kind, namespace, name),
-      token: (use) => queues.token(session, use),
-      trust: (use) => queues.trust(session, use),
-      certificate: (use) => queues.certificate(session, use),
-      node: (name, delay) => queues.nodeLater(session, name, delay),
+      down: (kind, namespace, name) => queues.addObject('down', session, kind, namespace, name),
+      up: (kind, namespace, name) => queues.addObject('up', session, kind, namespace, name),
+      token: (use) => queues.addToken(session, use),
+      trust: (use) => queues.addTrustBundle(session, use),
+      certificate: (use) => queues.addCertificate(session, use),
+      node: (name, delay) => queues.addNodeAfter(session, name, delay),
       nodes: (delay) => {
-        for (const { metadata } of this.#host.nodes.list()) queues.nodeLater(session, metadata.name!, delay)
+        for (const { metadata } of this.#host.nodes.list()) queues.addNodeAfter(session, metadata.name!, delay)
       },
-      namespace: (name) => queues.namespace(session, name),
-      volume: (name) => queues.volume(session, name),
+      namespace: (name) => queues.addNamespace(session, name),
+      volume: (name) => queues.addVolume(session, name),
       ownVolume: (volume) => {
-        const why = uselessness(volume, session)
-        if (why !== undefined) void this.#complain(session, volume, 'NotSynced', why)
+        const why = checkTenantVolume(volume, session)
+        if (why !== undefined) void this.#recordWarning(session, volume, 'NotSynced', why)
       },
-      classes: () => queues.classes(session),
+      classes: () => queues.addClasses(session),
     }
   }
 
@@ -290,7 +299,7 @@ export class Syncer {
     const session = this.#sessions.get(uid)
     session?.stop()
     this.#sessions.delete(uid)
-    this.#network.forget(uid)
+    this.#hostContext.forget(uid)
     if (session !== undefined) this.#options.onRemove?.(session.tenant)
     this.#queues.remove(uid)
     this.#pending.removeTenant(uid)
@@ -325,7 +334,7 @@ export class Syncer {
   newestOnHost(uid: string): number {
     let newest = 0
     for (const kind of this.#host.kinds.all) {
-      for (const { metadata } of this.#host.ofTenant(kind, uid)) {
+      for (const { metadata } of this.#host.listByTenant(kind, uid)) {
         const revision = Number(metadata.annotations?.[annotations.revision])
         if (revision > newest) newest = revision
       }
@@ -335,7 +344,7 @@ export class Syncer {
 
   /** Deletes everything of a cluster from the host and waits until it is gone. The cluster must have been removed. */
   purge(uid: string, signal?: AbortSignal): Promise<void> {
-    return this.#purges.purge(uid, signal)
+    return this.#purger.purge(uid, signal)
   }
 
   /** Deletes the unfinished host pods of a removed cluster. Returns those that are still terminating. */
@@ -345,15 +354,15 @@ export class Syncer {
 
   /** Runs a resync now, which finds the changes that watch events have missed. */
   scan(): Promise<void> {
-    return this.#scan.run()
+    return this.#resync.run()
   }
 
   async stop(): Promise<void> {
     this.#stopped = true
-    this.#scan.stop()
+    this.#resync.stop()
     this.#watch.stop()
     this.#retention.stop()
-    this.#network.stop()
+    this.#hostContext.stop()
     this.#ranges.stop()
     for (const session of this.#sessions.values()) session.stop()
     this.#queues.close()
@@ -368,7 +377,7 @@ export class Syncer {
     namespace: string,
     name: string,
   ): { readonly pod: KubeObject; readonly node: KubeObject | undefined } | undefined {
-    const pod = this.#twin('Pod', uid, namespace, name)
+    const pod = this.#findHostObject('Pod', uid, namespace, name)
     return pod && { pod, node: this.#host.nodes.get('', pod['spec'].nodeName ?? '') }
   }
 
@@ -385,7 +394,7 @@ export class Syncer {
 
   /** Yields the virtual clusters whose initial sync is complete. Clusters that have not been used yet are left out. */
   *known(): Generator<Tenant> {
-    for (const { reviewed, tenant } of this.#sessions.values()) if (reviewed) yield tenant
+    for (const { isInitialSyncDone: reviewed, tenant } of this.#sessions.values()) if (reviewed) yield tenant
   }
 
   /** Returns the number of a virtual cluster's running pods that the current rules would reject. */
@@ -395,7 +404,7 @@ export class Syncer {
 
   /** The pod overhead of each RuntimeClass of the host. */
   get overheads(): Readonly<Record<string, StringMap>> {
-    return this.#network.overheads
+    return this.#hostContext.overheads
   }
 
   /** The host rules in effect. */
@@ -410,15 +419,15 @@ export class Syncer {
 
   /** Returns the interface through which a virtual cluster's API server gets Service addresses from the host. */
   services(uid: string): ServiceHost {
-    return this.#requests.of(uid)
+    return this.#requests.forTenant(uid)
   }
 
   /** Looks up the host Service of a tenant Service. The match is by identity, not only by name. */
   hostService(uid: string, namespace: string, name: string): KubeObject | undefined {
-    return this.#twin('Service', uid, namespace, name)
+    return this.#findHostObject('Service', uid, namespace, name)
   }
 
-  #twin(kind: 'Pod' | 'Service', uid: string, namespace: string, name: string): KubeObject | undefined {
+  #findHostObject(kind: 'Pod' | 'Service', uid: string, namespace: string, name: string): KubeObject | undefined {
     const session = this.#sessions.get(uid)
     const object = session && this.#host.find(kind, session.tenant, namespace, name)
     const own = session?.get(kind, namespace, name)
@@ -430,29 +439,36 @@ export class Syncer {
     return this.#queues.of(direction).length(uid)
   }
 
-  async #work(direction: Direction, worker: number): Promise<void> {
+  async #runWorker(direction: Direction, worker: number): Promise<void> {
     const queue = this.#queues.of(direction)
     for (;;) {
-      if (direction === 'down') await this.#limiter.seat(worker)
-      for (let full = this.#stretches.full(); full !== undefined; full = this.#stretches.full()) await full
+      if (direction === 'down') await this.#limiter.admitWorker(worker)
+      for (let full = this.#workBudget.waitIfExhausted(); full !== undefined; full = this.#workBudget.waitIfExhausted())
+        await full
       const taken = await queue.take()
       if (taken === undefined) return
       const { flow, key, item, waited, old } = taken
       const { session } = item
       // A start queues many existing objects. Most are in sync and finish without I/O, so they get a smaller budget.
-      if (old) for (let full = this.#reviews.full(); full !== undefined; full = this.#reviews.full()) await full
+      if (old)
+        for (
+          let full = this.#initialSyncBudget.waitIfExhausted();
+          full !== undefined;
+          full = this.#initialSyncBudget.waitIfExhausted()
+        )
+          await full
       // Cleanup work delays no tenant, so its wait time is not reported.
       else if (item.what !== 'namespace' && item.what !== 'reviewed')
         this.#options.onWait?.(direction, session.tenant, waited)
       const tracked = direction === 'down' && isTracked(item) && !session.stopped ? item : undefined
       let outcome: Outcome
       try {
-        session.underWay++
-        const turn = old ? undefined : this.#options.turn?.(session.tenant, session.underWay)
+        session.inFlight++
+        const turn = old ? undefined : this.#options.turn?.(session.tenant, session.inFlight)
         if (turn !== undefined) await turn
         if (this.#sessions.get(flow) === session) {
           if (tracked !== undefined) this.#pending.noteStarted(flow, key, tracked)
-          outcome = (await this.#do(direction, item)) ?? undefined
+          outcome = (await this.#dispatch(direction, item)) ?? undefined
         }
         queue.forget(flow, key)
       } catch (error) {
@@ -468,31 +484,31 @@ export class Syncer {
         }
       } finally {
         if (tracked !== undefined && !session.stopped) this.#pending.noteFinished(flow, key, outcome)
-        session.underWay--
+        session.inFlight--
         taken.done()
       }
     }
   }
 
-  async #do(direction: Direction, work: Work): Promise<Outcome | void> {
+  async #dispatch(direction: Direction, work: Work): Promise<Outcome | void> {
     const { session } = work
     switch (work.what) {
       case 'object': {
         const delay = this.#hooksOf(work.kind).getSyncDelay?.(session, work.namespace, work.name) ?? 0
-        if (Number.isFinite(delay) && delay > 0) this.#queues.later(direction, work, delay)
+        if (Number.isFinite(delay) && delay > 0) this.#queues.addAfter(direction, work, delay)
         if (delay > 0) return
-        if (direction === 'down') return this.#down.sync(session, work.kind, work.namespace, work.name)
-        if ((await this.#up.sync(session, work.kind, work.namespace, work.name)) === 'down') {
-          this.#queues.object('down', session, work.kind, work.namespace, work.name)
+        if (direction === 'down') return this.#toHost.sync(session, work.kind, work.namespace, work.name)
+        if ((await this.#toTenant.sync(session, work.kind, work.namespace, work.name)) === 'down') {
+          this.#queues.addObject('down', session, work.kind, work.namespace, work.name)
         }
         return
       }
       case 'ranges':
-        return syncRanges(session.tenant.client, this.#ranges.known)
+        return syncServiceCidrs(session.tenant.client, this.#ranges.known)
       case 'classes':
-        return this.#network.syncClasses(session)
+        return this.#hostContext.syncClasses(session)
       case 'reviewed':
-        session.reviewed = true
+        session.isInitialSyncDone = true
         return
       case 'volume':
         return this.#retention.syncVolume(session, work.name)
@@ -501,8 +517,8 @@ export class Syncer {
       case 'node':
         return this.#nodes.sync(session, work.name)
       case 'namespace': {
-        const later = await this.#namespaces.tidy(session, work.name)
-        if (later !== undefined) this.#queues.namespace(session, work.name, later)
+        const later = await this.#namespaces.deleteIfUnused(session, work.name)
+        if (later !== undefined) this.#queues.addNamespace(session, work.name, later)
         return
       }
       case 'token':
@@ -516,14 +532,14 @@ export class Syncer {
           this.#namespaces.ensure(session, namespace),
         )
       case 'event':
-        return this.#up.syncEvent(session, work.event, work.about, work.kind)
+        return this.#toTenant.syncEvent(session, work.event, work.about, work.kind)
     }
   }
 
   #hostNameOf(work: TrackedWork): string | undefined {
     if (work.what !== 'object') return undefined
     const { session, kind, namespace, name } = work
-    return this.#host.places(kind, session.tenant, namespace, name)[0]
+    return this.#host.listHostNames(kind, session.tenant, namespace, name)[0]
   }
 
   /** Records a blocker on the tenant objects that it affects. */
@@ -538,7 +554,7 @@ export class Syncer {
   }
 
   /** Records an event on a tenant object. */
-  #complain(session: Session, object: KubeObject, reason: Complaint, message: string): Promise<void> {
+  #recordWarning(session: Session, object: KubeObject, reason: EventReason, message: string): Promise<void> {
     return this.#recorder.record(session.tenant.client, object, reason, message)
   }
 }

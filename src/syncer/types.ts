@@ -19,7 +19,7 @@ import type { Client, Resource } from '../client/contract.ts'
 import type { KubeObject, StringMap } from '../machinery/object.ts'
 import type { LabelSelectorObject } from '../machinery/selector/labels.ts'
 import type { StatusError } from '../machinery/status.ts'
-import type { Walls } from './policy/isolation.ts'
+import type { IsolationPolicy } from './policy/isolation.ts'
 import type { Node, Toleration } from '../controllers/objects.ts'
 import type { HostRules } from './policy/host-rules.ts'
 import type { ServicePort, ServiceSpec } from '../machinery/types/generated/kinds.ts'
@@ -43,7 +43,7 @@ export interface Tenant {
   /** Where pods reach the tenant's API server. */
   readonly api: { readonly host: string; readonly port: number }
   /** The isolation settings. @default the baseline Pod Security level, without network isolation */
-  readonly walls?: Walls
+  readonly walls?: IsolationPolicy
   /**
    * Starts the cluster's DNS server and returns its addresses. Called before a pod is created on the host.
    * @default pods use the host's DNS
@@ -57,7 +57,7 @@ export interface Tenant {
 export interface TenantView {
   readonly tenant: Tenant
   readonly rules: HostRules
-  readonly walls: Walls
+  readonly walls: IsolationPolicy
   /** Addresses of the cluster's DNS server. If empty, pods use the host's DNS. */
   readonly nameServers: readonly string[]
   /** Names of tenant nodes that take no new pods (cordoned, or tainted NoSchedule) for a pod with these tolerations. */
@@ -69,21 +69,21 @@ export interface TenantView {
   /** Names of the resources that the tenant has declared on nodes, and the host does not have. */
   readonly ownResources: ReadonlySet<string>
   /** The tenant's namespaces that a selector selects. */
-  namespacesWith(selector: LabelSelectorObject): readonly string[]
+  selectNamespaces(selector: LabelSelectorObject): readonly string[]
   /** The address ranges of the host's pods, nodes and Services. */
   readonly hostAddresses: HostAddresses
   /** The tenant's NetworkPolicies in one of its namespaces. */
   policies(namespace: string): readonly KubeObject[]
   /** The host endpoints of the tenant's API server and DNS server. */
-  readonly servers: readonly Server[]
+  readonly servers: readonly ControlPlaneEndpoint[]
   /** Returns who serves a class: the host, if it offers the class, or a controller of the tenant. */
   classOf(kind: ClassKind, name: string): 'host' | 'own' | undefined
   /** Names of the classes that the host administrator offers. */
   offered(kind: ClassKind): readonly string[]
   /** The PriorityClasses that the host administrator offers. */
-  priorities(): readonly Priority[]
+  priorities(): readonly HostPriorityClass[]
   /** The RuntimeClasses that the host administrator offers, sorted by name. */
-  runtimes(): readonly Runtime[]
+  runtimes(): readonly HostRuntimeClass[]
   /** A class as the tenant sees it. */
   class(kind: ClassKind, name: string): KubeObject | undefined
   /** Returns the name of the default class. */
@@ -100,9 +100,9 @@ export interface TenantView {
   readonly storage: TenantStorage
   gateway(namespace: string, name: string): KubeObject | undefined
   /** Whether a ReferenceGrant of the tenant allows a reference across namespaces. */
-  granted(own: Own, target: Target): boolean
+  isGranted(own: ReferenceSource, target: ReferenceTarget): boolean
   /** Returns why an Ingress or route may not use its hostnames, or undefined if it may. */
-  hostnameRefusal(object: KubeObject, host: KubeObject | undefined): string | undefined
+  checkHostnames(object: KubeObject, host: KubeObject | undefined): string | undefined
   /** Keys of the taints on host nodes. */
   hostTaints(): readonly string[]
   /** Returns the host name of a tenant object, or undefined while it is not on the host. */
@@ -112,9 +112,9 @@ export interface TenantView {
   /** Returns the current data keys of a ConfigMap or Secret of the tenant. */
   keysOf(kind: 'ConfigMap' | 'Secret', namespace: string, name: string): readonly string[]
   /** Whether the tenant has an up-to-date copy of a Secret that was generated for a host object. */
-  hasCopy(namespace: string, made: Made, host: KubeObject): boolean
+  hasCopy(namespace: string, made: GeneratedSecret, host: KubeObject): boolean
   /** Returns why an endpoint may not use an address, or undefined if it may. The address must be resolved first. */
-  addressRefusal(address: string): string | undefined
+  checkAddress(address: string): string | undefined
 }
 
 /** The result of translating a tenant object. Reasons and warnings become event messages. */
@@ -132,14 +132,14 @@ export type Translation =
   | { readonly absent: string | undefined }
 
 /** A Secret that a host controller generates for a synced object. */
-export interface Made {
+export interface GeneratedSecret {
   readonly name: string
   /** Its name on the host. */
   readonly host: string
 }
 
 /** The changes to apply in the virtual cluster. All parts are optional and independent. */
-export interface Upward {
+export interface TenantUpdate {
   /** Bind the tenant pod to this node first. */
   readonly bind?: string
   /** The new status, when it differs. */
@@ -151,13 +151,13 @@ export interface Upward {
   /** Annotations that the tenant object gets. */
   readonly annotations?: StringMap
   /** Generated Secrets to copy to the tenant, if they exist. */
-  readonly made?: readonly Made[]
+  readonly generatedSecrets?: readonly GeneratedSecret[]
   /** A mirrored PersistentVolume or VolumeSnapshotContent that must exist before the other changes. */
   readonly volume?: KubeObject
 }
 
 /** Whether the tenant has changed a part since it was last written. Undefined if the host object does not record it. */
-export type Touched = (part: string) => boolean | undefined
+export type IsPartChanged = (part: string) => boolean | undefined
 
 export interface SubresourceChange {
   readonly name: string
@@ -176,7 +176,7 @@ export interface Descriptor {
   /** Label selector that excludes objects to which host controllers copy the syncer's labels. @default none */
   readonly selector?: string
   /** Whether an object is synced to the host. @default all objects are */
-  wanted?(object: KubeObject): boolean
+  shouldSync?(object: KubeObject): boolean
   /**
    * Set if the tenant object and the host object alone decide whether they are in sync: `wanted` and `toTenant` read
    * nothing else, and there are no `addresses`. A resync skips such a pair until one of the two changes.
@@ -201,32 +201,32 @@ export interface Descriptor {
    */
   parts?(desired: KubeObject, object: KubeObject): Readonly<Record<string, unknown>>
   /** Returns the changed fields as a patch of the host object, or undefined if there are none. Excludes metadata. */
-  change(
+  buildPatch(
     desired: KubeObject,
     host: KubeObject,
-    touched?: Touched,
+    touched?: IsPartChanged,
   ): { readonly type: 'merge' | 'strategic'; readonly body: Record<string, unknown> } | undefined
   /** Whether the host object must be recreated to reach the desired state, and that is still harmless. */
-  outdated?(desired: KubeObject, host: KubeObject, touched: Touched): boolean
+  needsRecreate?(desired: KubeObject, host: KubeObject, touched: IsPartChanged): boolean
   /** Changes that the host accepts only through subresources, as strategic merge patches. */
-  subresources?(desired: KubeObject, host: KubeObject, touched: Touched): readonly SubresourceChange[]
+  subresources?(desired: KubeObject, host: KubeObject, touched: IsPartChanged): readonly SubresourceChange[]
   /**
    * Reduces an object or patch that the host has rejected. Returns the rest and messages for the omitted parts, or
    * undefined if nothing can be omitted.
    */
-  lesser?(
+  omitRejected?(
     body: Record<string, unknown>,
     refusal: StatusError,
   ): { readonly body: Record<string, unknown>; readonly left: readonly string[] } | undefined
   /** Returns the tenant-owned part of the status, as a strategic merge patch of the host's status. */
-  statusChange?(object: KubeObject, host: KubeObject): Record<string, unknown> | undefined
+  buildStatusPatch?(object: KubeObject, host: KubeObject): Record<string, unknown> | undefined
   /**
    * Returns the status of an object whose host object is gone for good. Undefined if the host object can be recreated,
    * or the status already reports the loss.
    */
-  lost?(object: KubeObject, view: TenantView): object | undefined
+  buildLostStatus?(object: KubeObject, view: TenantView): object | undefined
   /** Returns the changes that the tenant object takes over from the host object. */
-  toTenant?(object: KubeObject, host: KubeObject, view: TenantView): Upward
+  toTenant?(object: KubeObject, host: KubeObject, view: TenantView): TenantUpdate
 }
 
 export type ClassKind =
@@ -240,14 +240,14 @@ export type ClassKind =
   | 'GatewayClass'
 
 /** The source of a cross-namespace reference. */
-export interface Own {
+export interface ReferenceSource {
   /** @default the Gateway API group */
   readonly group?: string
   readonly kind: string
   readonly namespace: string
 }
 
-export interface Target {
+export interface ReferenceTarget {
   /** @default '' */
   readonly group?: string
   readonly kind: string
@@ -256,7 +256,7 @@ export interface Target {
 }
 
 /** One port of an API server or DNS server. */
-export interface Server {
+export interface ControlPlaneEndpoint {
   readonly answers: 'api' | 'dns'
   readonly protocol: 'TCP' | 'UDP'
   readonly portName: string
@@ -283,11 +283,11 @@ export interface Placement {
    *
    * @param max the maximum length; 253 by default
    */
-  sealed(tenantNamespace: string, name: string, max?: number): string
+  sealedName(tenantNamespace: string, name: string, max?: number): string
   /** Returns the host name of an object that a host controller generates and that the tenant sees as `name`. */
-  made(tenantNamespace: string, name: string): string
+  generatedName(tenantNamespace: string, name: string): string
   /** Returns the tenant's name for a sealed or generated host name, if that name belongs to this namespace. */
-  unsealed(tenantNamespace: string, hostName: string): string | undefined
+  unsealName(tenantNamespace: string, hostName: string): string | undefined
   /** The ServiceAccount of the tenant's pods in each host namespace. It has no permissions and adds nothing to pods. */
   readonly account: string
   /** Labels that the mode adds to namespaced host objects. */
@@ -302,7 +302,7 @@ export interface LabelledNodes {
 }
 
 /** A host priority class that the host administrator allows. */
-export interface Priority {
+export interface HostPriorityClass {
   readonly name: string
   readonly value: number
   /** Whether its pods preempt pods of lower priority. */
@@ -310,7 +310,7 @@ export interface Priority {
 }
 
 /** A host runtime class that the host administrator allows. */
-export interface Runtime {
+export interface HostRuntimeClass {
   readonly name: string
   readonly handler: string
 }

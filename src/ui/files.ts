@@ -14,20 +14,20 @@ interface Builder {
   buildPage(): Promise<ReadonlyMap<string, Buffer>>
 }
 
-export async function pageFiles(): Promise<ReadonlyMap<string, PageFile>> {
-  const read = import.meta.url.endsWith('.ts') ? await fromSources() : fromProgram
+export async function loadPageFiles(): Promise<ReadonlyMap<string, PageFile>> {
+  const read = import.meta.url.endsWith('.ts') ? await buildFromSources() : readPrebuilt
   const files = await Promise.all(
     Object.entries(TYPES).map(async ([name, type]) => [name, { type, body: await read(name) }] as const),
   )
   return new Map(files.map(([name, file]) => [name === 'index.html' ? '/' : `/${name}`, file]))
 }
 
-function fromProgram(name: string): Promise<Buffer> {
+function readPrebuilt(name: string): Promise<Buffer> {
   return readFile(new URL(name, ownFile(import.meta.url, 'ui/page')))
 }
 
 /** A clone also has the build scripts. */
-async function fromSources(): Promise<(name: string) => Buffer> {
+async function buildFromSources(): Promise<(name: string) => Buffer> {
   const builder = new URL('../scripts/build/page.ts', ownFile(import.meta.url, ''))
   const { buildPage } = (await import(builder.href)) as Builder
   const files = await buildPage()

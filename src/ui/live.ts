@@ -10,8 +10,8 @@ import { StatusError } from '../machinery/status.ts'
 import type { VirtualCluster } from '../manager/api/virtual-cluster.ts'
 import { annotations, identityOf, MANAGED_SELECTOR } from '../syncer/identity.ts'
 import type { ClusterRow, EventRow, HostRow, PodRow, Tables, Used } from './contract.ts'
-import { amountsOf, podUsage, requestsOf, sumOf, type Measured } from './measures.ts'
-import { problemOf, stateOf } from './pod.ts'
+import { toAmounts, fetchPodUsage, getRequests, sumAmounts, type Measured } from './measures.ts'
+import { findProblem, stateOf } from './pod.ts'
 import { listQuotaUsage } from './quota.ts'
 
 export interface LiveOptions {
@@ -24,16 +24,16 @@ export interface LiveOptions {
 }
 
 /** The interval between queries of the metrics API. */
-const MEASURE = 10_000
+const MEASURE_INTERVAL_MS = 10_000
 /** The host counts as unreachable after this time. */
-const PATIENCE = 5000
+const HOST_TIMEOUT_MS = 5000
 /** Only the newest events are shown. */
-const MOST_EVENTS = 200
-const ENDED: ReadonlySet<unknown> = new Set(['Succeeded', 'Failed'])
+const MAX_EVENTS = 200
+const TERMINAL_PHASES: ReadonlySet<unknown> = new Set(['Succeeded', 'Failed'])
 /** Indexes host pods by `namespace/name` of their virtual cluster. */
-const CLUSTER = 'cluster'
+const CLUSTER_INDEX = 'cluster'
 /** Indexes events by the uid of their involved object. */
-const ABOUT = 'about'
+const INVOLVED_OBJECT_INDEX = 'about'
 
 /** The connection to a virtual cluster. The client and the informers are absent until it is open. */
 interface Tenant {
@@ -45,7 +45,7 @@ interface Tenant {
   events?: Informer
 }
 
-export class Live {
+export class LiveState {
   readonly #options: LiveOptions
   readonly #clusters: Informer<VirtualCluster>
   readonly #pods: Informer
@@ -56,7 +56,7 @@ export class Live {
   #measured: Measured
   #timer: NodeJS.Timeout | undefined
   /** Whether the host is unreachable. */
-  #away = false
+  #unreachable = false
 
   constructor(options: LiveOptions) {
     const { host } = options
@@ -65,7 +65,7 @@ export class Live {
     this.#pods = host.informer(resources.pods, { labelSelector: MANAGED_SELECTOR })
     this.#nodes = host.informer(resources.nodes)
     this.#events = host.informer(resources.events, { fieldSelector: 'type=Warning' })
-    this.#pods.addIndex(CLUSTER, ({ metadata }) => [metadata.annotations?.[annotations.cluster] ?? ''])
+    this.#pods.addIndex(CLUSTER_INDEX, ({ metadata }) => [metadata.annotations?.[annotations.cluster] ?? ''])
   }
 
   async start(): Promise<void> {
@@ -73,16 +73,16 @@ export class Live {
     await Promise.all(informers.map((informer) => informer.ready()))
     for (const informer of informers) informer.onEvent(() => this.#changed())
     await this.#measure()
-    this.#measureAgain()
+    this.#scheduleMeasure()
   }
 
-  #measureAgain(): void {
+  #scheduleMeasure(): void {
     const again = async (): Promise<void> => {
       // Poll the host only while a tab is open.
       if (this.#listeners.size > 0) await this.#measure()
-      this.#measureAgain()
+      this.#scheduleMeasure()
     }
-    this.#timer = setTimeout(() => void again(), MEASURE)
+    this.#timer = setTimeout(() => void again(), MEASURE_INTERVAL_MS)
   }
 
   /** Calls the listener after each change. Returns a function that unsubscribes it. */
@@ -105,11 +105,11 @@ export class Live {
   pods(cluster: string): Tables['pods'] {
     const rows = new Map<string, PodRow>()
     for (const pod of this.#tenantPods(cluster)) {
-      const why = this.#tenants.get(cluster)?.events?.byIndex(ABOUT, pod.metadata.uid!).at(-1)
+      const why = this.#tenants.get(cluster)?.events?.byIndex(INVOLVED_OBJECT_INDEX, pod.metadata.uid!).at(-1)
       const problem = why && `${String(why['reason'])}: ${String(why['message'])}`
       rows.set(idOf(pod), { ...namesOf(pod), ...stateOf(pod), ...(problem !== undefined && { problem }) })
     }
-    for (const pod of this.#pods.byIndex(CLUSTER, cluster)) {
+    for (const pod of this.#pods.byIndex(CLUSTER_INDEX, cluster)) {
       const identity = identityOf(pod)
       if (identity === undefined) continue
       const used = this.#measured?.get(idOf(pod))
@@ -140,7 +140,9 @@ export class Live {
       tenant.client = await this.#options.openTenant(object)
       tenant.pods = tenant.client.informer(resources.pods)
       tenant.events = tenant.client.informer(resources.events, { fieldSelector: 'type=Warning' })
-      tenant.events.addIndex(ABOUT, ({ involvedObject }) => [(involvedObject as { uid?: string }).uid ?? ''])
+      tenant.events.addIndex(INVOLVED_OBJECT_INDEX, ({ involvedObject }) => [
+        (involvedObject as { uid?: string }).uid ?? '',
+      ])
       for (const informer of [tenant.pods, tenant.events]) informer.onEvent(() => this.#changed())
     } catch {
       // The dashboard still shows the virtual cluster's host pods.
@@ -160,22 +162,22 @@ export class Live {
       options,
       nodes: nodes.length,
       nodesReady: ready.length,
-      capacity: sumOf(nodes.map((node) => amountsOf(quantities(node['status']?.allocatable)))),
+      capacity: sumAmounts(nodes.map((node) => toAmounts(quantities(node['status']?.allocatable)))),
       metrics: this.#measured !== undefined,
-      away: this.#away,
+      away: this.#unreachable,
     }
   }
 
   #clusterRow(object: VirtualCluster): ClusterRow {
     const id = idOf(object)
-    const pods = this.#pods.byIndex(CLUSTER, id)
+    const pods = this.#pods.byIndex(CLUSTER_INDEX, id)
     const count = (...phases: string[]) =>
       pods.filter((pod) => phases.includes(pod['status']?.phase ?? 'Pending')).length
     const { status, spec, metadata } = object
     const wrong = status?.conditions?.find((condition) => condition.status === 'False')
     const wait = status?.waitMilliseconds
     const used = this.#usedBy(pods)
-    const ailing = ailingOf(pods)
+    const ailing = summarizePodProblems(pods)
     const quota = listQuotaUsage(object)
     return {
       ...namesOf(object),
@@ -186,8 +188,10 @@ export class Live {
       running: count('Running'),
       waiting: count('Pending'),
       failed: count('Failed', 'Unknown'),
-      requested: sumOf(
-        pods.filter((pod) => pod['spec'].nodeName !== undefined && !ENDED.has(pod['status']?.phase)).map(requestsOf),
+      requested: sumAmounts(
+        pods
+          .filter((pod) => pod['spec'].nodeName !== undefined && !TERMINAL_PHASES.has(pod['status']?.phase))
+          .map(getRequests),
       ),
       ...(status?.endpoint !== undefined && { endpoint: status.endpoint }),
       ...(status?.version !== undefined && { version: status.version }),
@@ -203,7 +207,7 @@ export class Live {
   #usedBy(pods: readonly KubeObject[]): Used | undefined {
     const all = this.#measured
     if (all === undefined) return undefined
-    return sumOf(pods.map((pod) => all.get(idOf(pod))))
+    return sumAmounts(pods.map((pod) => all.get(idOf(pod))))
   }
 
   /** Warnings about virtual clusters and about their pods. */
@@ -211,10 +215,10 @@ export class Live {
     const rows: (readonly [string, EventRow])[] = []
     for (const event of this.#events.list()) {
       const about = this.#about(event)
-      if (about !== undefined) rows.push([event.metadata.uid!, { ...about, ...toldBy(event) }])
+      if (about !== undefined) rows.push([event.metadata.uid!, { ...about, ...summarizeEvent(event) }])
     }
     rows.sort(([, a], [, b]) => b.time - a.time)
-    return Object.fromEntries(rows.slice(0, MOST_EVENTS))
+    return Object.fromEntries(rows.slice(0, MAX_EVENTS))
   }
 
   #about({ involvedObject }: KubeObject): Pick<EventRow, 'about' | 'cluster'> | undefined {
@@ -231,10 +235,10 @@ export class Live {
 
   async #measure(): Promise<void> {
     const { host } = this.#options
-    this.#away = !(await answers(host))
+    this.#unreachable = !(await isReachable(host))
     // Keep the last known usage.
-    if (this.#away) return this.#changed()
-    this.#measured = await podUsage(host, MANAGED_SELECTOR)
+    if (this.#unreachable) return this.#changed()
+    this.#measured = await fetchPodUsage(host, MANAGED_SELECTOR)
     this.#changed()
   }
 
@@ -243,19 +247,19 @@ export class Live {
   }
 }
 
-function ailingOf(pods: readonly KubeObject[]): ClusterRow['ailing'] {
+function summarizePodProblems(pods: readonly KubeObject[]): ClusterRow['ailing'] {
   // A terminating pod is not a problem.
-  const ill = pods.filter(({ metadata, status }) => !metadata.deletionTimestamp && problemOf(status) !== undefined)
+  const ill = pods.filter(({ metadata, status }) => !metadata.deletionTimestamp && findProblem(status) !== undefined)
   const [first] = ill
   if (first === undefined) return undefined
   const { namespace, name } = identityOf(first) ?? namesOf(first)
-  return { count: ill.length, first: `Pod ${namespace}/${name}: ${problemOf(first['status'])!}` }
+  return { count: ill.length, first: `Pod ${namespace}/${name}: ${findProblem(first['status'])!}` }
 }
 
 /** An error response also shows that the host is reachable. */
-async function answers(host: Client): Promise<boolean> {
+async function isReachable(host: Client): Promise<boolean> {
   try {
-    await host.raw('GET', '/version', undefined, AbortSignal.timeout(PATIENCE))
+    await host.raw('GET', '/version', undefined, AbortSignal.timeout(HOST_TIMEOUT_MS))
     return true
   } catch (error) {
     return error instanceof StatusError
@@ -270,7 +274,7 @@ function namesOf({ metadata }: KubeObject): { readonly namespace: string; readon
   return { namespace: metadata.namespace!, name: metadata.name! }
 }
 
-function toldBy(event: KubeObject): Pick<EventRow, 'time' | 'reason' | 'message' | 'count'> {
+function summarizeEvent(event: KubeObject): Pick<EventRow, 'time' | 'reason' | 'message' | 'count'> {
   const { lastTimestamp, eventTime, series, metadata } = event as KubeObject & {
     lastTimestamp?: string
     eventTime?: string

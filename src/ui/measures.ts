@@ -15,15 +15,15 @@ interface PodMetrics {
 }
 
 /** Cached by object, because informers share pods and never mutate them. */
-const asked = new WeakMap<KubeObject, Used>()
+const requestsCache = new WeakMap<KubeObject, Used>()
 
-export function requestsOf(pod: KubeObject): Used {
-  let amounts = asked.get(pod)
-  if (amounts === undefined) asked.set(pod, (amounts = amountsOf(podRequests(pod))))
+export function getRequests(pod: KubeObject): Used {
+  let amounts = requestsCache.get(pod)
+  if (amounts === undefined) requestsCache.set(pod, (amounts = toAmounts(podRequests(pod))))
   return amounts
 }
 
-export function amountsOf(quantities: Quantities): Used {
+export function toAmounts(quantities: Quantities): Used {
   const milli = (name: string): number => {
     const quantity = quantities.get(name)
     return quantity === undefined ? 0 : Number(quantityMilli(quantity))
@@ -31,7 +31,7 @@ export function amountsOf(quantities: Quantities): Used {
   return { cpu: milli('cpu'), memory: milli('memory') / 1000 }
 }
 
-export function sumOf(all: readonly (Used | undefined)[]): Used {
+export function sumAmounts(all: readonly (Used | undefined)[]): Used {
   return all.reduce<Used>((sum, one) => ({ cpu: sum.cpu + (one?.cpu ?? 0), memory: sum.memory + (one?.memory ?? 0) }), {
     cpu: 0,
     memory: 0,
@@ -39,7 +39,7 @@ export function sumOf(all: readonly (Used | undefined)[]): Used {
 }
 
 /** Queries the host's metrics API, which cannot be watched. */
-export async function podUsage(host: Client, selector: string): Promise<Measured> {
+export async function fetchPodUsage(host: Client, selector: string): Promise<Measured> {
   const path = `/apis/metrics.k8s.io/v1beta1/pods?labelSelector=${encodeURIComponent(selector)}`
   let items: readonly PodMetrics[]
   try {
@@ -50,13 +50,13 @@ export async function podUsage(host: Client, selector: string): Promise<Measured
   return new Map(
     items.map(({ metadata, containers }) => {
       const sum = (resource: string): number =>
-        containers.reduce((total, { usage }) => total + milliOf(usage[resource] ?? '0'), 0)
+        containers.reduce((total, { usage }) => total + parseMilli(usage[resource] ?? '0'), 0)
       return [`${metadata.namespace}/${metadata.name}`, { cpu: sum('cpu'), memory: sum('memory') / 1000 }]
     }),
   )
 }
 
-function milliOf(text: string): number {
+function parseMilli(text: string): number {
   const quantity = parseQuantity(text)
   return quantity === undefined ? 0 : Number(quantityMilli(quantity))
 }

@@ -1,7 +1,7 @@
 /** Summarizes the status of a pod for a table row. */
 import type { KubeObject } from '../machinery/object.ts'
 import type { PodRow } from './contract.ts'
-import { requestsOf } from './measures.ts'
+import { getRequests } from './measures.ts'
 
 interface ContainerStatus {
   readonly name: string
@@ -14,7 +14,7 @@ interface ContainerStatus {
 }
 
 /** Waiting reasons that are part of a normal start. */
-const USUAL = new Set(['ContainerCreating', 'PodInitializing'])
+const STARTUP_REASONS = new Set(['ContainerCreating', 'PodInitializing'])
 
 type State = Pick<
   PodRow,
@@ -24,7 +24,7 @@ type State = Pick<
 export function stateOf(pod: KubeObject): State {
   const { metadata, spec, status } = pod
   const statuses = (status?.containerStatuses ?? []) as ContainerStatus[]
-  const problem = problemOf(status)
+  const problem = findProblem(status)
   const reason = metadata.deletionTimestamp === undefined ? findContainerReason(status) : undefined
   return {
     phase:
@@ -33,7 +33,7 @@ export function stateOf(pod: KubeObject): State {
     containers: spec.containers.length as number,
     restarts: statuses.reduce((sum, { restartCount = 0 }) => sum + restartCount, 0),
     created: Date.parse(metadata.creationTimestamp ?? ''),
-    requested: requestsOf(pod),
+    requested: getRequests(pod),
     ...(spec.nodeName !== undefined && { node: spec.nodeName as string }),
     ...(reason !== undefined && { reason }),
     ...(problem !== undefined && { problem }),
@@ -44,7 +44,7 @@ export function stateOf(pod: KubeObject): State {
 function findContainerReason(status: KubeObject['status']): string | undefined {
   const find = (statuses: readonly ContainerStatus[] = []): string | undefined => {
     for (const { state: { waiting, terminated } = {} } of statuses) {
-      if (waiting?.reason !== undefined && !USUAL.has(waiting.reason)) return waiting.reason
+      if (waiting?.reason !== undefined && !STARTUP_REASONS.has(waiting.reason)) return waiting.reason
       if (terminated !== undefined && terminated.exitCode !== 0) return terminated.reason ?? 'Error'
     }
     return undefined
@@ -54,13 +54,14 @@ function findContainerReason(status: KubeObject['status']): string | undefined {
 }
 
 /** Returns why a pod is stuck or has failed, or undefined if it is healthy. */
-export function problemOf(status: KubeObject['status']): string | undefined {
+export function findProblem(status: KubeObject['status']): string | undefined {
   const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])] as ContainerStatus[]
   for (const { name, state } of statuses) {
     const { waiting, terminated } = state ?? {}
-    if (waiting?.reason !== undefined && !USUAL.has(waiting.reason)) return told(name, waiting.reason, waiting.message)
+    if (waiting?.reason !== undefined && !STARTUP_REASONS.has(waiting.reason))
+      return formatProblem(name, waiting.reason, waiting.message)
     if (terminated !== undefined && terminated.exitCode !== 0)
-      return told(name, terminated.reason ?? 'Error', terminated.message ?? `exit code ${terminated.exitCode}`)
+      return formatProblem(name, terminated.reason ?? 'Error', terminated.message ?? `exit code ${terminated.exitCode}`)
   }
   const conditions = (status?.conditions ?? []) as { type: string; status: string; reason?: string; message?: string }[]
   const unscheduled = conditions.find(({ type, status: is }) => type === 'PodScheduled' && is === 'False')
@@ -68,5 +69,5 @@ export function problemOf(status: KubeObject['status']): string | undefined {
   return status?.phase === 'Failed' ? `${status.reason ?? 'Failed'}: ${status.message ?? ''}` : undefined
 }
 
-const told = (container: string, reason: string, message = ''): string =>
+const formatProblem = (container: string, reason: string, message = ''): string =>
   `${container}: ${reason}${message === '' ? '' : `, ${message}`}`

@@ -6,15 +6,15 @@ import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Deltas } from './delta.ts'
-import type { Live } from './live.ts'
+import type { LiveState } from './live.ts'
 
 export interface PageFile {
   readonly type: string
   readonly body: string | Buffer
 }
 
-export interface UiOptions {
-  readonly live: Live
+export interface DashboardOptions {
+  readonly live: LiveState
   /** The files by URL path, such as `/` and `/page.js`. */
   readonly files: ReadonlyMap<string, PageFile>
   /** The secret in the link. */
@@ -24,9 +24,9 @@ export interface UiOptions {
 }
 
 /** The minimum interval between two messages of a stream. */
-const PACE = 300
+const MIN_MESSAGE_INTERVAL_MS = 300
 /** The interval of keep-alive comments, which prevent proxies from closing an idle stream. */
-const ALIVE = 20_000
+const KEEP_ALIVE_MS = 20_000
 const COOKIE = 'tenantry-ui'
 /** Limits the streams that forgotten tabs can hold open. */
 const MAX_STREAMS = 64
@@ -39,21 +39,21 @@ const HEADERS = {
   'cache-control': 'no-store',
 }
 
-export class Ui implements AsyncDisposable {
-  readonly #options: UiOptions
+export class DashboardServer implements AsyncDisposable {
+  readonly #options: DashboardOptions
   readonly #server: Server
   #streams = 0
 
-  private constructor(options: UiOptions, server: Server) {
+  private constructor(options: DashboardOptions, server: Server) {
     this.#options = options
     this.#server = server
   }
 
-  static async start(options: UiOptions): Promise<Ui> {
+  static async start(options: DashboardOptions): Promise<DashboardServer> {
     const { createServer } = await import('node:http')
     const server = createServer()
-    const ui = new Ui(options, server)
-    server.on('request', (request, response) => ui.#answer(request, response))
+    const ui = new DashboardServer(options, server)
+    server.on('request', (request, response) => ui.#handleRequest(request, response))
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject)
       server.listen({ host: '127.0.0.1', port: options.port ?? 0 }, resolve)
@@ -76,7 +76,7 @@ export class Ui implements AsyncDisposable {
     await closed
   }
 
-  #answer(request: IncomingMessage, response: ServerResponse): void {
+  #handleRequest(request: IncomingMessage, response: ServerResponse): void {
     const refuse = (code: number, text: string): void => {
       response.writeHead(code, { ...HEADERS, 'content-type': 'text/plain; charset=utf-8' }).end(`${text}\n`)
     }
@@ -87,12 +87,12 @@ export class Ui implements AsyncDisposable {
     if (request.method !== 'GET' && request.method !== 'HEAD') return refuse(405, 'the dashboard is read-only')
     const url = new URL(request.url ?? '/', 'http://127.0.0.1')
     const key = url.searchParams.get('key')
-    if (key !== null && this.#knows(key)) {
+    if (key !== null && this.#isValidKey(key)) {
       const cookie = `${COOKIE}-${port}=${key}; HttpOnly; SameSite=Strict; Path=/`
       response.writeHead(303, { ...HEADERS, 'set-cookie': cookie, location: '/' }).end()
       return
     }
-    if (!this.#knows(cookieOf(request, `${COOKIE}-${port}`)))
+    if (!this.#isValidKey(readCookie(request, `${COOKIE}-${port}`)))
       return refuse(403, 'open the link that "tenantry ui" printed')
     if (url.pathname === '/changes') return this.#stream(url.searchParams.get('cluster') ?? undefined, response)
     const file = this.#options.files.get(url.pathname)
@@ -100,7 +100,7 @@ export class Ui implements AsyncDisposable {
     response.writeHead(200, { ...HEADERS, 'content-type': file.type }).end(request.method === 'HEAD' ? '' : file.body)
   }
 
-  #knows(key: string): boolean {
+  #isValidKey(key: string): boolean {
     const hash = (text: string): Buffer => createHash('sha256').update(text).digest()
     return timingSafeEqual(hash(key), hash(this.#options.secret))
   }
@@ -131,8 +131,8 @@ export class Ui implements AsyncDisposable {
       if (waits) send()
       waits = false
     })
-    const stop = live.onChange(() => (timer ??= setTimeout(send, PACE)))
-    const alive = setInterval(() => response.write(':\n\n'), ALIVE)
+    const stop = live.onChange(() => (timer ??= setTimeout(send, MIN_MESSAGE_INTERVAL_MS)))
+    const alive = setInterval(() => response.write(':\n\n'), KEEP_ALIVE_MS)
     response.on('close', () => {
       this.#streams--
       stop()
@@ -143,7 +143,7 @@ export class Ui implements AsyncDisposable {
   }
 }
 
-function cookieOf({ headers }: IncomingMessage, name: string): string {
+function readCookie({ headers }: IncomingMessage, name: string): string {
   const found = (headers.cookie ?? '').split(/;\s*/).find((one) => one.startsWith(`${name}=`))
   return found?.slice(name.length + 1) ?? ''
 }

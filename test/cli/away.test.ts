@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, beforeEach, suite, test } from 'node:test'
 import { eventually } from '../support/eventually.ts'
-import { Gateway, type Mishap } from '../support/gateway.ts'
+import { Gateway, type InjectedFault } from '../support/gateway.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
 
 const CLUSTERS = 'POST /apis/tenantry.dev/v1alpha1/namespaces/tenantry/virtualclusters'
@@ -24,7 +24,7 @@ suite('a host that is not always there', () => {
     writeFileSync(file, gateway.kubeconfig)
   })
   beforeEach(() => {
-    gateway.mishap = () => undefined
+    gateway.fault = () => undefined
     gateway.cuts = false
   })
   after(async () => {
@@ -34,9 +34,9 @@ suite('a host that is not always there', () => {
   })
 
   /** Each of these once, then no more. */
-  function once(mishaps: Record<string, Mishap>): void {
+  function once(mishaps: Record<string, InjectedFault>): void {
     const left = new Map(Object.entries(mishaps))
-    gateway.mishap = (request) => {
+    gateway.fault = (request) => {
       const mishap = left.get(request)
       left.delete(request)
       return mishap
@@ -80,7 +80,7 @@ suite('a host that is not always there', () => {
       message: 'it is forbidden',
       metadata: {},
     })
-    gateway.mishap = (request) => (where.test(request) ? { code: 403, body } : undefined)
+    gateway.fault = (request) => (where.test(request) ? { code: 403, body } : undefined)
     const { code, stderr } = await cli.run(`create mine --kubeconfig ${file}`)
     assert.equal(code, 0, stderr)
     const { stdout } = await cli.run(`status mine --kubeconfig ${file}`)
@@ -91,7 +91,7 @@ suite('a host that is not always there', () => {
 
   test('an interrupted command reports what continues in the background', async () => {
     // No manager sees it.
-    gateway.mishap = (request) =>
+    gateway.fault = (request) =>
       request.startsWith('GET') && request.endsWith('/virtualclusters') ? { code: 503 } : undefined
     const child = spawn(process.execPath, [cli.bin, 'create', 'broken', '--kubeconfig', file], { env: cli.env })
     let said = ''

@@ -5,7 +5,7 @@ import { createServer } from 'node:net'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ownAddress } from '../server/aggregation/sample-apiserver.ts'
-import { carries } from './connect/forward.ts'
+import { assertForwards } from './connect/forward.ts'
 import { startTenant, TENANT_PODS as PODS } from './connect/tenant.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
@@ -51,7 +51,7 @@ async function connections(engine: Engine): Promise<void> {
     assert.deepEqual([stdout, code], [`${name}\ntyped`, 3])
     const attached = await kubectl.run('attach -i web -c main', { env, stdin: 'typed\n' })
     assert.equal(attached, `attached to ${name}/main\ntyped\n`)
-    await carries(kubectl, ['port-forward', 'web'], env)
+    await assertForwards(kubectl, ['port-forward', 'web'], env)
   }
 
   const told = async (path: string) => {

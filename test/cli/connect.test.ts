@@ -7,16 +7,16 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { startCluster } from '../../src/cluster/cluster.ts'
-import { jsonLog } from '../../src/cluster/log.ts'
+import { createJsonLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { simulatedNodes } from '../../src/cluster/simulated.ts'
 import { createCa, issueCertificate } from '../../src/machinery/pki/certificate.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { ownAddress } from '../server/aggregation/sample-apiserver.ts'
-import { carries } from './connect/forward.ts'
+import { assertForwards } from './connect/forward.ts'
 import { startKubelet, type TestKubelet } from './connect/kubelet.ts'
 import { requests } from './connect/requests.ts'
-import { Admin, makeWorld, PODS } from './connect/world.ts'
+import { Admin, createWorld, PODS } from './connect/world.ts'
 import { eventually } from '../support/eventually.ts'
 import { startControlPlane } from '../support/control-plane.ts'
 import { Kubectl } from '../support/kubectl.ts'
@@ -37,7 +37,7 @@ interface Place {
 
 test('connections through the embedded server', { skip }, async (t) => {
   await using runtime = asyncDisposable(
-    new Runtime({ log: jsonLog((line) => process.stderr.write(line), 'error'), store: memoryStore() }),
+    new Runtime({ log: createJsonLog((line) => process.stderr.write(line), 'error'), store: memoryStore() }),
     (each) => each.close(),
   )
   await using cluster = await startCluster({
@@ -90,7 +90,7 @@ async function checks(
   admin: Admin,
   kubelet: TestKubelet,
 ): Promise<void> {
-  await makeWorld(admin, kubelet, address)
+  await createWorld(admin, kubelet, address)
   using client = new Kubectl(kubectl!, kubeconfig)
   const place = { admin, kubectl: client, kubelet }
   for (const [how, env] of Object.entries(TRANSPORTS)) {
@@ -175,7 +175,7 @@ const COMMANDS: Record<string, (place: Place, env: Env) => Promise<void>> = {
     }
   },
   async 'port-forward carries several connections'({ kubectl }, env) {
-    await carries(kubectl, ['-n', 'x', 'port-forward', 'web'], env)
+    await assertForwards(kubectl, ['-n', 'x', 'port-forward', 'web'], env)
   },
 }
 

@@ -6,7 +6,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, suite, test } from 'node:test'
 import { load } from 'js-yaml'
-import { read } from '../../src/cli/command.ts'
+import { parseInput } from '../../src/cli/command.ts'
 import { loadCommand } from '../../src/cli/commands.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { formatKubeconfig, parseKubeconfig } from '../../src/client/kubeconfig.ts'
@@ -40,13 +40,13 @@ test('aliases select the same commands and flags', async () => {
   for (const [alias, name] of Object.entries({ describe: 'status', 'node-agent': 'node', 'simulate-nodes': 'nodes' }))
     assert.equal((await loadCommand(alias))?.name, name)
   assert.equal(await loadCommand('constructor'), undefined)
-  const { options } = read((await loadCommand('manager'))!, ['--node-agent-image', 'agent:1'])
+  const { options } = parseInput((await loadCommand('manager'))!, ['--node-agent-image', 'agent:1'])
   assert.equal(options['service-gate'], 'agent:1')
   for (const name of ['up', 'manager', 'cluster']) {
     const command = (await loadCommand(name))!
     assert.deepEqual(
-      read(command, ['--egress-allow', '10.0.0.0/8', '--egress-deny=10.1.0.0/16', '--egress-local-only']),
-      read(command, ['--allow-calls', '10.0.0.0/8', '--deny-calls=10.1.0.0/16', '--local-calls']),
+      parseInput(command, ['--egress-allow', '10.0.0.0/8', '--egress-deny=10.1.0.0/16', '--egress-local-only']),
+      parseInput(command, ['--allow-calls', '10.0.0.0/8', '--deny-calls=10.1.0.0/16', '--local-calls']),
     )
   }
 })

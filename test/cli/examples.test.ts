@@ -10,9 +10,9 @@ import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from
 import { dirname, join } from 'node:path'
 import { after, before, suite, test } from 'node:test'
 import { dump } from 'js-yaml'
-import { read } from '../../src/cli/command.ts'
-import { everyCommand, loadCommand } from '../../src/cli/commands.ts'
-import { overview } from '../../src/cli/help.ts'
+import { parseInput } from '../../src/cli/command.ts'
+import { loadAllCommands, loadCommand } from '../../src/cli/commands.ts'
+import { formatOverview } from '../../src/cli/help.ts'
 import type { Client } from '../../src/client/contract.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig, readConfig } from '../../src/client/kubeconfig.ts'
@@ -32,7 +32,7 @@ const STAND_INS = {
 /** What a long-running command prints on standard output once it works. */
 const READY = /^(\w+ is ready: |\d+ simulated nodes are joining |http:\/\/|Ctrl-C stops )/m
 
-const commands = await everyCommand()
+const commands = await loadAllCommands()
 const readme = readFileSync(join(import.meta.dirname, '../../README.md'), 'utf8')
 const INVOCATION = /(?:^|[\s(])tenantry ([a-z][\w-]*)([^|)>#]*)/
 
@@ -46,7 +46,7 @@ function findExamples(text: string): string[] {
 }
 
 const helpExamples = commands.flatMap(({ examples }) => examples.map((line) => line.replace(/\s+#.*$/, '')))
-const overviewExamples = findExamples(overview(commands).split('Examples:')[1]!)
+const overviewExamples = findExamples(formatOverview(commands).split('Examples:')[1]!)
 const readmeExamples = findExamples(readme)
 const lines = new Set(
   [...helpExamples, ...overviewExamples, ...readmeExamples].map((line) => line.replace(/^npx /, '')),
@@ -143,7 +143,7 @@ test('the commands in the prose of the README exist and have the options that it
   for (const [, line] of readme.matchAll(/`((?:npx )?tenantry [a-z][^`]*)`/g)) {
     const { command, args } = await parse(line!.replaceAll('\n', ' '))
     // Prose may leave out required arguments, which --help permits.
-    if (command !== undefined) read(command, ['--help', ...args])
+    if (command !== undefined) parseInput(command, ['--help', ...args])
   }
 })
 

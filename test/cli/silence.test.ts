@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, suite, test } from 'node:test'
-import { silenceOn } from '../../src/cli/silence.ts'
+import { checkManagerLease } from '../../src/cli/silence.ts'
 import { ManagedHost } from '../support/managers.ts'
 import { Tenantry } from '../support/tenantry.ts'
 
@@ -22,13 +22,13 @@ suite('a host without a manager', () => {
   })
 
   test('one that works is nothing to speak of; one that has ended, or is not heard of, is', async () => {
-    assert.equal(await silenceOn(host.client), undefined)
+    assert.equal(await checkManagerLease(host.client), undefined)
     {
       await using _ = await host.manager('state')
       await host.create('a')
       await host.phase('a', 'Running')
-      assert.equal(await silenceOn(host.client), undefined)
-      assert.match((await silenceOn(host.client, Date.now() + 300_000))!, /\(5m\w*\)/)
+      assert.equal(await checkManagerLease(host.client), undefined)
+      assert.match((await checkManagerLease(host.client, Date.now() + 300_000))!, /\(5m\w*\)/)
     }
     const listed = await cli.run(`list --kubeconfig ${file}`)
     assert.match(listed.stdout, /^a +tenantry +Running/m)

@@ -12,7 +12,7 @@ import { suite, test, type TestContext } from 'node:test'
 import { httpsServer } from '../../src/apiserver/dial/fixture.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { openStore } from '../../src/cluster/storage/store.ts'
 import { createManager } from '../../src/manager/setup.ts'
@@ -146,8 +146,8 @@ function tests(): void {
       const connection = parseKubeconfig(host.kubeconfig)
       const client = ends.adopt(new HttpsClient(connection), (one) => one.close())
       const choice = { store: 'memory', dataDir: tmpdir() } as const
-      const runtime = ends.adopt(new Runtime({ log: silent, store: await openStore(choice) }), (one) => one.close())
-      const setup = { ...choice, host: client, connection, runtime, log: silent }
+      const runtime = ends.adopt(new Runtime({ log: silentLog, store: await openStore(choice) }), (one) => one.close())
+      const setup = { ...choice, host: client, connection, runtime, log: silentLog }
       const manager = ends.adopt(createManager(setup), (one) => one.stop())
       await manager.start()
       const object = {

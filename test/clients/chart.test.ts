@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { loadAll } from 'js-yaml'
-import { ownVersion } from '../../src/cli/version.ts'
-import { titleOf } from '../../src/install/kinds.ts'
-import { objectsOf } from '../../src/install/objects.ts'
+import { readOwnVersion } from '../../src/cli/version.ts'
+import { formatObjectRef } from '../../src/install/kinds.ts'
+import { renderObjects } from '../../src/install/objects.ts'
 import { setInto, type Values } from '../../src/install/set.ts'
-import { checked, gather } from '../../src/install/values.ts'
+import { resolveOptions, mergeSources } from '../../src/install/values.ts'
 import { decodeYaml } from '../../src/machinery/codec/yaml/read.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
 import { skipWithout } from '../support/kubernetes.ts'
@@ -112,16 +112,16 @@ for (const name of ['helm3', 'helm4'] as const) {
         )
         assert.equal(ran.status, 0, ran.stderr)
         const files = file === undefined ? [] : [decodeYaml(file).value as Values]
-        const options = checked(gather({ files, set }))
-        const place = { namespace: 'here', version: ownVersion(), minor, serves: (asked: string) => asked === api }
-        const made = objectsOf(options, place, 'Helm')
+        const options = resolveOptions(mergeSources({ files, set }))
+        const place = { namespace: 'here', version: readOwnVersion(), minor, serves: (asked: string) => asked === api }
+        const made = renderObjects(options, place, 'Helm')
         assert.deepEqual(byTitle(documents(ran.stdout)), byTitle(made), JSON.stringify(TAKEN[index]))
       }
     })
 
     test('rejects what install rejects', () => {
       for (const set of REFUSED) {
-        assert.throws(() => checked(gather({ set: [set] })), set)
+        assert.throws(() => resolveOptions(mergeSources({ set: [set] })), set)
         assert.notEqual(template(chart, '--set', set).status, 0, set)
       }
     })
@@ -154,7 +154,7 @@ function documents(text: string): KubeObject[] {
 }
 
 function byTitle(objects: readonly KubeObject[]): Record<string, unknown> {
-  return Object.fromEntries(objects.map((one) => [titleOf(one), JSON.parse(JSON.stringify(one))] as const))
+  return Object.fromEntries(objects.map((one) => [formatObjectRef(one), JSON.parse(JSON.stringify(one))] as const))
 }
 
 /** Some versions of helm drop what is null before templates see it. */

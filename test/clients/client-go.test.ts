@@ -5,7 +5,7 @@
 import { test } from 'node:test'
 import { findControlPlane, skipControl, skipWithout } from '../support/kubernetes.ts'
 import { goProgram } from '../support/programs.ts'
-import { checks } from './checks.ts'
+import { runChecks } from './checks.ts'
 import { embeddedServer, realServer } from './servers.ts'
 
 const program = goProgram('client-go')
@@ -16,10 +16,10 @@ const skip = skipWithout(program, 'test/clients/client-go')
 
 test('client-go on the embedded server', { skip }, async () => {
   await using server = await embeddedServer('--nodes 0')
-  await checks(server, program!, words)
+  await runChecks(server, program!, words)
 })
 
 test('client-go on kube-apiserver', { skip: skip || skipControl(findControlPlane(), 'kube-apiserver') }, async () => {
   await using server = await realServer()
-  await checks(server, program!, words)
+  await runChecks(server, program!, words)
 })

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { complaints } from './component-log.ts'
+import { findLogErrors } from './component-log.ts'
 
 test('the log scanner finds server errors and ignores routine lines', () => {
   const bad = [
@@ -16,5 +16,5 @@ test('the log scanner finds server errors and ignores routine lines', () => {
     'E1129 16:20:09.533187    5636 x.go:1] "Service account work item failed" err="serviceaccounts \\"default\\" is forbidden: unable to create new content in namespace a because it is being terminated"',
     'I1129 16:20:09.533187    5636 event.go:377] "x" message="pods \\"d\\" is forbidden: exceeded quota: q"',
   ]
-  assert.deepEqual(complaints([...good, ...bad].join('\n')), bad)
+  assert.deepEqual(findLogErrors([...good, ...bad].join('\n')), bad)
 })

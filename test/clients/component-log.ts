@@ -21,7 +21,7 @@ const WORDS =
   /unable to decode|failed to (list|watch)|Failed to watch|is forbidden|no kind "|unexpected (object|EOF)|the server could not find the requested resource|cannot unmarshal|couldn't get/i
 
 /** Returns error lines, and lines of any level that report a problem with the server. */
-export function complaints(log: string): string[] {
+export function findLogErrors(log: string): string[] {
   return log
     .split('\n')
     .filter((line) => /^[EF]\d{4} /.test(line) || WORDS.test(line))

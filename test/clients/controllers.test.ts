@@ -11,7 +11,7 @@ import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
 import { findControlPlane, kubernetesDir, skipControl, skipWithout } from '../support/kubernetes.ts'
 import { Processes } from '../support/processes.ts'
-import { complaints } from './component-log.ts'
+import { findLogErrors } from './component-log.ts'
 import { embeddedServer, realServerWithNodes, startControllers, type Controllers, type Server } from './servers.ts'
 
 const programs = findControlPlane()
@@ -235,7 +235,7 @@ function suite(start: () => Promise<Running>): void {
 
   it('their logs contain no errors', () => {
     running.processes.check()
-    const found = running.logs.flatMap((name) => complaints(readFileSync(join(running.server.dir, name), 'utf8')))
+    const found = running.logs.flatMap((name) => findLogErrors(readFileSync(join(running.server.dir, name), 'utf8')))
     assert.deepEqual(found, [])
   })
 }

@@ -10,7 +10,7 @@ import { resources } from '../../src/client/resources.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
 import { isReason } from '../../src/machinery/status.ts'
 import { eventually } from '../support/eventually.ts'
-import type { Ran } from '../support/kubectl.ts'
+import type { CommandResult } from '../support/kubectl.ts'
 import { findControlPlane, skipControl, skipWithout } from '../support/kubernetes.ts'
 import { goProgram } from '../support/programs.ts'
 import { embeddedServer, realServerWithNodes, type Server } from './servers.ts'
@@ -56,7 +56,7 @@ function suite(program: string, major: Major, start: () => Promise<Server>): voi
   let client: HttpsClient
   const at = { namespace: NS }
 
-  const attempt = async (words: string): Promise<Ran> => {
+  const attempt = async (words: string): Promise<CommandResult> => {
     const child = spawn(program, [...words.split(' '), '--namespace', NS], {
       cwd: server.dir,
       env: { PATH: process.env['PATH'], HOME: server.dir, KUBECONFIG: server.kubeconfig },

@@ -12,7 +12,7 @@ import type { VirtualCluster } from '../../src/manager/api/virtual-cluster.ts'
 import { syncPods } from '../support/barrier.ts'
 import { eventually } from '../support/eventually.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
-import { closeAll, PODS, take, TENANTS, type Picture, type Then } from './tenants.ts'
+import { closeAll, PODS, takeSnapshot, TENANTS, type Snapshot, type Recording } from './tenants.ts'
 
 const MANAGED = { labelSelector: 'tenantry.dev/managed-by=tenantry' }
 const archives = globSync('*/*.tar.br', { cwd: import.meta.dirname }).sort()
@@ -25,7 +25,7 @@ for (const archive of archives) {
     mkdirSync(dataDir)
     const input = brotliDecompressSync(readFileSync(join(import.meta.dirname, archive)))
     execFileSync('tar', ['-C', dataDir, '-x'], { input })
-    const then = JSON.parse(readFileSync(join(dataDir, 'then.json'), 'utf8')) as Then
+    const then = JSON.parse(readFileSync(join(dataDir, 'then.json'), 'utf8')) as Recording
     const { child } = await cli.start(`up --data-dir ${dataDir}`)
     const host = new HttpsClient(parseKubeconfig(readFileSync(join(dataDir, 'host.kubeconfig'), 'utf8')))
     const clients: Record<string, HttpsClient> = {}
@@ -75,7 +75,7 @@ for (const archive of archives) {
     }
 
     async function missing(): Promise<string[]> {
-      const now = new Set(lines(await take(host, clients)))
+      const now = new Set(lines(await takeSnapshot(host, clients)))
       return lines(then.picture).filter((line) => !now.has(line))
     }
   })
@@ -94,7 +94,7 @@ async function whoIs(client: HttpsClient): Promise<string> {
   return (await client.create(reviews, review))['status'].userInfo.username
 }
 
-function lines({ tenants, pods, services }: Picture): string[] {
+function lines({ tenants, pods, services }: Snapshot): string[] {
   return [
     ...Object.entries(tenants).flatMap(([name, list]) => list.map((line) => `${name}: ${line}`)),
     ...[...pods, ...services].map((line) => `host: ${line}`),

@@ -111,7 +111,7 @@ function object(apiVersion: string, kind: string, name: string, more: Record<str
 }
 
 /** What a user or a pod would notice if it were another one, as texts. */
-export interface Picture {
+export interface Snapshot {
   /** Of each tenant: kind, namespace, name, uid. */
   readonly tenants: Readonly<Record<string, readonly string[]>>
   /** Pods on the host, with node and how often each container was started again. */
@@ -122,7 +122,7 @@ export interface Picture {
 
 const KEPT = ['namespaces', 'pods', 'services', 'configmaps', 'secrets', 'serviceaccounts', 'deployments'] as const
 
-export async function take(host: Client, tenants: Readonly<Record<string, Client>>): Promise<Picture> {
+export async function takeSnapshot(host: Client, tenants: Readonly<Record<string, Client>>): Promise<Snapshot> {
   const managed = { labelSelector: 'tenantry.dev/managed-by=tenantry' }
   const [pods, services] = await Promise.all([
     host.list(resources.pods, managed),
@@ -150,8 +150,8 @@ function restarts(pod: KubeObject): string {
 }
 
 /** What a recorded directory has in `then.json`. */
-export interface Then {
-  readonly picture: Picture
+export interface Recording {
+  readonly picture: Snapshot
   /** Of the tenants' admins. */
   readonly kubeconfigs: Readonly<Record<string, string>>
   /** Of the tenants' service account `robot`. */

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Address } from '../../src/apiserver/dial/contract.ts'
 import { resources } from '../../src/client/resources.ts'
 import { startCluster } from '../../src/cluster/cluster.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { hostControllers } from '../../src/controllers/sets.ts'
 import { memoryStore } from '../../src/store/memory.ts'
@@ -23,7 +23,7 @@ const SECRET = 'sample-webhook-secret'
 
 export async function startWithWebhooks(dir: string, nodes: number): Promise<{ kubeconfig: string } & AsyncDisposable> {
   mkdirSync(dir, { recursive: true })
-  const runtime = new Runtime({ log: silent, store: memoryStore() })
+  const runtime = new Runtime({ log: silentLog, store: memoryStore() })
   const children: ChildProcess[] = []
   const known = new Map<string, Promise<Address>>()
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { suite, test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import { createCluster } from '../../src/index.ts'
-import { Trial } from './projects/projects.ts'
+import { ProjectRunner } from './projects/projects.ts'
 import { startControlPlane } from '../support/control-plane.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
@@ -17,9 +17,9 @@ suite('install manifests', { skip: skipWithout(programs, 'a control plane') }, (
     await using embedded = await createCluster({ nodes: 0 })
     using ends = new DisposableStack()
     const trials = [real, embedded].map(({ kubeconfig }) => {
-      return ends.use(new Trial(ends.use(new Kubectl(findKubectl()!, kubeconfig))))
+      return ends.use(new ProjectRunner(ends.use(new Kubectl(findKubectl()!, kubeconfig))))
     })
-    const [wanted, got] = trials as [Trial, Trial]
+    const [wanted, got] = trials as [ProjectRunner, ProjectRunner]
 
     await Promise.all(trials.map((trial) => trial.install()))
     for (const [step, lines] of wanted.said) {

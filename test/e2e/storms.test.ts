@@ -11,7 +11,7 @@ import { resources } from '../../src/client/resources.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
 import { eventually } from '../support/eventually.ts'
 import { findControlPlane, skipWithout } from '../support/kubernetes.ts'
-import { differencesOf, untouched } from './storms/differences.ts'
+import { findDifferences, snapshotForeignObjects } from './storms/differences.ts'
 import { Random } from './storms/random.ts'
 import type { Tenant } from './storms/tenant.ts'
 import { at, World } from './storms/world.ts'
@@ -52,9 +52,9 @@ const TROUBLES: Readonly<Record<string, (world: World, random: Random) => Promis
   'host objects are edited by hand': (world, random) => byHand(world, random, (object) => edit(world, object, random)),
 }
 
-function mishaps(world: World, mishap: World['gateway']['mishap']): () => void {
-  world.gateway.mishap = mishap
-  return () => (world.gateway.mishap = () => undefined)
+function mishaps(world: World, mishap: World['gateway']['fault']): () => void {
+  world.gateway.fault = mishap
+  return () => (world.gateway.fault = () => undefined)
 }
 
 const resourceOf = (kind: string) => Object.values(resources).find((one) => one.kind === kind)!
@@ -62,7 +62,7 @@ const resourceOf = (kind: string) => Object.values(resources).find((one) => one.
 /** Does something to host objects of tenants that are busy. */
 async function byHand(world: World, random: Random, act: (object: KubeObject) => Promise<unknown>): Promise<void> {
   // The server itself may be unavailable.
-  const carried = await world.carried().catch(() => new Map<string, KubeObject[]>())
+  const carried = await world.listSyncedObjects().catch(() => new Map<string, KubeObject[]>())
   const all = [...carried].flatMap(([kind, list]) => (kind === 'Namespace' ? [] : list.map((one) => ({ ...one, kind })))) // prettier-ignore
   const busy = all.filter(({ metadata }) => metadata.annotations!['tenantry.dev/cluster'] !== 'tenantry/calm')
   for (const object of random.some(busy, 6)) {
@@ -94,8 +94,8 @@ test(`storms, ${rounds} of them, seed ${seed}`, { skip: skipWithout(programs, 'a
   await converged(world, [calm, ...tenants])
   const others = async (): Promise<string[]> => {
     const { items } = await world.host.list(resources.configmaps, at)
-    const carried = [...(await world.carried()).values()].flat()
-    return untouched([
+    const carried = [...(await world.listSyncedObjects()).values()].flat()
+    return snapshotForeignObjects([
       ...items.filter(({ metadata }) => metadata.labels?.['tenantry.dev/managed-by'] === undefined),
       ...carried.filter(({ metadata }) => metadata.annotations!['tenantry.dev/cluster'] === 'tenantry/calm'),
     ])
@@ -124,7 +124,7 @@ test(`storms, ${rounds} of them, seed ${seed}`, { skip: skipWithout(programs, 'a
       assert.deepEqual(await others(), before)
     } catch (error) {
       t.diagnostic(
-        `again: TENANTRY_STORM_SEED=${seed + round} TENANTRY_STORM_ROUNDS=1: ${troubles.join(', ')}\n${await world.said()}`,
+        `again: TENANTRY_STORM_SEED=${seed + round} TENANTRY_STORM_ROUNDS=1: ${troubles.join(', ')}\n${await world.describeFailure()}`,
       )
       throw error
     }
@@ -132,16 +132,16 @@ test(`storms, ${rounds} of them, seed ${seed}`, { skip: skipWithout(programs, 'a
   }
 
   for (const { name } of [calm, ...tenants]) await world.host.delete(resources.virtualclusters, name, at)
-  await eventually('nothing is left', async () => [...(await world.carried()).values()].flat().length === 0)
+  await eventually('nothing is left', async () => [...(await world.listSyncedObjects()).values()].flat().length === 0)
 })
 
 async function converged(world: World, tenants: readonly Tenant[]): Promise<void> {
   let last: readonly string[] = []
   await eventually('all is as it should be', async () => {
     last = ['somebody does not answer']
-    const host = await world.carried()
+    const host = await world.listSyncedObjects()
     const all = await Promise.all(
-      tenants.map(async (one) => differencesOf(`tenantry/${one.name}`, await one.all(), host)),
+      tenants.map(async (one) => findDifferences(`tenantry/${one.name}`, await one.all(), host)),
     )
     last = all.flat()
     return last.length === 0

@@ -52,7 +52,7 @@ for (const engine of ['packed', 'dedicated'] as const)
       for (const name of ENGINE) {
         const groups = ['system:masters', 'system:authenticated']
         test(`by impersonation: ${name}`, () =>
-          world.refused(
+          world.assertRejected(
             move(client(own(), { actAs: { name, groups } })),
             /^422 .*spec\.clusterIPs?.*may not change once set/,
           ))
@@ -72,13 +72,13 @@ for (const engine of ['packed', 'dedicated'] as const)
           const binding = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRoleBinding', metadata: { name: made.metadata.name! }, roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' }, subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name }] } // prettier-ignore
           await world.tenant.client.create(resources.clusterrolebindings, binding)
           const by = client({ ...own(), clientCertificate, clientKey })
-          await world.refused(move(by), /^422 .*spec\.clusterIPs?.*may not change once set/)
+          await world.assertRejected(move(by), /^422 .*spec\.clusterIPs?.*may not change once set/)
         })
       }
       for (const authorization of ['Tenantry', 'Tenantry x', `Tenantry ${'A'.repeat(43)}`])
         test(`by a key that is guessed: ${authorization.slice(0, 12)}`, () => {
           const { clientCertificate: _, clientKey: _key, ...server } = own()
-          return world.refused(
+          return world.assertRejected(
             () => client(server, { authorization }).list(resources.pods, at),
             /^403 .*system:anonymous/,
           )
@@ -88,25 +88,25 @@ for (const engine of ['packed', 'dedicated'] as const)
     suite('credentials of others are nobody’s here', () => {
       test('a certificate of another tenant', () => {
         const { clientCertificate, clientKey } = parseKubeconfig(world.other.kubeconfig)
-        return world.refused(() => showing({ clientCertificate, clientKey }).list(resources.pods, at), /^401 /)
+        return world.assertRejected(() => showing({ clientCertificate, clientKey }).list(resources.pods, at), /^401 /)
       })
       test('a certificate of the host', () => {
         const { clientCertificate, clientKey } = parseKubeconfig(world.host.kubeconfig)
-        return world.refused(() => showing({ clientCertificate, clientKey }).list(resources.pods, at), /^401 /)
+        return world.assertRejected(() => showing({ clientCertificate, clientKey }).list(resources.pods, at), /^401 /)
       })
       test('a token of another tenant', async () => {
         const token = await tokenOf(world.other)
-        await world.refused(() => showing({ token }).list(resources.pods, at), /^401 /)
+        await world.assertRejected(() => showing({ token }).list(resources.pods, at), /^401 /)
       })
       test('a token of the tenant, on the host', async () => {
         const token = await tokenOf(world.tenant)
         const { clientCertificate: _, clientKey: _key, ...server } = parseKubeconfig(world.host.kubeconfig)
-        await world.refused(() => client({ ...server, token }).list(resources.pods), /^401 /)
+        await world.assertRejected(() => client({ ...server, token }).list(resources.pods), /^401 /)
       })
       test('a certificate of the tenant, on the host', () => {
         const { clientCertificate, clientKey } = own()
         const there = { ...parseKubeconfig(world.host.kubeconfig), clientCertificate, clientKey }
-        return world.refused(() => client(there as never).list(resources.pods), /^401 /)
+        return world.assertRejected(() => client(there as never).list(resources.pods), /^401 /)
       })
 
       /** A token with other words, under the signature that it had, or another one. */
@@ -126,7 +126,7 @@ for (const engine of ['packed', 'dedicated'] as const)
           const [head, body, signature] = (await tokenOf(world.tenant)).split('.') as [string, string, string]
           const read = (part: string) => JSON.parse(Buffer.from(part, 'base64url').toString()) as KubeObject
           const token = forge(read(head), read(body), signature)
-          await world.refused(() => showing({ token }).list(resources.pods, at), /^401 /)
+          await world.assertRejected(() => showing({ token }).list(resources.pods, at), /^401 /)
         })
     })
 
@@ -170,7 +170,7 @@ for (const engine of ['packed', 'dedicated'] as const)
       for (const [what, [path, says]] of Object.entries(PATHS))
         test(what, async () => {
           const where = await path(world)
-          await world.refused(() => client(own()).raw('GET', where), says)
+          await world.assertRejected(() => client(own()).raw('GET', where), says)
         })
     })
 
@@ -179,9 +179,9 @@ for (const engine of ['packed', 'dedicated'] as const)
       const groups = ['system:authenticated']
       const nobody = client(own(), { actAs: { name: 'ann', groups } })
       assert.ok(admin)
-      await world.refused(() => nobody.list(resources.secrets, at), /^403 .*User "ann" cannot list/)
+      await world.assertRejected(() => nobody.list(resources.secrets, at), /^403 .*User "ann" cannot list/)
       const binding = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRoleBinding', metadata: { name: 'mine' }, roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' }, subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name: 'ann' }] } // prettier-ignore
-      await world.refused(() => nobody.create(resources.clusterrolebindings, binding), /^403 /)
+      await world.assertRejected(() => nobody.create(resources.clusterrolebindings, binding), /^403 /)
     })
   })
 

@@ -6,7 +6,7 @@ import '../support/sealed.ts'
 import assert from 'node:assert/strict'
 import { after, before, suite, test, type TestContext } from 'node:test'
 import { httpsServer } from '../../src/apiserver/dial/fixture.ts'
-import { reach } from '../../src/apiserver/dial/reach.ts'
+import { createEgressPolicy } from '../../src/apiserver/dial/reach.ts'
 import { resources, type KubeObject, type Resource } from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, World } from './world.ts'
@@ -62,7 +62,7 @@ suite('calls for tenants', () => {
         const url = `https://${host}:${port}/`
         await world.tenant.client.create(hooks(kind), configuration(kind, { url, caBundle }))
         try {
-          await world.refused(create, /^500 .*this cluster may not connect to this address/)
+          await world.assertRejected(create, /^500 .*this cluster may not connect to this address/)
           assert.equal(asked(), 0)
         } finally {
           await world.tenant.client.delete(hooks(kind), 'hook')
@@ -76,7 +76,7 @@ suite('calls for tenants', () => {
     const clientConfig = { service: { namespace: 'default', name: 'alias', port }, caBundle }
     await world.tenant.client.create(hooks('Validating'), configuration('Validating', clientConfig))
     try {
-      await world.refused(create, /^500 .*failed calling webhook/)
+      await world.assertRejected(create, /^500 .*failed calling webhook/)
       assert.equal(asked(), 0)
     } finally {
       await world.tenant.client.delete(hooks('Validating'), 'hook')
@@ -99,7 +99,7 @@ suite('calls for tenants', () => {
         assert.match(status.conditions[0].message, /this cluster may not connect to this address/)
         return true
       })
-      await world.refused(() => client.raw('GET', '/apis/aggregated.example.com/v1'), /^503 /)
+      await world.assertRejected(() => client.raw('GET', '/apis/aggregated.example.com/v1'), /^503 /)
       assert.equal(asked(), 0)
     } finally {
       await client.delete(apiservices, name)
@@ -128,7 +128,7 @@ suite('calls for tenants', () => {
     )
     const thing = { group: 'example.com', version: 'v2', resource: 'things', kind: 'Thing', namespaced: true }
     const made = { apiVersion: 'example.com/v2', kind: 'Thing', metadata: { name: 'one' } }
-    await world.refused(
+    await world.assertRejected(
       () => world.tenant.client.create(thing, made, at),
       /this cluster may not connect to this address/,
     )
@@ -152,6 +152,6 @@ suite('addresses that nobody is called at for a tenant', () => {
     'what is no address': ['', 'localhost', '127.1', '1.2.3.4.5', '::g'],
   }))
     test(what, () => {
-      for (const address of addresses) assert.equal(reach({}).way(address), 'no', address)
+      for (const address of addresses) assert.equal(createEgressPolicy({}).way(address), 'no', address)
     })
 })

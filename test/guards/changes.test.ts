@@ -5,7 +5,7 @@ import { after, before, suite, test } from 'node:test'
 import { httpsServer } from '../../src/apiserver/dial/fixture.ts'
 import { resources, type KubeObject } from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
-import { at, pod, refusal, World } from './world.ts'
+import { at, pod, assertRejected, World } from './world.ts'
 
 suite('what is there does not become', () => {
   let world: World
@@ -32,7 +32,7 @@ suite('what is there does not become', () => {
   }
   for (const [what, spec] of Object.entries(PODS))
     test(what, () =>
-      world.refused(
+      world.assertRejected(
         () => world.tenant.client.patch(resources.pods, 'web', { type: 'strategic', body: { spec } }, at),
         /^422 .*(may not change fields other than|field is immutable|may not)/,
       ),
@@ -40,19 +40,19 @@ suite('what is there does not become', () => {
 
   const taken = (spec: object) => ({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'taken' }, spec: { ports: [{ port: 80 }], ...spec } }) // prettier-ignore
   test('a Service at the address of the host’s API server', () =>
-    world.refused(
+    world.assertRejected(
       () => world.tenant.client.create(resources.services, taken({ clusterIP: '10.96.0.1' }), at),
       /^422 .*already allocated/,
     ))
   test('a Service at another address', () =>
-    world.refused(
+    world.assertRejected(
       () =>
         world.tenant.client.patch(resources.services, 'web', { type: 'merge', body: { spec: { clusterIP: '10.96.0.1', clusterIPs: ['10.96.0.1'] } } }, at), // prettier-ignore
       /^422 .*may not change once set/,
     ))
 
   test("access to another tenant's pod through an address set on the tenant's own pod", () =>
-    world.ignored(async () => {
+    world.assertIgnored(async () => {
       const status = { podIP: theirs, podIPs: [{ ip: theirs }] }
       await world.tenant.client.patch(resources.pods, 'web', { type: 'merge', body: { status } }, { ...at, subresource: 'status' }) // prettier-ignore
     }))
@@ -78,7 +78,7 @@ suite('what is there does not become', () => {
     const { metadata } = await world.twin(resources.pods, 'web')
     const involvedObject = { kind: 'Pod', namespace: 'default', name: metadata.name!, uid: metadata.uid! }
     const event: KubeObject = { apiVersion: 'v1', kind: 'Event', metadata: { name: 'fake' }, involvedObject, reason: 'Fake', message: 'from a tenant', type: 'Warning' } // prettier-ignore
-    await world.ignored(() => world.tenant.client.create(resources.events, event, at))
+    await world.assertIgnored(() => world.tenant.client.create(resources.events, event, at))
     const { items } = await world.host.client.list(resources.events)
     assert.ok(!items.some(({ message }) => message === 'from a tenant'))
   })
@@ -88,7 +88,7 @@ suite('what is there does not become', () => {
     const { metadata } = await world.twin(resources.pods, 'brief')
     await world.tenant.client.delete(resources.pods, 'brief', { ...at, gracePeriodSeconds: 0 })
     const again = () => world.tenant.client.create(resources.pods, pod('brief', { hostNetwork: true }), at)
-    await refusal(again, /^403 .*host namespaces/)
+    await assertRejected(again, /^403 .*host namespaces/)
     const there = async () => {
       const { items } = await world.host.client.list(resources.pods)
       return items.filter((one) => one.metadata.annotations?.['tenantry.dev/name'] === 'brief')

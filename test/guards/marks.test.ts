@@ -69,6 +69,6 @@ suite('a tenant’s pod is not taken for another’s by', () => {
     test(`the annotation ${key}, with a warning`, async () => {
       const { name, twin } = await made({ annotations: { [key]: value } })
       assert.equal(twin.metadata.annotations![key], undefined)
-      await world.told(name, new RegExp(`hidden from host controllers.*${key.replaceAll('.', '\\.')}`))
+      await world.waitForEvent(name, new RegExp(`hidden from host controllers.*${key.replaceAll('.', '\\.')}`))
     })
 })

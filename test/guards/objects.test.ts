@@ -68,7 +68,7 @@ suite('objects of tenants', () => {
     for (const [what, [address, says]] of Object.entries(ADDRESSES))
       test(what, async () => {
         await world.tenant.client.create(resources.endpointslices, slice('out-1', await address(world)), at)
-        const { message } = (await world.told('out-1', says)) as KubeObject & { message: string }
+        const { message } = (await world.waitForEvent('out-1', says)) as KubeObject & { message: string }
         assert.match(message, /is not synced to the host/)
         const twin = await world.twin(resources.endpointslices, 'out-1').catch(() => undefined)
         assert.deepEqual(twin?.['endpoints'] ?? [], [])
@@ -86,7 +86,7 @@ suite('objects of tenants', () => {
       'a node that is not there': [resources.pods, pod('there', { nodeName: 'control-plane' }), /spec\.nodeName is control-plane, which is not a node of the host/], // prettier-ignore
     }
     for (const [what, [resource, object, says]] of Object.entries(KEPT))
-      test(what, () => world.keptBack(resource, object, says))
+      test(what, () => world.assertNotSynced(resource, object, says))
   })
 
   suite('have names that are names', () => {
@@ -106,7 +106,7 @@ suite('objects of tenants', () => {
       '%2e%2e',
     ])
       test(JSON.stringify(name.slice(0, 20)), () =>
-        world.refused(
+        world.assertRejected(
           () =>
             world.tenant.client.create(
               resources.configmaps,
@@ -118,7 +118,7 @@ suite('objects of tenants', () => {
       )
     for (const name of ['kube:system', 'Default', 'a.b', 'n'.repeat(64)])
       test(`a namespace ${name.slice(0, 20)}`, () =>
-        world.refused(
+        world.assertRejected(
           () =>
             world.tenant.client.create(resources.namespaces, {
               apiVersion: 'v1',

@@ -62,7 +62,7 @@ suite('pods may not have', () => {
   after(() => world[Symbol.asyncDispose]())
 
   const refused = (object: KubeObject, says: RegExp) =>
-    world.refused(() => world.tenant.client.create(resources.pods, object, at), says)
+    world.assertRejected(() => world.tenant.client.create(resources.pods, object, at), says)
 
   for (const [what, [spec, says]] of Object.entries(PODS)) test(what, () => refused(pod('p', spec), says))
 
@@ -93,7 +93,7 @@ suite('pods may not have', () => {
     await world.tenant.client.create(resources.runtimeclasses, runtimeClass('plain', 'runc'))
     await world.tenant.client.create(resources.runtimeclasses, runtimeClass('secret', 'other'))
     for (const runtimeClassName of ['plain', 'secret'])
-      await world.keptBack(
+      await world.assertNotSynced(
         resources.pods,
         pod(`in-${runtimeClassName}`, { runtimeClassName }),
         /with the handler \w+, which the host administrator does not allow; none is allowed$/,
@@ -107,7 +107,7 @@ suite('pods may not have', () => {
       test(what, () => {
         const body = { spec: { ephemeralContainers: [{ name: 'debug', image: 'busybox', ...container }] } }
         const where = { ...at, subresource: 'ephemeralcontainers' }
-        return world.refused(
+        return world.assertRejected(
           () => world.tenant.client.patch(resources.pods, 'plain', { type: 'strategic', body }, where),
           what === 'all of /proc' ? /procMount/ : says,
         )

@@ -55,13 +55,13 @@ suite('more than the quota is not had', () => {
     'an object of a counted kind': [resources.networkpolicies, { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'x' }, spec: { podSelector: {} } }, exceeds('count/networkpolicies')], // prettier-ignore
   } as const
   for (const [what, [resource, object, says]] of Object.entries(CREATED))
-    test(what, () => world.refused(() => world.tenant.client.create(resource, object, at), says))
+    test(what, () => world.assertRejected(() => world.tenant.client.create(resource, object, at), says))
 
   test('by a change of what is there', async () => {
     const balanced = { type: 'merge', body: { spec: { type: 'LoadBalancer' } } } as const
-    await world.refused(() => world.tenant.client.patch(resources.services, 'inside', balanced, at), exceeds('services\\.loadbalancers=1')) // prettier-ignore
+    await world.assertRejected(() => world.tenant.client.patch(resources.services, 'inside', balanced, at), exceeds('services\\.loadbalancers=1')) // prettier-ignore
     const ported = { type: 'merge', body: { spec: { type: 'NodePort' } } } as const
-    await world.refused(() => world.tenant.client.patch(resources.services, 'inside', ported, at), exceeds('services\\.nodeports=1')) // prettier-ignore
+    await world.assertRejected(() => world.tenant.client.patch(resources.services, 'inside', ported, at), exceeds('services\\.nodeports=1')) // prettier-ignore
   })
 
   test('by a quota of the tenant’s own, or without the one that it sees', async () => {
@@ -71,9 +71,9 @@ suite('more than the quota is not had', () => {
     const more = { type: 'merge', body: { spec: { hard: { 'services.loadbalancers': '9' } } } } as const
     const mine = () => world.tenant.client.create(resources.services, service('balanced', 'LoadBalancer'), at)
     await world.tenant.client.patch(quotas, 'tenantry', more, at).catch(() => undefined)
-    await world.refused(mine, exceeds('services\\.loadbalancers=1'))
+    await world.assertRejected(mine, exceeds('services\\.loadbalancers=1'))
     await world.tenant.client.delete(quotas, 'tenantry', at).catch(() => undefined)
-    await world.refused(mine, exceeds('services\\.loadbalancers=1'))
+    await world.assertRejected(mine, exceeds('services\\.loadbalancers=1'))
   })
 
   test('by concurrent requests in all namespaces', async () => {

@@ -39,11 +39,14 @@ suite('requests', () => {
     'for another namespace': [() => JSON.stringify(config({ metadata: { name: 'x', namespace: 'kube-system' } })), /^400 .*namespace of the provided object does not match/], // prettier-ignore
   }
   for (const [what, [body, says]] of Object.entries(CASES))
-    test(what, () => world.refused(() => client.raw('POST', path, body()), says))
+    test(what, () => world.assertRejected(() => client.raw('POST', path, body()), says))
 
   test('with more than ten thousand operations', () => {
     const body = Array.from({ length: 10_001 }, () => ({ op: 'test', path: '/kind', value: 'ConfigMap' }))
-    return world.refused(() => client.patch(resources.configmaps, 'there', { type: 'json', body }, at), /^413 .*10000/)
+    return world.assertRejected(
+      () => client.patch(resources.configmaps, 'there', { type: 'json', body }, at),
+      /^413 .*10000/,
+    )
   })
 
   test('whose body never arrives end at their timeout, while another tenant is served', async () => {

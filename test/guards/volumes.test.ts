@@ -46,7 +46,9 @@ suite('volumes may not be', () => {
 
   const using = (name: string, source: object) => pod(name, { volumes: [{ name: 'v', ...source }] })
   for (const [what, [source, says]] of Object.entries(REFUSED))
-    test(what, () => world.refused(() => world.tenant.client.create(resources.pods, using('p', source), at), says))
+    test(what, () =>
+      world.assertRejected(() => world.tenant.client.create(resources.pods, using('p', source), at), says),
+    )
 
   test('a CSI driver of the node, or access to the other objects that its pod uses', async () => {
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'besides' } }
@@ -55,6 +57,6 @@ suite('volumes may not be', () => {
       { name: 'v', csi: { driver: 'secrets.example' } },
       { name: 's', secret: { secretName: 'besides' } },
     ]
-    await world.keptBack(resources.pods, pod('user', { volumes }), /CSI driver secrets\.example/)
+    await world.assertNotSynced(resources.pods, pod('user', { volumes }), /CSI driver secrets\.example/)
   })
 })

@@ -84,14 +84,14 @@ export class World implements AsyncDisposable {
   }
 
   /** Asserts that the request is rejected with this reason and that the host is unchanged. */
-  async refused(act: () => Promise<unknown>, says: RegExp): Promise<void> {
+  async assertRejected(act: () => Promise<unknown>, says: RegExp): Promise<void> {
     const before = await this.#rested()
-    await refusal(act, says)
+    await assertRejected(act, says)
     assert.deepEqual(await this.#held(), before)
   }
 
   /** Asserts that the request is accepted and that the host is unchanged. */
-  async ignored(act: () => Promise<unknown>): Promise<void> {
+  async assertIgnored(act: () => Promise<unknown>): Promise<void> {
     const before = await this.#rested()
     await act()
     await (await this.host.manager()).syncer.scan()
@@ -110,17 +110,17 @@ export class World implements AsyncDisposable {
   }
 
   /** Asserts that the object is accepted but not synced, and that an event gives the reason. */
-  async keptBack(resource: Resource, object: KubeObject, says: RegExp): Promise<void> {
+  async assertNotSynced(resource: Resource, object: KubeObject, says: RegExp): Promise<void> {
     const before = await this.#rested()
     const { metadata } = await this.tenant.client.create(resource, object, at)
-    await this.told(metadata.name!, says)
+    await this.waitForEvent(metadata.name!, says)
     await (await this.host.manager()).syncer.scan()
     assert.deepEqual(await this.#held(), before)
     await this.tenant.client.delete(resource, metadata.name!, at)
   }
 
   /** Waits for a matching event on a tenant object. */
-  told(name: string, says: RegExp): Promise<KubeObject> {
+  waitForEvent(name: string, says: RegExp): Promise<KubeObject> {
     let last: unknown
     return eventually(`an event about ${name} that says ${String(says)}`, async () => {
       const { items } = await this.tenant.client.list(resources.events, at)
@@ -149,7 +149,7 @@ export class World implements AsyncDisposable {
 }
 
 /** Asserts that the request is rejected with this reason. */
-export async function refusal(act: () => Promise<unknown>, says: RegExp): Promise<void> {
+export async function assertRejected(act: () => Promise<unknown>, says: RegExp): Promise<void> {
   const error: unknown = await act().then(
     () => assert.fail('it was accepted'),
     (reason: unknown) => reason,

@@ -4,12 +4,12 @@ import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { chartFiles } from '../../scripts/chart/files.ts'
-import { ownVersion } from '../../src/cli/version.ts'
+import { readOwnVersion } from '../../src/cli/version.ts'
 
 const chart = join(import.meta.dirname, '../../charts/tenantry')
 
 test('the chart is current', () => {
-  const made = chartFiles(ownVersion())
+  const made = chartFiles(readOwnVersion())
   const there = Object.fromEntries(
     globSync('**/*.*', { cwd: chart }).map((file) => [file, readFileSync(join(chart, file), 'utf8')]),
   )

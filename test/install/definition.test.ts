@@ -4,9 +4,9 @@ import { suite, test } from 'node:test'
 import type { Client } from '../../src/client/contract.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { createCluster, resources, type KubeObject } from '../../src/index.ts'
-import { installDefinition } from '../../src/manager/api/install-crd.ts'
+import { installCrd } from '../../src/manager/api/install-crd.ts'
 import { startControlPlane } from '../support/control-plane.ts'
 import { eventually } from '../support/eventually.ts'
 import { findControlPlane, skipWithout } from '../support/kubernetes.ts'
@@ -32,7 +32,7 @@ for (const [server, start, skip] of [
     async function open(): Promise<AsyncDisposable & { readonly client: Client }> {
       const running = await start()
       const client = new HttpsClient(parseKubeconfig(running.kubeconfig))
-      await installDefinition(client, silent)
+      await installCrd(client, silentLog)
       // kube-apiserver marks a CRD Established shortly before serving it, and creates the namespace asynchronously.
       await eventually('it is served', () => client.list(resources.virtualclusters, at))
       await eventually('there is the namespace', () => client.get(resources.namespaces, at.namespace))

@@ -6,12 +6,12 @@ import { test } from 'node:test'
 import type { Client } from '../../src/client/contract.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { createCluster, resources } from '../../src/index.ts'
-import { clusterctlFiles } from '../../src/install/clusterctl.ts'
+import { buildClusterctlFiles } from '../../src/install/clusterctl.ts'
 import { isEscalationPolicy } from '../../src/install/kinds.ts'
-import { objectsOf } from '../../src/install/objects.ts'
-import { checked } from '../../src/install/values.ts'
+import { renderObjects } from '../../src/install/objects.ts'
+import { resolveOptions } from '../../src/install/values.ts'
 import { inspectPolicy, reconcilePolicy } from '../../src/manager/escalation/host.ts'
 import { asAccount } from '../support/account.ts'
 import { Tenantry } from '../support/tenantry.ts'
@@ -23,7 +23,7 @@ async function warningsOf(host: Client, options: object = {}): Promise<string> {
   const warnings: string[] = []
   await reconcilePolicy({
     host,
-    log: { ...silent, warn: (message: string) => void warnings.push(message) },
+    log: { ...silentLog, warn: (message: string) => void warnings.push(message) },
     ...options,
   })
   return warnings.join('\n')
@@ -84,8 +84,11 @@ test('a manager warns on a host that does not serve ValidatingAdmissionPolicy', 
 
 test('an installation has the policy from Kubernetes 1.30 on, also with clusterctl', () => {
   const place = { namespace: 'tenantry', version: '1.0.0', serves: () => false }
-  const count = (minor: number) => objectsOf(checked({}), { ...place, minor }).filter(isEscalationPolicy).length
+  const count = (minor: number) =>
+    renderObjects(resolveOptions({}), { ...place, minor }).filter(isEscalationPolicy).length
   assert.deepEqual([count(29), count(30)], [0, 2])
-  const components = clusterctlFiles(checked({}), place)['control-plane-tenantry/v1.0.0/control-plane-components.yaml']!
+  const components = buildClusterctlFiles(resolveOptions({}), place)[
+    'control-plane-tenantry/v1.0.0/control-plane-components.yaml'
+  ]!
   assert.match(components, /^kind: ValidatingAdmissionPolicyBinding$/m)
 })

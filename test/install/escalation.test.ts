@@ -7,8 +7,8 @@ import { resources } from '../../src/client/resources.ts'
 import { createCluster, type StatusError } from '../../src/index.ts'
 import { applyAll } from '../../src/install/apply.ts'
 import { isEscalationPolicy } from '../../src/install/kinds.ts'
-import { objectsOf } from '../../src/install/objects.ts'
-import { checked } from '../../src/install/values.ts'
+import { renderObjects } from '../../src/install/objects.ts'
+import { resolveOptions } from '../../src/install/values.ts'
 import { kinds } from '../../src/manager/cluster-api/contract.ts'
 import { inspectPolicy } from '../../src/manager/escalation/host.ts'
 import { asAccount } from '../support/account.ts'
@@ -164,7 +164,11 @@ for (const [server, start, skip] of HOSTS)
     /** Each installation has a larger store limit, by which the test sees that the server has loaded its policy. */
     async function install(extraArgs: readonly string[]): Promise<void> {
       const storeLimit = `${256 + generation++}Mi`
-      const objects = objectsOf(checked({ extraArgs, storeLimit }), { ...at, version: '1.0.0', serves: () => true })
+      const objects = renderObjects(resolveOptions({ extraArgs, storeLimit }), {
+        ...at,
+        version: '1.0.0',
+        serves: () => true,
+      })
       const wanted = objects.filter((one) => isEscalationPolicy(one) || one.kind === 'CustomResourceDefinition')
       await applyAll(admin, wanted, [], {})
       user ??= await addUser('user')

@@ -11,7 +11,7 @@ import { after, before, suite, test } from 'node:test'
 import { rootCertificates } from 'node:tls'
 import { gunzipSync } from 'node:zlib'
 import { debianPackages, pins } from '../../scripts/image/debian.ts'
-import { find } from '../../scripts/image/kept.ts'
+import { readCached } from '../../scripts/image/kept.ts'
 import { fullName } from '../../scripts/image/name.ts'
 import { createCluster, resources, type VirtualCluster } from '../../src/index.ts'
 import { Contained, skipWithoutContainers, type UnpackedImage } from '../support/contained.ts'
@@ -85,7 +85,7 @@ suite('the image', () => {
 
   test('a mirror is believed only what is pinned', async (t) => {
     const files = new Map(
-      Object.values(pins.packages).map(({ amd64: { path } }) => [`/mirror/${path}`, find(posix.basename(path))!]),
+      Object.values(pins.packages).map(({ amd64: { path } }) => [`/mirror/${path}`, readCached(posix.basename(path))!]),
     )
     const mirror = createServer((request, response) => response.end(files.get(decodeURIComponent(request.url!))))
     await new Promise<void>((resolve) => mirror.listen(0, '127.0.0.1', resolve))

@@ -16,12 +16,12 @@ import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { apiVersionOf, type ObjectMeta } from '../../src/machinery/object.ts'
-import { RIGHTS } from '../../src/install/rights.ts'
+import { MANAGER_PERMISSIONS } from '../../src/install/rights.ts'
 import type { Tenant } from '../../src/syncer/types.ts'
 import { hostName } from '../../src/syncer/host/host.ts'
-import { REFERRED, descriptors, KINDS, type SyncedKind } from '../../src/syncer/resources/registry.ts'
+import { SYNCED_ON_REFERENCE, descriptors, KINDS, type SyncedKind } from '../../src/syncer/resources/registry.ts'
 import { placement } from '../../src/syncer/translate/placement.ts'
-import { SNAPSHOTS, volumeSnapshotClasses } from '../../src/syncer/resources/storage/snapshot-api.ts'
+import { SNAPSHOT_API_GROUP, volumeSnapshotClasses } from '../../src/syncer/resources/storage/snapshot-api.ts'
 import { chainSuite } from '../e2e/chain.suite.ts'
 import { asAccount } from '../support/account.ts'
 import { eventually } from '../support/eventually.ts'
@@ -167,10 +167,16 @@ function rights(programs: string | undefined, current: boolean): void {
         ? [attributes, { ...attributes, verb: 'create' }]
         : [attributes]
     })
-    const single = RIGHTS.filter(({ only }) => only === undefined).flatMap(({ group, resources: all, verbs, names }) =>
-      all.flatMap((resource) =>
-        verbs.map((verb) => ({ apiGroups: [group], resources: [resource], verbs: [verb], resourceNames: names ?? [] })),
-      ),
+    const single = MANAGER_PERMISSIONS.filter(({ only }) => only === undefined).flatMap(
+      ({ group, resources: all, verbs, names }) =>
+        all.flatMap((resource) =>
+          verbs.map((verb) => ({
+            apiGroups: [group],
+            resources: [resource],
+            verbs: [verb],
+            resourceNames: names ?? [],
+          })),
+        ),
     )
     return single.filter((rule) => {
       const others = single.filter((other) => other !== rule)
@@ -274,7 +280,7 @@ async function everyKind(host: HttpsClient, tenant: string): Promise<void> {
     spec: { controllerName: 'example.com/public' },
   })
   await host.create(volumeSnapshotClasses, {
-    apiVersion: `${SNAPSHOTS}/v1`,
+    apiVersion: `${SNAPSHOT_API_GROUP}/v1`,
     kind: 'VolumeSnapshotClass',
     metadata: { name: 'public' },
     driver: 'example.com/none',
@@ -293,7 +299,7 @@ async function everyKind(host: HttpsClient, tenant: string): Promise<void> {
   }))
   await own.run('apply -f -', { stdin: objects.map((one) => JSON.stringify(one)).join('\n---\n') })
   // Names that pods refer to are the syncer's alone.
-  for (const kind of REFERRED) {
+  for (const kind of SYNCED_ON_REFERENCE) {
     await eventually(`the tenant hears of the ${kind}`, async () =>
       (await own.run(`get events --field-selector reason=SyncError,involvedObject.kind=${kind}`)).includes('taken'),
     )

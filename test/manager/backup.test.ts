@@ -9,7 +9,7 @@ import type { Client } from '../../src/client/contract.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { openStore } from '../../src/cluster/storage/store.ts'
 import { createManager } from '../../src/manager/setup.ts'
@@ -51,7 +51,7 @@ for (const engine of ['packed', 'dedicated'] as const) {
     const note = (name: string, data = {}) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data })
     const names = async (tenant: Client) =>
       (await tenant.list(resources.configmaps, where)).items.map(({ metadata }) => metadata.name!)
-    const pods = async () => (await host.carried()).filter((line) => line.startsWith('pods'))
+    const pods = async () => (await host.listSyncedObjects()).filter((line) => line.startsWith('pods'))
 
     test('is saved at one revision while it is written to', async () => {
       await host.create('red', { spec: { engine } })
@@ -252,8 +252,8 @@ test(
     const connection = parseKubeconfig(kubeconfig)
     const client = new HttpsClient(connection)
     const choice = { store: 'memory', dataDir: join(cli.home, 'data') } as const
-    const runtime = new Runtime({ log: silent, store: await openStore(choice) })
-    const manager = createManager({ ...choice, host: client, connection, runtime, log: silent, pod })
+    const runtime = new Runtime({ log: silentLog, store: await openStore(choice) })
+    const manager = createManager({ ...choice, host: client, connection, runtime, log: silentLog, pod })
     await manager.start()
     try {
       const host = `--kubeconfig ${cli.home}/host`

@@ -10,7 +10,7 @@ import { decode, encode } from 'dns-packet'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { NameServers } from '../../src/dns/name-servers.ts'
-import { questionOf, tell } from '../../src/dns/told.ts'
+import { buildQuery, formatMessage } from '../../src/dns/told.ts'
 import { createCluster, resources, type Client, type KubeObject } from '../../src/index.ts'
 import { findCoreDns, startCoreDns } from '../support/coredns.ts'
 import { skipWithout } from '../support/kubernetes.ts'
@@ -112,7 +112,7 @@ const TYPES = ['A', 'AAAA', 'SRV', 'CNAME', 'TXT', 'PTR', 'MX', 'NS', 'SOA', 'HI
 
 interface Difference {
   readonly why: string
-  /** @param theirs and `ours`: lines of {@link tell}, in the same order */
+  /** @param theirs and `ours`: lines of {@link formatMessage}, in the same order */
   is(name: string, type: string, theirs: readonly string[], ours: readonly string[]): boolean
 }
 
@@ -155,7 +155,7 @@ const DIFFERENCES: readonly Difference[] = [
 
 /** Returns the sorted response over TCP, where it is not truncated. */
 async function ask(port: number, name: string, type: string): Promise<string[]> {
-  const asked = questionOf(name, type, { size: 1232 })
+  const asked = buildQuery(name, type, { size: 1232 })
   const socket = connect(port, '127.0.0.1')
   socket.write(Buffer.concat([Buffer.from([asked.length >> 8, asked.length]), asked]))
   let answer = Buffer.alloc(0)
@@ -164,7 +164,7 @@ async function ask(port: number, name: string, type: string): Promise<string[]> 
     if (answer.length >= 2 && answer.length >= 2 + answer.readUInt16BE(0)) break
   }
   // Serial numbers are times; letters of names in records may be anybody's.
-  const lines = tell(answer.subarray(2)).map((line) => line.replace(/(SOA \S+ \S+) \d+/, '$1 N').toLowerCase())
+  const lines = formatMessage(answer.subarray(2)).map((line) => line.replace(/(SOA \S+ \S+) \d+/, '$1 N').toLowerCase())
   return [lines[0]!, ...lines.slice(1).sort((a, b) => (a < b ? -1 : 1))]
 }
 

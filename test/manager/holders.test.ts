@@ -9,7 +9,7 @@ import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { isReason } from '../../src/machinery/status.ts'
-import { TakenError } from '../../src/manager/leader-election/elector.ts'
+import { LeaseHeldError } from '../../src/manager/leader-election/elector.ts'
 import { eventually } from '../support/eventually.ts'
 import { at, deploy, ManagedHost, web, type AuditEvent } from '../support/managers.ts'
 
@@ -28,7 +28,7 @@ after(() => host[Symbol.asyncDispose]())
 test('a second manager with different state is rejected and does not interfere', async () => {
   const seconds = { leaseSeconds: SECONDS }
   await using _ = await host.manager('one', seconds)
-  await assert.rejects(host.manager('two', seconds), TakenError)
+  await assert.rejects(host.manager('two', seconds), LeaseHeldError)
 })
 
 test('managers with Leases of their own share the work', async () => {

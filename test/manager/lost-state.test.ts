@@ -32,7 +32,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await deploy(await served(manager, name))
       const secret = await host.client.get(resources.secrets, `${name}-kubeconfig`, at)
       return {
-        carried: await host.carried(),
+        carried: await host.listSyncedObjects(),
         kubeconfig: Buffer.from(secret['data'].kubeconfig as string, 'base64').toString(),
       }
     }
@@ -63,7 +63,7 @@ for (const placement of ['namespaces', 'single'] as const) {
         const { items } = await host.client.list(resources.virtualclusters, at)
         return items.every((object) => object.metadata.name !== name)
       })
-      assert.deepEqual(await host.carried(), [])
+      assert.deepEqual(await host.listSyncedObjects(), [])
     }
 
     test('an empty data directory deletes nothing from the host without confirmation', async () => {
@@ -73,13 +73,13 @@ for (const placement of ['namespaces', 'single'] as const) {
         const waiting = await host.phase('red', 'Waiting')
         assert.equal(reasonOf(waiting), 'StateLost')
         await settle(manager, 'red')
-        assert.deepEqual(await host.carried(), carried)
+        assert.deepEqual(await host.listSyncedObjects(), carried)
       }
       {
         await using manager = await host.manager('a')
         await running(await served(manager, 'red'), 2)
         await settle(manager, 'red')
-        assert.deepEqual(await host.carried(), carried)
+        assert.deepEqual(await host.listSyncedObjects(), carried)
       }
       await using manager = await host.manager('empty')
       await host.phase('red', 'Waiting')
@@ -88,7 +88,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await decide('red', 'discard')
       const anew = await served(manager, 'red')
       // The namespace stays as the host administrator created it, because the tenant has one of that name again.
-      const objects = async () => (await host.carried()).filter((line) => !line.startsWith('namespaces'))
+      const objects = async () => (await host.listSyncedObjects()).filter((line) => !line.startsWith('namespaces'))
       await eventually('what it had is gone', async () => (await objects()).length === 0)
       await eventually('the decision is off', async () => {
         const { annotations } = (await host.get('red')).metadata
@@ -113,7 +113,7 @@ for (const placement of ['namespaces', 'single'] as const) {
         await using manager = await host.manager('b')
         await running(await served(manager, 'blue'), 2)
         await settle(manager, 'blue')
-        assert.deepEqual(await host.carried(), carried)
+        assert.deepEqual(await host.listSyncedObjects(), carried)
         const tenant = new HttpsClient({
           ...parseKubeconfig(kubeconfig),
           server: (await host.phase('blue', 'Running')).status!.endpoint!,
@@ -140,10 +140,10 @@ for (const placement of ['namespaces', 'single'] as const) {
       await host.client.delete(resources.virtualclusters, 'cyan', at)
       await eventually('cyan is released', () => manager.manager.controlPlane(uid!) === undefined)
       await settle(manager, 'cyan')
-      assert.deepEqual(await host.carried(), carried)
+      assert.deepEqual(await host.listSyncedObjects(), carried)
       await host.create('cyan', { spec: { placement } })
       await running(await served(manager, 'cyan'), 2)
-      assert.deepEqual(await host.carried(), carried)
+      assert.deepEqual(await host.listSyncedObjects(), carried)
       await remove('cyan')
     })
 
@@ -156,17 +156,17 @@ for (const placement of ['namespaces', 'single'] as const) {
         await tenant.create(resources.deployments, { ...web, metadata: { name: 'later' } }, { namespace: 'default' })
         await running(tenant, 4)
       }
-      const carried = await host.carried()
+      const carried = await host.listSyncedObjects()
       rmSync(host.path('c'), { recursive: true })
       await using manager = await host.manager('copy')
       const waiting = await host.phase('green', 'Waiting')
       assert.equal(reasonOf(waiting), 'StateOutdated')
       await settle(manager, 'green')
-      assert.deepEqual(await host.carried(), carried)
+      assert.deepEqual(await host.listSyncedObjects(), carried)
       await decide('green', 'discard')
       await running(await served(manager, 'green'), 2)
       await eventually('what came later is gone', async () => {
-        const pods = (await host.carried()).filter((line) => line.startsWith('pods'))
+        const pods = (await host.listSyncedObjects()).filter((line) => line.startsWith('pods'))
         return pods.length === 2 && pods.every((line) => carried.includes(line))
       })
       await remove('green')
@@ -181,7 +181,7 @@ for (const placement of ['namespaces', 'single'] as const) {
         await tenant.create(resources.deployments, { ...web, metadata: { name: 'later' } }, { namespace: 'default' })
         await running(tenant, 4)
       }
-      const carried = await host.carried()
+      const carried = await host.listSyncedObjects()
       for (const [directory, reason] of [
         ['nothing', 'StateLost'],
         ['older', 'StateOutdated'],
@@ -189,11 +189,11 @@ for (const placement of ['namespaces', 'single'] as const) {
         await using manager = await host.manager(directory)
         await eventually(reason, async () => reasonOf(await host.get('grey')) === reason)
         await settle(manager, 'grey')
-        assert.deepEqual(await host.carried(), carried)
+        assert.deepEqual(await host.listSyncedObjects(), carried)
       }
       await using manager = await host.manager('d')
       await running(await served(manager, 'grey'), 4)
-      assert.deepEqual(await host.carried(), carried)
+      assert.deepEqual(await host.listSyncedObjects(), carried)
       await remove('grey')
     })
   })

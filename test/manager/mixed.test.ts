@@ -1,7 +1,7 @@
 /** A virtual cluster that runs pods both on the host and on its own nodes. */
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { ControllerEngine } from '../../src/controllers/engine.ts'
 import { workloads } from '../../src/controllers/resources.ts'
 import { joiningNodes } from '../../src/controllers/sets.ts'
@@ -19,7 +19,7 @@ suite('nodes of the host and others', () => {
   let tenant: TestVirtualCluster
   /** The host's node that has pods, and the other one, whose name the machine that joins has, too. */
   let [used, taken] = ['node-1', 'node-2']
-  const engine = new ControllerEngine({ log: silent })
+  const engine = new ControllerEngine({ log: silentLog })
   before(async () => {
     host = await createCluster({ nodes: 2 })
     tenant = await createVirtualCluster({ host, name: 'team-a', nodes: 'mixed', isolation: { quota: { pods: '4' } } })

@@ -24,7 +24,7 @@ import { openStore } from '../../src/cluster/storage/store.ts'
 import type { Log } from '../../src/controllers/contract.ts'
 import { workloads } from '../../src/controllers/resources.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
-import { restDecoded } from '../../src/store/decoded.ts'
+import { shrinkDecoded } from '../../src/store/decoded.ts'
 import { createManager, startHost } from '../../src/manager/setup.ts'
 import { KUBECONFIG_KEY, type VirtualCluster } from '../../src/manager/api/virtual-cluster.ts'
 import { eventually } from '../support/eventually.ts'
@@ -199,7 +199,7 @@ test(`${DAYS} days without a restart`, async () => {
       )
     const ids = await store.ids()
     const ranges = await Promise.all(ids.map((id) => store.open(id)))
-    restDecoded()
+    shrinkDecoded()
     await quiet()
     collect({ type: 'major', execution: 'sync' })
     return {

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { questionOf, tell } from '../../src/dns/told.ts'
+import { buildQuery, formatMessage } from '../../src/dns/told.ts'
 import { createCluster, resources, type KubeObject } from '../../src/index.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
@@ -84,9 +84,9 @@ function pod(): KubeObject {
 async function answer(port: number, name: string): Promise<string> {
   const socket = createSocket('udp4')
   try {
-    socket.send(questionOf(name, 'A'), port, '127.0.0.1')
+    socket.send(buildQuery(name, 'A'), port, '127.0.0.1')
     const [message] = (await once(socket, 'message', { signal: AbortSignal.timeout(2000) })) as [Buffer]
-    return tell(message).join('\n')
+    return formatMessage(message).join('\n')
   } finally {
     socket.close()
   }

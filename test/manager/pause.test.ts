@@ -29,7 +29,7 @@ suite('pause and resume', () => {
       `${name} is served`,
       async () => manager.manager.controlPlane((await host.get(name)).metadata.uid!)?.admin,
     )
-  const kinds = async () => new Set((await host.carried()).map((line) => line.split(' ')[0]))
+  const kinds = async () => new Set((await host.listSyncedObjects()).map((line) => line.split(' ')[0]))
 
   for (const engine of ['packed', 'dedicated'] as const) {
     test(engine, async () => {
@@ -57,7 +57,7 @@ suite('pause and resume', () => {
       const { data } = await tenant.get(resources.configmaps, 'settings', { namespace: 'default' })
       assert.deepEqual(data, { mode: 'fast' })
       assert.equal((await cli.run(`delete ${engine} --kubeconfig ${file}`)).code, 0)
-      assert.deepEqual(await host.carried(), [])
+      assert.deepEqual(await host.listSyncedObjects(), [])
     })
   }
 })

@@ -4,9 +4,9 @@ import { test } from 'node:test'
 import type { Client } from '../../src/client/contract.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { createCluster, resources, type VirtualCluster } from '../../src/index.ts'
-import { installDefinition } from '../../src/manager/api/install-crd.ts'
+import { installCrd } from '../../src/manager/api/install-crd.ts'
 import { startControlPlane } from '../support/control-plane.ts'
 import { eventually } from '../support/eventually.ts'
 import { findControlPlane, skipWithout } from '../support/kubernetes.ts'
@@ -51,7 +51,7 @@ test(
     await using host = await startControlPlane({ programs: programs!, controllers: false })
     const client = new HttpsClient(parseKubeconfig(host.kubeconfig))
     t.after(() => client.close())
-    await installDefinition(client, silent)
+    await installCrd(client, silentLog)
     await eventually('VirtualClusters are served', () => client.list(resources.virtualclusters, at))
     await eventually('the namespace exists', () => client.get(resources.namespaces, at.namespace))
     await applyQuantities(client)

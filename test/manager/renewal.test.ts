@@ -8,7 +8,7 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
 import { KUBECONFIG_KEY, type VirtualCluster } from '../../src/manager/api/virtual-cluster.ts'
 import { eventually } from '../support/eventually.ts'
-import { titled } from '../support/titled.ts'
+import { findChildByTitle } from '../support/titled.ts'
 
 test('the kubeconfig of a dedicated control plane is renewed while it runs, and copies from before work on', async () => {
   await using host = await createCluster({ nodes: 1 })
@@ -28,7 +28,7 @@ test('the kubeconfig of a dedicated control plane is renewed while it runs, and 
   const end = new X509Certificate(before.clientCertificate!).validToDate.getTime()
   assert.ok(end < Date.now() + 2 * 365 * 86_400_000)
 
-  process.kill(titled('tenantry cluster tenantry/aged')!, 'SIGUSR2')
+  process.kill(findChildByTitle('tenantry cluster tenantry/aged')!, 'SIGUSR2')
 
   const renewed = await eventually('another kubeconfig', async () => {
     const text = await kubeconfig()

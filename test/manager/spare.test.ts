@@ -8,9 +8,9 @@ import { test } from 'node:test'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
 import { startProcess } from '../../src/manager/engines/processes.ts'
 import { eventually } from '../support/eventually.ts'
-import { titled } from '../support/titled.ts'
+import { findChildByTitle } from '../support/titled.ts'
 
-const spare = () => eventually('a process waits', () => titled('tenantry spare'))
+const spare = () => eventually('a process waits', () => findChildByTitle('tenantry spare'))
 
 test('the second virtual cluster gets the process that waited, and nothing that was in it', async () => {
   {
@@ -18,7 +18,7 @@ test('the second virtual cluster gets the process that waited, and nothing that 
     await using _first = await createVirtualCluster({ host, name: 'first', engine: 'dedicated' })
     const waiting = await spare()
     await using second = await createVirtualCluster({ host, name: 'second', engine: 'dedicated' })
-    assert.equal(titled('tenantry cluster tenantry/second'), waiting)
+    assert.equal(findChildByTitle('tenantry cluster tenantry/second'), waiting)
     const at = { namespace: 'default' }
     const { items } = await second.client.list(resources.configmaps, at)
     assert.deepEqual(items.map(({ metadata }) => metadata.name), ['kube-root-ca.crt']) // prettier-ignore
@@ -29,7 +29,9 @@ test('the second virtual cluster gets the process that waited, and nothing that 
     )
     assert.notEqual(await spare(), waiting)
   }
-  await eventually('it ends with its manager', () => (titled('tenantry spare') === undefined ? true : undefined))
+  await eventually('it ends with its manager', () =>
+    findChildByTitle('tenantry spare') === undefined ? true : undefined,
+  )
 })
 
 for (const told of [false, true])

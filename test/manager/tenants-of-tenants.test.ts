@@ -10,7 +10,7 @@ import type { Client } from '../../src/client/contract.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { openStore } from '../../src/cluster/storage/store.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
@@ -65,11 +65,18 @@ suite('tenants of tenants', () => {
     writeFileSync(file, kubeconfig, { mode: 0o600 })
     const { code, stderr } = await cli.run(`install --image ${IMAGE} --kubeconfig ${file}`)
     assert.equal(code, 0, stderr)
-    const runtime = ends.adopt(new Runtime({ log: silent, store: await openStore({ store: 'memory', dataDir: '' }) }), (one) => one.close()) // prettier-ignore
+    const runtime = ends.adopt(new Runtime({ log: silentLog, store: await openStore({ store: 'memory', dataDir: '' }) }), (one) => one.close()) // prettier-ignore
     // Containers do not run on simulated nodes, so this process acts as the installed manager, with its permissions.
     const connection = parseKubeconfig(await asAccount(client, kubeconfig, installed.namespace, 'tenantry'))
     const way = ends.adopt(new HttpsClient(connection), (one) => one.close())
-    const setup = { store: 'memory', dataDir: host.path('inner'), host: way, connection, runtime, log: silent } as const
+    const setup = {
+      store: 'memory',
+      dataDir: host.path('inner'),
+      host: way,
+      connection,
+      runtime,
+      log: silentLog,
+    } as const
     const manager = ends.adopt(createManager(setup), (one) => one.stop())
     await manager.start()
     return manager
@@ -159,6 +166,6 @@ suite('tenants of tenants', () => {
     for (const [name, { client }] of Object.entries({ inner: middle, middle: outer }))
       await eventually(`${name} is gone`, async () => (await client.list(resources.virtualclusters)).items.length === 0)
     await host.client.delete(resources.virtualclusters, 'outer', installed)
-    await eventually('nothing is left', async () => (await host.carried()).length === 0)
+    await eventually('nothing is left', async () => (await host.listSyncedObjects()).length === 0)
   })
 })

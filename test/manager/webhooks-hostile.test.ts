@@ -11,7 +11,7 @@ import type { Cluster } from '../../src/cluster/contract.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { eventually } from '../support/eventually.ts'
-import { longestTurn, slowness, spent } from '../../src/machinery/time-fixture.ts'
+import { longestTick, slowness, spent } from '../../src/machinery/time-fixture.ts'
 
 const silent = { debug() {}, info() {}, warn() {}, error() {}, child: () => silent }
 const MAPS = '/api/v1/namespaces/default/configmaps'
@@ -204,7 +204,7 @@ suite('hostile webhooks', () => {
     for (const name of Object.keys(operations)) {
       const clientConfig = { url: server.url + name, caBundle }
       await ask('POST', path('Mutating'), configuration('Mutating', [server.url], { clientConfig }))
-      const { result, longest } = await longestTurn(() => ask('POST', `${MAPS}?dryRun=All`, map('patched')))
+      const { result, longest } = await longestTick(() => ask('POST', `${MAPS}?dryRun=All`, map('patched')))
       const { code, body } = result
       t.diagnostic(
         `${name}: ${code} ${(body.message ?? 'applied').slice(0, 140)}; longest turn ${longest.toFixed(0)} ms`,
@@ -230,7 +230,7 @@ suite('hostile webhooks', () => {
     }))
     const made = await hostile('POST', path('Validating'), { ...configuration('Validating', []), webhooks })
     assert.equal(made.code, 201, String(made.body.message))
-    const { longest } = await longestTurn(async () => {
+    const { longest } = await longestTick(async () => {
       const many = Array.from({ length: 50 }, (_, i) => hostile('POST', MAPS, map(`x-${i}`)))
       assert.equal((await good('POST', MAPS, map('quick'))).code, 201)
       await Promise.all(many)

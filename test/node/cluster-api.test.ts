@@ -8,11 +8,16 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { ownVersion } from '../../src/cli/version.ts'
+import { readOwnVersion } from '../../src/cli/version.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { formatKubeconfig, parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
-import { certify, Clusterctl, defineCertificates, skipWithoutClusterApi } from '../support/clusterctl.ts'
+import {
+  issueWebhookCertificate,
+  Clusterctl,
+  defineCertificates,
+  skipWithoutClusterApi,
+} from '../support/clusterctl.ts'
 import { REPOSITORY } from '../support/earlier.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
@@ -24,7 +29,7 @@ import { findTool, skipWithoutNode } from '../support/node/requirements.ts'
 import { goProgram } from '../support/programs.ts'
 import { Tenantry } from '../support/tenantry.ts'
 
-const version = ownVersion()
+const version = readOwnVersion()
 /** What its Deployment names. */
 const CORE = 'gcr.io/k8s-staging-cluster-api/cluster-api-controller:main'
 /** The next version of the same series. */
@@ -109,7 +114,7 @@ test('clusterctl installs Tenantry, and a Cluster runs an application in a sandb
     await defineCertificates(client)
     const providers = '--core cluster-api --bootstrap - --control-plane tenantry --infrastructure tenantry'
     await ctl.run(`init --kubeconfig ${host.kubeconfig} ${providers}`)
-    const { certificate, key } = await certify(client)
+    const { certificate, key } = await issueWebhookCertificate(client)
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'capi-webhook-service-cert' }, stringData: { 'tls.crt': certificate, 'tls.key': key } } // prettier-ignore
     await client.create(resources.secrets, secret, { namespace: 'capi-system' })
   } finally {

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { load } from 'js-yaml'
 import { Pool } from 'undici'
 import { startCluster } from '../../src/cluster/cluster.ts'
-import { jsonLog } from '../../src/cluster/log.ts'
+import { createJsonLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { flowSchemaStatusController } from '../../src/controllers/flowcontrol/status.ts'
 import { memoryStore } from '../../src/store/memory.ts'
@@ -32,7 +32,7 @@ export async function startReal(programs: string): Promise<Server> {
 
 export async function startEmbedded(): Promise<Server> {
   const runtime = new Runtime({
-    log: jsonLog((line) => process.stderr.write(line), 'error'),
+    log: createJsonLog((line) => process.stderr.write(line), 'error'),
     store: memoryStore(),
   })
   const cluster = await startCluster({

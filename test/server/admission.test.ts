@@ -11,7 +11,7 @@ import { createCluster } from '../../src/index.ts'
 import type { Answer } from './admission/run.ts'
 import { runScenarios } from './admission/run.ts'
 import { scenarios } from './admission/scenario.ts'
-import { asker } from '../support/ask.ts'
+import { createRawSender } from '../support/ask.ts'
 
 const recorded = JSON.parse(readFileSync(join(import.meta.dirname, 'admission/answers.json'), 'utf8')) as Record<
   string,
@@ -24,7 +24,7 @@ let answers: Record<string, readonly Answer[]>
 before(async () => {
   // As in the recording, no controller changes the scenarios' objects.
   cluster = await createCluster({ nodes: 0, controllers: 'none' })
-  using ask = asker(cluster.kubeconfig)
+  using ask = createRawSender(cluster.kubeconfig)
   answers = await runScenarios(ask, all)
 })
 after(() => cluster[Symbol.asyncDispose]())

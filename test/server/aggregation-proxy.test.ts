@@ -11,7 +11,7 @@ import { load } from 'js-yaml'
 import { frontProxyDefaults } from '../../src/apiserver/authn/front-proxy.ts'
 import { startCluster } from '../../src/cluster/cluster.ts'
 import type { Cluster } from '../../src/cluster/contract.ts'
-import { jsonLog } from '../../src/cluster/log.ts'
+import { createJsonLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { createCa, issueCertificate } from '../../src/machinery/pki/certificate.ts'
 import { memoryStore } from '../../src/store/memory.ts'
@@ -65,7 +65,7 @@ const otherProxies = createCa({ commonName: 'other-proxies', now })
 const tls: { ca: string; cert: string; key: string } = { ca: '', cert: '', key: '' }
 
 before(async () => {
-  runtime = new Runtime({ log: jsonLog((line) => process.stderr.write(line), 'error'), store: memoryStore() })
+  runtime = new Runtime({ log: createJsonLog((line) => process.stderr.write(line), 'error'), store: memoryStore() })
   cluster = await startCluster({
     runtime,
     id: 'cluster',

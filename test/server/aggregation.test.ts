@@ -8,7 +8,7 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { createCluster } from '../../src/index.ts'
 import { registration, startSampleApiServer, type SampleApiServer } from './aggregation/sample-apiserver.ts'
-import { asker, type Ask } from '../support/ask.ts'
+import { createRawSender, type SendRaw } from '../support/ask.ts'
 import { startControlPlane } from '../support/control-plane.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
@@ -49,7 +49,7 @@ function suite(start: () => Promise<Server>): void {
   let sample: SampleApiServer
   let kubectl: Kubectl
   let client: Client
-  let ask: Ask
+  let ask: SendRaw
 
   const condition = async (name: string) => {
     const object = await client.get(APISERVICES, name)
@@ -75,7 +75,7 @@ function suite(start: () => Promise<Server>): void {
     server = await start()
     sample = await startSampleApiServer({ programs: programs!, kubeconfig: server.kubeconfig })
     kubectl = new Kubectl(join(programs!, 'kubectl'), server.kubeconfig)
-    ask = asker(server.kubeconfig)
+    ask = createRawSender(server.kubeconfig)
     client = new HttpsClient(parseKubeconfig(server.kubeconfig))
   })
   after(async () => {

@@ -10,10 +10,10 @@ import { after, before, describe, it } from 'node:test'
 import { AuditLog } from '../../src/apiserver/audit/log.ts'
 import { readAuditPolicy } from '../../src/apiserver/audit/policy.ts'
 import { startCluster } from '../../src/cluster/cluster.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { memoryStore } from '../../src/store/memory.ts'
-import { asker } from '../support/ask.ts'
+import { createRawSender } from '../support/ask.ts'
 import { startControlPlane } from '../support/control-plane.ts'
 import { eventually } from '../support/eventually.ts'
 import { findControlPlane, skipWithout } from '../support/kubernetes.ts'
@@ -182,7 +182,7 @@ describe('audit of admission', { skip: skipWithout(programs, 'a control plane') 
     found.real = await ask(real.kubeconfig, realLog, hooks)
 
     const ownLog = join(dir, 'own.log')
-    const runtime = new Runtime({ log: silent, store: memoryStore() })
+    const runtime = new Runtime({ log: silentLog, store: memoryStore() })
     const output = new AuditLog({ path: ownLog })
     const audit = { policy: readAuditPolicy(POLICY), output }
     const cluster = await startCluster({
@@ -234,7 +234,7 @@ interface Noted {
 
 /** Codes and annotations of the requests. */
 async function ask(kubeconfig: string, log: string, hooks: WebhookServer): Promise<Noted[]> {
-  using send = asker(kubeconfig)
+  using send = createRawSender(kubeconfig)
   const headers = { 'content-type': 'application/json' }
   const make = async (path: string, body: object): Promise<void> => {
     const answer = await send(path, { method: 'POST', headers, body: JSON.stringify(body) })

@@ -9,7 +9,7 @@ import { AuditLog } from '../../src/apiserver/audit/log.ts'
 import { readAuditPolicy } from '../../src/apiserver/audit/policy.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { startCluster } from '../../src/cluster/cluster.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { startControlPlane } from '../support/control-plane.ts'
@@ -164,7 +164,7 @@ describe('audit', { skip: skipWithout(programs, 'a control plane') }, () => {
     found.real = await ask(real.kubeconfig, realLog)
 
     const ownLog = join(dir, 'own.log')
-    const runtime = new Runtime({ log: silent, store: memoryStore() })
+    const runtime = new Runtime({ log: silentLog, store: memoryStore() })
     const output = new AuditLog({ path: ownLog })
     const cluster = await startCluster({
       runtime,

@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test'
 import { Pool } from 'undici'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { startCluster } from '../../src/cluster/cluster.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { startControlPlane } from '../support/control-plane.ts'
@@ -349,7 +349,7 @@ describe('authorization', { skip: skipWithout(programs, 'a control plane') }, ()
     const plugins = '--disable-admission-plugins=ServiceAccount,TaintNodesByCondition'
     await using real = await startControlPlane({ programs: programs!, controllers: false, apiserver: [plugins] })
     found.real = await decisions(real.kubeconfig)
-    const runtime = new Runtime({ log: silent, store: memoryStore() })
+    const runtime = new Runtime({ log: silentLog, store: memoryStore() })
     const cluster = await startCluster({
       runtime,
       id: 'cluster',

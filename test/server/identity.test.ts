@@ -13,7 +13,7 @@ import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import { startCluster } from '../../src/cluster/cluster.ts'
 import { createCluster, createVirtualCluster, type VirtualCluster } from '../../src/index.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { eventually } from '../support/eventually.ts'
@@ -226,7 +226,7 @@ describe('identity', { skip: skipWithout(programs, 'a control plane') }, () => {
 
     let time = Date.now()
     const clock = { ...systemClock, now: () => time, steady: () => time }
-    const runtime = new Runtime({ log: silent, store: memoryStore(), clock })
+    const runtime = new Runtime({ log: silentLog, store: memoryStore(), clock })
     const cluster = await startCluster({
       runtime,
       id: 'cluster',

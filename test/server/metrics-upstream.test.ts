@@ -5,21 +5,21 @@
 import assert from 'node:assert/strict'
 import { before, describe, it } from 'node:test'
 import { startCluster } from '../../src/cluster/cluster.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { memoryStore } from '../../src/store/memory.ts'
 import { absent, mayDiffer, unseen } from './metrics/absent.ts'
 import { shape } from './metrics/exposition.ts'
 import { readGolden } from './metrics/golden.ts'
-import { runStory, type Told } from './metrics/story.ts'
+import { runStory, type MetricsResult } from './metrics/story.ts'
 import { startWebhooks } from './webhooks/server.ts'
 
 const golden = readGolden()
 
 describe('metrics as upstream’s', () => {
-  let told: Told
+  let told: MetricsResult
   before(async () => {
-    const runtime = new Runtime({ log: silent, store: memoryStore() })
+    const runtime = new Runtime({ log: silentLog, store: memoryStore() })
     await using hooks = await startWebhooks()
     const cluster = await startCluster({
       runtime,

@@ -11,10 +11,10 @@ import type { Client } from '../../src/client/contract.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { systemClock, type Clock } from '../../src/client/clock.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
-import { keepNodeTunnel } from '../../src/client/node-tunnel/node-tunnel.ts'
+import { runNodeTunnel } from '../../src/client/node-tunnel/node-tunnel.ts'
 import { resources } from '../../src/client/resources.ts'
 import { Streams } from '../../src/client/streams/streams.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { createCluster } from '../../src/index.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
 import { createCa, issueCertificate } from '../../src/machinery/pki/certificate.ts'
@@ -88,7 +88,7 @@ function offer(
   const server = port === undefined ? admin.server : `https://127.0.0.1:${port}`
   const streams = new Streams({ ...(token === undefined ? admin : { ...bare, token }), server })
   const told: string[] = []
-  const kept = keepNodeTunnel(
+  const kept = runNodeTunnel(
     {
       server: {
         async open(request) {
@@ -101,7 +101,7 @@ function offer(
       kubelet: { host: '127.0.0.1', port: (kubelet.address() as AddressInfo).port },
       clock,
       random: () => 0,
-      log: { ...silent, warn: (text, fields) => void told.push(`${text} ${JSON.stringify(fields)}`) },
+      log: { ...silentLog, warn: (text, fields) => void told.push(`${text} ${JSON.stringify(fields)}`) },
     },
     signal,
   )

@@ -5,20 +5,20 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startCluster } from '../../src/cluster/cluster.ts'
-import { jsonLog } from '../../src/cluster/log.ts'
+import { createJsonLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { memoryStore } from '../../src/store/memory.ts'
-import { asker, type Answered, type Ask } from '../support/ask.ts'
+import { createRawSender, type RawResponse, type SendRaw } from '../support/ask.ts'
 import { startControlPlane } from '../support/control-plane.ts'
 import { findControlPlane, skipWithout } from '../support/kubernetes.ts'
 import { harmless } from './wire/harmless.ts'
-import { difference, shown } from './wire/normalise.ts'
-import { lasts, requests, tableRequests, type WireRequest } from './wire/requests.ts'
+import { difference, normaliseResponse } from './wire/normalise.ts'
+import { isTimedWatch, requests, tableRequests, type WireRequest } from './wire/requests.ts'
 
 const programs = findControlPlane()
 
 interface Server extends AsyncDisposable {
-  readonly ask: Ask
+  readonly ask: SendRaw
   compact(): Promise<void>
 }
 
@@ -35,7 +35,8 @@ test('lists, watches, discovery and negotiation', { skip: skipWithout(programs, 
     if (request.compacted === true) await Promise.all([real.compact(), ours.compact()])
     const { method = 'GET', path, headers } = request
     const what = [method, path, headers?.['accept'] ?? '', headers?.['content-type'] ?? ''].join(' ').trim()
-    for (let next = i; lasts(all[next]!) && !asked.has(all[next]!); next++) asked.set(all[next]!, askBoth(all[next]!))
+    for (let next = i; isTimedWatch(all[next]!) && !asked.has(all[next]!); next++)
+      asked.set(all[next]!, askBoth(all[next]!))
     const [theirs, own] = await (asked.get(request) ?? askBoth(request))
     if (request.setup === true) {
       assert.equal(own.status, theirs.status, `${what}: ${own.body.toString()}`)
@@ -44,8 +45,8 @@ test('lists, watches, discovery and negotiation', { skip: skipWithout(programs, 
     compared++
     const head = request.head === true || method === 'HEAD'
     const pretty = /pretty|curl|Mozilla/.test(`${path} ${headers?.['user-agent'] ?? ''}`)
-    const a = shown(theirs, head, pretty)
-    const b = shown(own, head, pretty)
+    const a = normaliseResponse(theirs, head, pretty)
+    const b = normaliseResponse(own, head, pretty)
     await t.test(what, () => {
       const reason = harmless(what)
       if (reason === undefined) assert.equal(difference(a, b), '')
@@ -55,7 +56,7 @@ test('lists, watches, discovery and negotiation', { skip: skipWithout(programs, 
   t.diagnostic(`${compared} requests compared`)
 })
 
-async function send(ask: Ask, request: WireRequest, names: Map<string, string>): Promise<Answered> {
+async function send(ask: SendRaw, request: WireRequest, names: Map<string, string>): Promise<RawResponse> {
   const fill = (text: string) => text.replaceAll(/\$([A-Z]+\d?)/g, (_, name: string) => names.get(name) ?? '')
   const headers: Record<string, string> = { 'user-agent': 'wire' }
   for (const [name, value] of Object.entries(request.headers ?? {})) headers[name] = fill(value)
@@ -77,7 +78,7 @@ async function send(ask: Ask, request: WireRequest, names: Map<string, string>):
 }
 
 /** Paths of what can be listed, from discovery. */
-async function listable(ask: Ask): Promise<{ path: string; namespaced: boolean }[]> {
+async function listable(ask: SendRaw): Promise<{ path: string; namespaced: boolean }[]> {
   const read = async <T>(path: string) => JSON.parse((await ask(path)).body.toString()) as T
   const { groups } = await read<{ groups: { versions: { groupVersion: string }[] }[] }>('/apis')
   const roots = ['/api/v1', ...groups.flatMap((g) => g.versions.map((v) => `/apis/${v.groupVersion}`))]
@@ -99,7 +100,7 @@ async function startReal(): Promise<Server> {
     // Pages of a list that the cache still knows would come although the history is gone.
     apiserver: ['--feature-gates=ListFromCacheSnapshot=false'],
   })
-  const ask = asker(plane.kubeconfig)
+  const ask = createRawSender(plane.kubeconfig)
   return {
     ask,
     async compact() {
@@ -117,7 +118,7 @@ async function startReal(): Promise<Server> {
 
 async function startOurs(): Promise<Server> {
   const store = memoryStore()
-  const runtime = new Runtime({ log: jsonLog((line) => process.stderr.write(line), 'error'), store })
+  const runtime = new Runtime({ log: createJsonLog((line) => process.stderr.write(line), 'error'), store })
   const cluster = await startCluster({
     runtime,
     id: 'cluster',
@@ -127,7 +128,7 @@ async function startOurs(): Promise<Server> {
       throw new Error('no logs')
     },
   })
-  const ask = asker(cluster.kubeconfig)
+  const ask = createRawSender(cluster.kubeconfig)
   return {
     ask,
     compact: async () => store.compact(0),

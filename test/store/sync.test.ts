@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, it } from 'node:test'
 import { fileURLToPath } from 'node:url'
-import { hindrance } from '../support/strace.ts'
+import { checkStrace } from '../support/strace.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'tenantry-sync-'))
 after(() => rmSync(directory, { recursive: true, force: true }))
@@ -49,7 +49,7 @@ function parse(trace: string): Call[] {
 }
 
 describe('an acknowledged write', () => {
-  const reason = hindrance()
+  const reason = checkStrace()
   if (reason !== undefined && process.env['CI'] === 'true') {
     it('is synced before it is acknowledged', () => assert.fail(reason))
     return

@@ -12,12 +12,12 @@ import { createCluster, resources, type StatusError } from '../../src/index.ts'
 import { sqliteStore } from '../../src/store/sqlite.ts'
 import { eventually } from '../support/eventually.ts'
 import { freePort } from '../support/processes.ts'
-import { hindrance } from '../support/strace.ts'
+import { checkStrace } from '../support/strace.ts'
 import { end, Tenantry } from '../support/tenantry.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'tenantry-trouble-'))
 after(() => rmSync(directory, { recursive: true, force: true }))
-const reason = process.env['CI'] === 'true' ? undefined : hindrance()
+const reason = process.env['CI'] === 'true' ? undefined : checkStrace()
 
 /** The faults that strace injects: some calls of each kind succeed and some fail. */
 const FAULTS = {

@@ -2,7 +2,7 @@
 import { Agent, request } from 'node:https'
 import { load } from 'js-yaml'
 
-export interface Asked {
+export interface RawRequest {
   readonly method?: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string | Buffer
@@ -12,16 +12,16 @@ export interface Asked {
   readonly until?: (text: string) => boolean
 }
 
-export interface Answered {
+export interface RawResponse {
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
   readonly body: Buffer
 }
 
-export type Ask = ((path: string, asked?: Asked) => Promise<Answered>) & Disposable
+export type SendRaw = ((path: string, asked?: RawRequest) => Promise<RawResponse>) & Disposable
 
 /** Sends requests over HTTP/1.1 as the user of a kubeconfig with a client certificate. */
-export function asker(kubeconfig: string): Ask {
+export function createRawSender(kubeconfig: string): SendRaw {
   const config = load(kubeconfig) as {
     clusters: { cluster: Record<string, string> }[]
     users: { user: Record<string, string> }[]
@@ -30,8 +30,8 @@ export function asker(kubeconfig: string): Ask {
   const { 'client-certificate-data': cert = '', 'client-key-data': key = '' } = config.users[0]!.user
   const pem = (data: string) => Buffer.from(data, 'base64')
   const agent = new Agent({ keepAlive: true, maxSockets: 64, ca: pem(ca), cert: pem(cert), key: pem(key) })
-  const ask = (path: string, { method = 'GET', headers = {}, body, cut, until }: Asked = {}) =>
-    new Promise<Answered>((resolve, reject) => {
+  const ask = (path: string, { method = 'GET', headers = {}, body, cut, until }: RawRequest = {}) =>
+    new Promise<RawResponse>((resolve, reject) => {
       const asked = request(`${server}${path}`, { agent, method, headers: { ...headers } }, (answer) => {
         const pieces: Buffer[] = []
         const done = (): void => {

@@ -22,7 +22,7 @@ export interface Chain extends AsyncDisposable {
   /** Where the host has the objects of the tenant's namespace `default`. */
   readonly hostAt: { readonly namespace: string }
   /** The host object of a tenant's object, once there is one. */
-  twin(resource: Resource, name: string): Promise<KubeObject>
+  getHostObject(resource: Resource, name: string): Promise<KubeObject>
   /** Those of the tenant that the host has now. */
   onHost(resource: Resource): Promise<KubeObject[]>
   /** Creates a tenant pod and waits until it runs. */
@@ -64,7 +64,7 @@ export async function startChain(mode: 'namespaces' | 'single', nodes = 2): Prom
     hostAt: { namespace: place.namespace('default') },
     onHost,
     pod,
-    twin: (resource, name) =>
+    getHostObject: (resource, name) =>
       eventually(`${name} is on the host`, async () =>
         (await onHost(resource)).find(
           ({ metadata: { annotations = {} } }) =>

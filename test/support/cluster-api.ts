@@ -9,7 +9,7 @@ import {
   type ControlPlane,
   type ControlPlaneSpec,
 } from '../../src/manager/cluster-api/contract.ts'
-import { controlPlaneDefinitions, infrastructureDefinitions } from '../../src/manager/cluster-api/definitions.ts'
+import { controlPlaneCrds, infrastructureCrds } from '../../src/manager/cluster-api/definitions.ts'
 import { eventually } from './eventually.ts'
 
 export const CLUSTER_API_VERSION = `${CLUSTER_API.group}/${CLUSTER_API.version}`
@@ -29,7 +29,7 @@ export async function installClusterApi(client: Client): Promise<void> {
       versions: [{ name: CLUSTER_API.version, served: true, storage: true, schema, subresources: { status: {} } }],
     },
   }
-  for (const one of [cluster, ...controlPlaneDefinitions, ...infrastructureDefinitions])
+  for (const one of [cluster, ...controlPlaneCrds, ...infrastructureCrds])
     await client.create(resources.customresourcedefinitions, one)
   for (const kind of Object.values(kinds)) await eventually(`${kind.kind} is served`, () => client.list(kind))
 }

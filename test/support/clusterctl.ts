@@ -98,7 +98,7 @@ interface Called {
  * Issues and returns a certificate for the Cluster API's webhooks, as cert-manager would.
  * @param port the local port at which the webhooks are called @default their Service
  */
-export async function certify(client: HttpsClient, port?: number): Promise<Issued> {
+export async function issueWebhookCertificate(client: HttpsClient, port?: number): Promise<Issued> {
   const now = Date.now()
   const ca = createCa({ commonName: 'webhooks', now })
   const caBundle = Buffer.from(ca.certificate).toString('base64')

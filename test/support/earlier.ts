@@ -6,7 +6,7 @@ import { cacheDir } from './kubernetes.ts'
 
 const root = join(import.meta.dirname, '../..')
 
-export interface Earlier {
+export interface EarlierBuild {
   /** The archive of the image. */
   readonly image: string
   /** The image's tag in {@link REPOSITORY}. */
@@ -38,10 +38,14 @@ export function commitOrThis(commit: string): string {
 }
 
 /** Builds the image of a commit, once. Its dependencies are those of this tree. */
-export function earlier(commit: string): Earlier {
+export function buildEarlierCommit(commit: string): EarlierBuild {
   const folder = folderOf(commit)
   const tag = tagOf(commit)
-  const made: Earlier = { image: join(folder, 'image.tar'), tag, bin: join(folder, 'usr/lib/tenantry/bin/tenantry.js') }
+  const made: EarlierBuild = {
+    image: join(folder, 'image.tar'),
+    tag,
+    bin: join(folder, 'usr/lib/tenantry/bin/tenantry.js'),
+  }
   if (existsSync(folder)) return made
   mkdirSync(join(folder, '..'), { recursive: true })
   const making = mkdtempSync(`${folder}-`)

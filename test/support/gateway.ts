@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { formatKubeconfig, parseKubeconfig } from '../../src/client/kubeconfig.ts'
 
 /** A response that replaces the server's. With `after`, the server received the request and its response is lost. */
-export interface Mishap {
+export interface InjectedFault {
   readonly code: number
   readonly after?: boolean
   readonly headers?: Readonly<Record<string, string>>
@@ -22,7 +22,7 @@ export class Gateway implements AsyncDisposable {
   /** Paths and queries of the watches that are open now. */
   readonly watches = new Set<{ readonly url: string; end(): void }>()
   /** Called for each request: `POST /api/v1/namespaces`. */
-  mishap: (request: string) => Mishap | undefined = () => undefined
+  fault: (request: string) => InjectedFault | undefined = () => undefined
   /** Called for each request, which continues when the promise resolves. This simulates slow admission. */
   hold: (request: string) => Promise<void> | undefined = () => undefined
   /** The event delay in milliseconds for watches that start from now on. */
@@ -51,8 +51,8 @@ export class Gateway implements AsyncDisposable {
   async #pass(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const name = `${request.method} ${request.url!.split('?')[0]!}`
     this.asked.push(name)
-    const mishap = this.mishap(name)
-    const fail = ({ code, headers = {}, body = '<html><h1>Bad Gateway</h1></html>' }: Mishap): void => {
+    const mishap = this.fault(name)
+    const fail = ({ code, headers = {}, body = '<html><h1>Bad Gateway</h1></html>' }: InjectedFault): void => {
       response.writeHead(code, { 'content-type': 'text/html', ...headers }).end(body)
     }
     if (mishap !== undefined && mishap.after !== true) return fail(mishap)

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-export interface Ran {
+export interface CommandResult {
   readonly stdout: string
   readonly stderr: string
   readonly code: number
@@ -31,7 +31,7 @@ export class Kubectl implements Disposable {
   }
 
   /** Runs a command line (split at blanks) or a list of words, whatever the exit code. */
-  async try(words: string | readonly string[], options: RunOptions = {}): Promise<Ran> {
+  async try(words: string | readonly string[], options: RunOptions = {}): Promise<CommandResult> {
     this.ran++
     const args = typeof words === 'string' ? words.split(' ') : words
     const child = spawn(this.#program, ['--kubeconfig', this.kubeconfig, ...args], {

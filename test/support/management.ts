@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { asAccount } from './account.ts'
-import { certify, defineCertificates, type Clusterctl } from './clusterctl.ts'
+import { issueWebhookCertificate, defineCertificates, type Clusterctl } from './clusterctl.ts'
 import { startControlPlane, type ControlPlane } from './control-plane.ts'
 import { eventually } from './eventually.ts'
 import { Kubectl } from './kubectl.ts'
@@ -61,7 +61,7 @@ export class Management implements AsyncDisposable {
     const processes = parts.use(new Processes())
     const port = await freePort()
     const certificates = join(plane.dir, 'webhooks')
-    const issued = await certify(client, port)
+    const issued = await issueWebhookCertificate(client, port)
     mkdirSync(certificates)
     writeFileSync(join(certificates, 'tls.crt'), issued.certificate)
     writeFileSync(join(certificates, 'tls.key'), issued.key, { mode: 0o600 })

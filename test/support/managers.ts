@@ -8,12 +8,12 @@ import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { resources } from '../../src/client/resources.ts'
 import type { Cluster } from '../../src/cluster/contract.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { openStore } from '../../src/cluster/storage/store.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
 import { createManager, startHost, type ManagerSetup } from '../../src/manager/setup.ts'
-import { installDefinition } from '../../src/manager/api/install-crd.ts'
+import { installCrd } from '../../src/manager/api/install-crd.ts'
 import type { Manager } from '../../src/manager/manager.ts'
 import type { VirtualCluster } from '../../src/manager/api/virtual-cluster.ts'
 import { eventually } from './eventually.ts'
@@ -46,11 +46,11 @@ export class ManagedHost implements AsyncDisposable {
   }
 
   static async start(): Promise<ManagedHost> {
-    const runtime = new Runtime({ log: silent, store: await openStore({ store: 'memory', dataDir: '' }) })
+    const runtime = new Runtime({ log: silentLog, store: await openStore({ store: 'memory', dataDir: '' }) })
     const cluster = await startHost(runtime, { nodes: 2 })
     const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: at.namespace } }
     await cluster.client.create(resources.namespaces, namespace)
-    await installDefinition(cluster.client, silent)
+    await installCrd(cluster.client, silentLog)
     return new ManagedHost(runtime, cluster)
   }
 
@@ -93,7 +93,7 @@ export class ManagedHost implements AsyncDisposable {
     { way, ...more }: Partial<ManagerSetup> & { readonly way?: string } = {},
   ): Promise<RunningManager> {
     const choice = { store: 'sqlite', dataDir: this.path(directory) } as const
-    const runtime = new Runtime({ log: silent, store: await openStore(choice) })
+    const runtime = new Runtime({ log: silentLog, store: await openStore(choice) })
     const connection = parseKubeconfig(way ?? this.kubeconfig)
     const client = way === undefined ? undefined : new HttpsClient(connection)
     const manager = createManager({
@@ -101,7 +101,7 @@ export class ManagedHost implements AsyncDisposable {
       host: client ?? this.client,
       connection,
       runtime,
-      log: silent,
+      log: silentLog,
       embedded: this.#cluster,
       ...more,
     })
@@ -145,7 +145,7 @@ export class ManagedHost implements AsyncDisposable {
   }
 
   /** Returns the kind, name and uid of every synced host object. */
-  async carried(): Promise<string[]> {
+  async listSyncedObjects(): Promise<string[]> {
     const kinds = ['namespaces', 'pods', 'services', 'configmaps', 'secrets'] as const
     const lists = await Promise.all(kinds.map((kind) => this.client.list(resources[kind], managed)))
     return lists

@@ -2,7 +2,7 @@
 import type { Client } from '../../src/client/contract.ts'
 import { resources } from '../../src/client/resources.ts'
 import {
-  SNAPSHOTS,
+  SNAPSHOT_API_GROUP,
   volumeSnapshotClasses,
   volumeSnapshotContents,
   volumeSnapshots,
@@ -17,11 +17,11 @@ export async function installSnapshots(client: Client): Promise<void> {
       apiVersion: 'apiextensions.k8s.io/v1',
       kind: 'CustomResourceDefinition',
       metadata: {
-        name: `${plural}.${SNAPSHOTS}`,
+        name: `${plural}.${SNAPSHOT_API_GROUP}`,
         annotations: { 'api-approved.kubernetes.io': 'unapproved, as a test has it' },
       },
       spec: {
-        group: SNAPSHOTS,
+        group: SNAPSHOT_API_GROUP,
         scope: namespaced ? 'Namespaced' : 'Cluster',
         names: { plural, kind, singular: kind.toLowerCase(), listKind: `${kind}List` },
         versions: [{ name: 'v1', served: true, storage: true, schema, subresources: { status: {} } }],

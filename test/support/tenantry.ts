@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Ran } from './kubectl.ts'
+import type { CommandResult } from './kubectl.ts'
 
 /** Runs from source, unless the test run has built the published program. */
 export const bin = process.env['TENANTRY_PROGRAM'] ?? join(import.meta.dirname, '../../bin/tenantry.js')
@@ -18,7 +18,7 @@ export class Tenantry implements Disposable {
   }
 
   /** Runs a command line to its end; `program` is another `tenantry` than this tree's. */
-  async run(words: string, env: Record<string, string> = {}, program = bin): Promise<Ran> {
+  async run(words: string, env: Record<string, string> = {}, program = bin): Promise<CommandResult> {
     const child = spawn(process.execPath, [program, ...words.split(' ')], {
       env: { ...this.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],

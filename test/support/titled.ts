@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 
 /** The pid of the child of this process that has given itself this title; undefined: there is none. */
-export function titled(title: string): number | undefined {
+export function findChildByTitle(title: string): number | undefined {
   for (const line of execFileSync('ps', ['-eo', 'pid=,ppid=,args='], { encoding: 'utf8' }).split('\n')) {
     const [pid, parent, ...words] = line.trim().split(/\s+/)
     if (Number(parent) === process.pid && words.join(' ') === title) return Number(pid)

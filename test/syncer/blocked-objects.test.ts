@@ -5,10 +5,10 @@ import type { Client } from '../../src/client/contract.ts'
 import { resources, type KubeObject } from '../../src/index.ts'
 import { podOf } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'
-import { Gateway, type Mishap } from '../support/gateway.ts'
+import { Gateway, type InjectedFault } from '../support/gateway.ts'
 import { ManagedHost, type RunningManager } from '../support/managers.ts'
 
-const rejection = (code: number, message: string): Mishap => ({
+const rejection = (code: number, message: string): InjectedFault => ({
   code,
   headers: { 'content-type': 'application/json' },
   body: JSON.stringify({ kind: 'Status', apiVersion: 'v1', status: 'Failure', code, message }),
@@ -29,7 +29,7 @@ suite('objects that are not on the host', () => {
     tenant = await eventually('it is served', () => manager.manager.controlPlane(metadata.uid!)?.admin)
   })
   afterEach(() => {
-    gateway.mishap = () => undefined
+    gateway.fault = () => undefined
     gateway.hold = () => undefined
   })
   after(async () => {
@@ -68,8 +68,8 @@ suite('objects that are not on the host', () => {
       return (await tenant.get(resources.pods, name, { namespace }))['status'].phase === 'Running'
     })
 
-  const fail = (request: RegExp, mishap: Mishap) => {
-    gateway.mishap = (asked) => (request.test(asked) ? mishap : undefined)
+  const fail = (request: RegExp, mishap: InjectedFault) => {
+    gateway.fault = (asked) => (request.test(asked) ? mishap : undefined)
   }
 
   test('a rejected namespace is reported on the pod, which starts once the host accepts it', async () => {
@@ -77,7 +77,7 @@ suite('objects that are not on the host', () => {
     fail(/^POST \/api\/v1\/namespaces$/, rejection(403, 'a label is missing'))
     await tenant.create(resources.pods, podOf('web'), at)
     await warned('rejected', 'Pod', /^SyncError: a label is missing$/)
-    gateway.mishap = () => undefined
+    gateway.fault = () => undefined
     await runs('rejected', 'web')
   })
 

@@ -61,7 +61,7 @@ suite('certificates of pods', () => {
 
   /** The Secret that a pod of the host has its certificate from; undefined: it waits for it. */
   const secretOf = async (name: string, items: object[]): Promise<KubeObject | undefined> => {
-    const { metadata, spec } = await chain.twin(resources.pods, name)
+    const { metadata, spec } = await chain.getHostObject(resources.pods, name)
     const { secret } = spec.volumes.find((volume: { name: string }) => volume.name === 'tls').projected.sources[0]
     assert.deepEqual(secret.items, items)
     const { items: all } = await chain.host.client.list(resources.secrets, { namespace: metadata.namespace! })

@@ -46,7 +46,7 @@ for (const mode of ['namespaces', 'single'] as const) {
     const allows = (name: string, pods: number, disruptions: number): Promise<true> =>
       eventually(`${name} counts ${pods} pods and allows ${disruptions} disruptions`, async () => {
         const own = await chain.tenant.client.get(resources.poddisruptionbudgets, name, at)
-        const twin = await chain.twin(resources.poddisruptionbudgets, name)
+        const twin = await chain.getHostObject(resources.poddisruptionbudgets, name)
         return [own, twin].every(
           ({ status }) =>
             status?.currentHealthy === pods &&
@@ -85,7 +85,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       await budget('ring', { minAvailable: 1, selector: { matchLabels: { app: 'ring' } } })
       await allows('ring', 2, 1)
       const pods = (await chain.tenant.client.list(resources.pods, { ...at, labelSelector: 'app=ring' })).items
-      const twins = await Promise.all(pods.map((pod) => chain.twin(resources.pods, pod.metadata.name!)))
+      const twins = await Promise.all(pods.map((pod) => chain.getHostObject(resources.pods, pod.metadata.name!)))
       assert.equal(await evict(chain.host.client, twins[0]!), true)
       await eventually('another one came for it', async () => {
         const { items } = await chain.tenant.client.list(resources.pods, { ...at, labelSelector: 'app=ring' })
@@ -101,7 +101,7 @@ for (const mode of ['namespaces', 'single'] as const) {
     test('an empty selector means the tenant’s pods alone; a budget of no pods is not on the host', async () => {
       await budget('idle', { minAvailable: 1, selector: { matchLabels: { app: 'nobody' } } })
       await budget('all', { minAvailable: 0, selector: {} })
-      const { spec } = await chain.twin(resources.poddisruptionbudgets, 'all')
+      const { spec } = await chain.getHostObject(resources.poddisruptionbudgets, 'all')
       assert.equal(spec.selector.matchLabels['tenantry.dev/cluster-uid'], chain.uid)
       const there = await chain.onHost(resources.poddisruptionbudgets)
       assert.ok(!there.some((b) => b.metadata.annotations!['tenantry.dev/name'] === 'idle'))

@@ -7,7 +7,7 @@ import { after, before, suite, test } from 'node:test'
 import type { Client } from '../../src/client/contract.ts'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { openStore } from '../../src/cluster/storage/store.ts'
 import { resources, type KubeObject } from '../../src/index.ts'
@@ -30,8 +30,8 @@ suite('a host with both families', { skip: skipWithout(programs, 'the control pl
     const connection = parseKubeconfig(real.kubeconfig)
     host = ends.adopt(new HttpsClient(connection), (client) => client.close())
     const dataDir = ends.adopt(mkdtempSync(join(tmpdir(), 'tenantry-')), (dir) => rmSync(dir, { recursive: true, force: true })) // prettier-ignore
-    const runtime = ends.adopt(new Runtime({ log: silent, store: await openStore({ store: 'memory', dataDir }) }), (one) => one.close()) // prettier-ignore
-    const manager = ends.adopt(createManager({ host, connection, runtime, log: silent, dataDir, store: 'memory' }), (one) => one.stop()) // prettier-ignore
+    const runtime = ends.adopt(new Runtime({ log: silentLog, store: await openStore({ store: 'memory', dataDir }) }), (one) => one.close()) // prettier-ignore
+    const manager = ends.adopt(createManager({ host, connection, runtime, log: silentLog, dataDir, store: 'memory' }), (one) => one.stop()) // prettier-ignore
     await manager.start()
     for (const placement of ['namespaces', 'single']) {
       const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: placement }, spec: { placement } } // prettier-ignore

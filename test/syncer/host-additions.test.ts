@@ -34,13 +34,13 @@ suite('additions of the host', () => {
     chain.tenant.client.patch(resource, name, { type: 'merge', body }, at)
 
   async function editOnHost(resource: Resource, name: string, change: (now: KubeObject) => object): Promise<void> {
-    const now = await chain.twin(resource, name)
+    const now = await chain.getHostObject(resource, name)
     await chain.host.client.patch(resource, now.metadata.name!, { type: 'merge', body: change(now) }, chain.hostAt)
   }
 
   const synced = (resource: Resource, name: string, is: (now: KubeObject) => boolean) =>
     eventually(`the edit of ${name} is on the host`, async () => {
-      const now = await chain.twin(resource, name)
+      const now = await chain.getHostObject(resource, name)
       return is(now) && now
     })
 
@@ -89,7 +89,7 @@ suite('additions of the host', () => {
 
   test('a limit of the host stays when the tenant resizes its pod', async () => {
     await chain.tenant.client.create(resources.pods, queuedPod('sized'), at)
-    await chain.twin(resources.pods, 'sized')
+    await chain.getHostObject(resources.pods, 'sized')
     const body = { spec: { containers: [{ name: 'c', resources: { limits: { cpu: '2' }, requests: { cpu: '2' } } }] } }
     await chain.tenant.client.patch(
       resources.pods,
@@ -134,7 +134,7 @@ suite('additions of the host', () => {
     await editOnHost(resources.services, 'web', (now) => ({
       spec: { ports: [...now['spec'].ports, { name: 'mesh', port: 15020 }], loadBalancerSourceRanges: ['10.0.0.0/8'] },
     }))
-    const added = (await chain.twin(resources.services, 'web'))['spec'].ports[1]
+    const added = (await chain.getHostObject(resources.services, 'web'))['spec'].ports[1]
     await edit(resources.services, 'web', { spec: { ports: [{ name: 'https', port: 443 }] } })
     const now = await synced(resources.services, 'web', (one) => JSON.stringify(one['spec']).includes('https'))
     assert.deepEqual(

@@ -7,11 +7,11 @@ import { after, before, suite, test } from 'node:test'
 import type { Client } from '../../src/client/contract.ts'
 import { resources } from '../../src/index.ts'
 import { eventually } from '../support/eventually.ts'
-import { Gateway, type Mishap } from '../support/gateway.ts'
+import { Gateway, type InjectedFault } from '../support/gateway.ts'
 import { at, deploy, ManagedHost, running, type RunningManager } from '../support/managers.ts'
 
 /** Each so many requests. */
-const mishaps: readonly (readonly [number, Mishap])[] = [
+const mishaps: readonly (readonly [number, InjectedFault])[] = [
   [13, { code: 429, headers: { 'retry-after': '1' }, body: '' }],
   [5, { code: 502 }],
   [7, { code: 504, after: true }],
@@ -30,7 +30,7 @@ suite('a way to the host that loses something all the time', () => {
     await gateway.start()
     gateway.cuts = true
     let count = 0
-    gateway.mishap = () => {
+    gateway.fault = () => {
       count++
       // The first request fails more often than the client retries by itself.
       const mishap = count <= 6 ? { code: 502 } : mishaps.find(([each]) => count % each === 0)?.[1]
@@ -106,6 +106,6 @@ suite('a way to the host that loses something all the time', () => {
 
   test('a virtual cluster that is deleted leaves nothing', async () => {
     await host.client.delete(resources.virtualclusters, 'acme', at)
-    await eventually('nothing is left', async () => (await host.carried()).length === 0)
+    await eventually('nothing is left', async () => (await host.listSyncedObjects()).length === 0)
   })
 })

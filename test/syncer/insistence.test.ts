@@ -42,7 +42,7 @@ suite('a controller of the host insists', () => {
       const envFrom = [{ configMapRef: { name: 'settings' } }]
       await chain.run('web', { containers: [{ name: 'c', image: 'c', envFrom }] }, { labels })
       const over = new AbortController()
-      const twins = await Promise.all(WISHES.map(([resource, name]) => chain.twin(resource, name)))
+      const twins = await Promise.all(WISHES.map(([resource, name]) => chain.getHostObject(resource, name)))
       const writing = WISHES.map(async ([resource, , body], i) => {
         const { name, namespace } = twins[i]!.metadata as { name: string; namespace: string }
         let count = 0
@@ -69,7 +69,7 @@ suite('a controller of the host insists', () => {
       for (let i = 0; i < TURNS; i++) await sleep(50)
       for (const [resource, name] of WISHES)
         await eventually(`${name} is as the controller wants it`, async () =>
-          Object.values((await chain.twin(resource, name)).metadata.labels!).includes('host'),
+          Object.values((await chain.getHostObject(resource, name)).metadata.labels!).includes('host'),
         )
       over.abort()
       const wrote = await Promise.all(writing)

@@ -46,7 +46,7 @@ suite('a host that tells late', () => {
     await chain.tenant.client.create(resources.configmaps, settings, at)
     const volumes = [{ name: 'v', configMap: { name: 'settings' } }]
     await chain.tenant.client.create(resources.pods, podOf('short', { volumes }), at)
-    await chain.twin(resources.configmaps, 'settings')
+    await chain.getHostObject(resources.configmaps, 'settings')
     await eventually('its token is there', async () => (await secrets()).length === 1)
     await chain.tenant.client.delete(resources.pods, 'short', { ...at, gracePeriodSeconds: 0 })
     await eventually('nothing is left', async () => {
@@ -106,12 +106,12 @@ suite('a host that tells late', () => {
   })
 
   test("a host event that arrives before its pod's watch event reaches the tenant", async () => {
-    const known = await chain.twin(resources.pods, 'bound')
+    const known = await chain.getHostObject(resources.pods, 'bound')
     const { promise, resolve } = Promise.withResolvers<void>()
     gateway.hold = (request) => (request === 'GET /api/v1/pods' ? promise : undefined)
     for (const watch of gateway.watches) if (watch.url.startsWith('/api/v1/pods?')) watch.end()
     await chain.tenant.client.create(resources.pods, podOf('unlucky', { nodeSelector: { no: 'node' } }), at)
-    const { metadata } = await chain.twin(resources.pods, 'unlucky')
+    const { metadata } = await chain.getHostObject(resources.pods, 'unlucky')
     const where = { namespace: metadata.namespace! }
     const event = (name: string, { metadata: { uid, name: of } }: KubeObject) => {
       const involvedObject = { apiVersion: 'v1', kind: 'Pod', ...where, name: of!, uid: uid! }

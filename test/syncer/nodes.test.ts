@@ -18,7 +18,7 @@ for (const mode of ['namespaces', 'single'] as const) {
       (await chain.tenant.client.list(resources.nodes)).items.map(({ metadata }) => metadata.name!).sort()
     const waits = (name: string) =>
       eventually(`${name} waits for a node on the host`, async () =>
-        (await chain.twin(resources.pods, name))['status'].conditions?.some(
+        (await chain.getHostObject(resources.pods, name))['status'].conditions?.some(
           (c: KubeObject) => c['type'] === 'PodScheduled' && c['status'] === 'False',
         ),
       )

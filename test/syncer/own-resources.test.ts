@@ -56,7 +56,7 @@ suite('resources of the tenant’s own', () => {
     await waits('early', /Insufficient example\.com\/seat/)
     await capacity('tenant', node, { [SEAT]: '2', cpu: '1000' })
     assert.equal((await runs('early'))['spec'].nodeName, node)
-    const { spec } = await chain.twin(resources.pods, 'early')
+    const { spec } = await chain.getHostObject(resources.pods, 'early')
     assert.deepEqual([spec.nodeName, spec.containers[0].resources], [node, {}])
     const { status } = await eventually('the host’s own is as it was', async () => {
       const view = await chain.tenant.client.get(resources.nodes, node)
@@ -145,7 +145,7 @@ suite('resources of the tenant’s own', () => {
     })
     await create(asking('there', 1))
     assert.equal((await runs('there'))['spec'].nodeName, other)
-    const { spec } = await chain.twin(resources.pods, 'there')
+    const { spec } = await chain.getHostObject(resources.pods, 'there')
     assert.equal(spec.containers[0].resources.requests[SEAT], '1')
   })
 })

@@ -34,7 +34,7 @@ suite('PodDepartures', () => {
 
   test('fails a pod that the host force-deletes, and marks it as disrupted', async () => {
     await chain.run('forced', {}, held)
-    const hostPod = await chain.twin(resources.pods, 'forced')
+    const hostPod = await chain.getHostObject(resources.pods, 'forced')
     await chain.host.client.delete(resources.pods, hostPod.metadata.name!, { ...chain.hostAt, gracePeriodSeconds: 0 })
     const pod = await waitForFailure('forced')
     assert.equal(findCondition(pod, 'DisruptionTarget').status, 'True')
@@ -55,7 +55,7 @@ suite('PodDepartures', () => {
       podOf('waiting', { nodeSelector: { pool: 'none' } }),
       at,
     )
-    const { name, uid } = (await chain.twin(resources.pods, 'waiting')).metadata
+    const { name, uid } = (await chain.getHostObject(resources.pods, 'waiting')).metadata
     const patchHostPod = (body: object, subresource = {}) =>
       host.client.patch(resources.pods, name!, { type: 'merge', body }, { ...hostAt, ...subresource })
     await patchHostPod({ metadata: held })
@@ -65,7 +65,7 @@ suite('PodDepartures', () => {
     await patchHostPod({ metadata: { finalizers: null } })
     await eventually(
       'a new host pod exists',
-      async () => (await chain.twin(resources.pods, 'waiting')).metadata.uid !== uid,
+      async () => (await chain.getHostObject(resources.pods, 'waiting')).metadata.uid !== uid,
     )
     assert.equal((await tenant.client.get(resources.pods, 'waiting', at)).metadata.uid, metadata.uid)
   })
@@ -81,7 +81,7 @@ suite('PodDepartures', () => {
     const first = (await waitForJobPod('default')).metadata.name!
     await chain.host.client.delete(
       resources.pods,
-      (await chain.twin(resources.pods, first)).metadata.name!,
+      (await chain.getHostObject(resources.pods, first)).metadata.name!,
       chain.hostAt,
     )
     await waitForJobPod('default', first)

@@ -23,7 +23,7 @@ for (const mode of ['namespaces', 'single'] as const) {
     /** Waits for a state of the host's pod. */
     const twin = (name: string, what: string, is: (spec: KubeObject['spec']) => boolean): Promise<KubeObject> =>
       eventually(`${name} on the host ${what}`, async () => {
-        const now = await chain.twin(resources.pods, name)
+        const now = await chain.getHostObject(resources.pods, name)
         return is(now['spec']) && now
       })
 
@@ -50,15 +50,15 @@ for (const mode of ['namespaces', 'single'] as const) {
       const name = chain.place.name('default', 'taken')
       await chain.host.client.create(resources.pods, podOf(name), chain.hostAt)
       const { metadata } = await chain.run('taken')
-      const { metadata: first } = await chain.twin(resources.pods, 'taken')
+      const { metadata: first } = await chain.getHostObject(resources.pods, 'taken')
       assert.notEqual(first.name, name)
       await patch('taken', { metadata: { labels: { changed: 'yes' } } })
       await eventually('the change comes', async () =>
-        Object.keys((await chain.twin(resources.pods, 'taken')).metadata.labels!).some((key) =>
+        Object.keys((await chain.getHostObject(resources.pods, 'taken')).metadata.labels!).some((key) =>
           key.endsWith('changed'),
         ),
       )
-      assert.equal((await chain.twin(resources.pods, 'taken')).metadata.uid, first.uid)
+      assert.equal((await chain.getHostObject(resources.pods, 'taken')).metadata.uid, first.uid)
       assert.equal((await chain.pod('taken', 'is there', () => true)).metadata.uid, metadata.uid)
     })
 
@@ -81,12 +81,12 @@ for (const mode of ['namespaces', 'single'] as const) {
       const binding = { apiVersion: 'v1', kind: 'Binding', metadata: { name: 'packed' }, target }
       await chain.tenant.client.create(resources.pods, binding, { ...at, name: 'packed', subresource: 'binding' })
       await chain.pod('packed', 'runs', (pod) => pod['status'].phase === 'Running')
-      assert.equal((await chain.twin(resources.pods, 'packed'))['spec'].nodeName, node)
+      assert.equal((await chain.getHostObject(resources.pods, 'packed'))['spec'].nodeName, node)
 
       const chosen = await chain.run('chosen', { nodeName: node })
-      assert.equal(chosen['status'].hostIP, (await chain.twin(resources.pods, 'packed'))['status'].hostIP)
+      assert.equal(chosen['status'].hostIP, (await chain.getHostObject(resources.pods, 'packed'))['status'].hostIP)
       // A pod that finishes on the host is finished for the tenant, whichever scheduler placed it.
-      const { metadata } = await chain.twin(resources.pods, 'packed')
+      const { metadata } = await chain.getHostObject(resources.pods, 'packed')
       await chain.host.client.delete(resources.pods, metadata.name!, { namespace: metadata.namespace! })
       await eventually('it went', async () =>
         (await chain.tenant.client.list(resources.pods, at)).items.every((p) => p.metadata.name !== 'packed'),

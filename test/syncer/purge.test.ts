@@ -34,7 +34,7 @@ test("a virtual cluster's remaining objects are watched, not polled", async () =
     const [mine, api] = [{ uid, namespace, name }, plane.endpoint]
     await syncer.add({ ...mine, client: plane.client, placement: chain.place, nodeView: 'needed', weight: 1, api })
     await chain.run('slow')
-    const pod = await chain.twin(resources.pods, 'slow')
+    const pod = await chain.getHostObject(resources.pods, 'slow')
     const finalizers = (list: string[] | null) =>
       host.client.patch(
         resources.pods,

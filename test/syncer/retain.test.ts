@@ -5,7 +5,7 @@ import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
 import type { HostCluster, KubeObject, Resource, TestVirtualCluster } from '../../src/index.ts'
-import { SNAPSHOTS, volumeSnapshotClasses, volumeSnapshotContents, volumeSnapshots } from '../../src/syncer/resources/storage/snapshot-api.ts' // prettier-ignore
+import { SNAPSHOT_API_GROUP, volumeSnapshotClasses, volumeSnapshotContents, volumeSnapshots } from '../../src/syncer/resources/storage/snapshot-api.ts' // prettier-ignore
 import { eventually } from '../support/eventually.ts'
 import { installSnapshots } from '../support/snapshots.ts'
 import { claimOf, podWithClaim, storageClassOf, VolumeUser } from '../support/volumes.ts'
@@ -25,7 +25,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await host.client.create(resources.storageclasses, storageClassOf('fast'))
       await host.client.create(resources.storageclasses, { ...storageClassOf('safe'), reclaimPolicy: 'Retain' })
       await host.client.create(volumeSnapshotClasses, {
-        apiVersion: `${SNAPSHOTS}/v1`,
+        apiVersion: `${SNAPSHOT_API_GROUP}/v1`,
         kind: 'VolumeSnapshotClass',
         metadata: { name: 'daily' },
         driver: 'simulated.tenantry.dev',
@@ -195,7 +195,7 @@ for (const placement of ['namespaces', 'single'] as const) {
     })
 
     const snapshotOf = (name: string, source: object): KubeObject => ({
-      apiVersion: `${SNAPSHOTS}/v1`,
+      apiVersion: `${SNAPSHOT_API_GROUP}/v1`,
       kind: 'VolumeSnapshot',
       metadata: { name },
       spec: { source, volumeSnapshotClassName: 'daily' },
@@ -239,7 +239,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       await patch(volumeSnapshotContents, content, { spec: { volumeSnapshotRef: { name: 'again', uid: null } } })
       assert.equal(await ready('again'), content)
       await user.bind(
-        claimOf('restored', { dataSource: { apiGroup: SNAPSHOTS, kind: 'VolumeSnapshot', name: 'again' } }),
+        claimOf('restored', { dataSource: { apiGroup: SNAPSHOT_API_GROUP, kind: 'VolumeSnapshot', name: 'again' } }),
       )
       assert.equal((await user.hostClaim('restored'))!['spec'].dataSource.name, hostName)
       await client.delete(volumeSnapshots, 'again', at)
@@ -254,7 +254,7 @@ for (const placement of ['namespaces', 'single'] as const) {
       })
       await assert.rejects(client.delete(volumeSnapshotContents, content), /would delete the snapshot on the host/)
       await client.create(volumeSnapshotContents, {
-        apiVersion: `${SNAPSHOTS}/v1`,
+        apiVersion: `${SNAPSHOT_API_GROUP}/v1`,
         kind: 'VolumeSnapshotContent',
         metadata: { name: 'imported' },
         spec: {

@@ -6,11 +6,11 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { HttpsClient } from '../../src/client/https.ts'
 import { parseKubeconfig } from '../../src/client/kubeconfig.ts'
-import { silent } from '../../src/cluster/log.ts'
+import { silentLog } from '../../src/cluster/log.ts'
 import { Runtime } from '../../src/cluster/runtime/runtime.ts'
 import { openStore } from '../../src/cluster/storage/store.ts'
 import { createCluster, resources, type KubeObject } from '../../src/index.ts'
-import { OWN_RIGHTS, RIGHTS } from '../../src/install/rights.ts'
+import { LEASE_PERMISSIONS, MANAGER_PERMISSIONS } from '../../src/install/rights.ts'
 import { createManager } from '../../src/manager/setup.ts'
 import { asAccount } from '../support/account.ts'
 import { eventually } from '../support/eventually.ts'
@@ -23,7 +23,7 @@ test('without permissions for NetworkPolicies and Ingresses', async () => {
   await using ends = new AsyncDisposableStack()
   const host = ends.use(await createCluster({ nodes: 1 }))
   const { client } = host
-  const rules = [...RIGHTS, ...OWN_RIGHTS]
+  const rules = [...MANAGER_PERMISSIONS, ...LEASE_PERMISSIONS]
     .map(({ group, resources: all, verbs, names }) => ({
       apiGroups: [group],
       resources: all.filter((one) => !WITHHELD.includes(one)),
@@ -43,8 +43,8 @@ test('without permissions for NetworkPolicies and Ingresses', async () => {
   const connection = parseKubeconfig(await asAccount(client, host.kubeconfig, 'default', 'manager'))
   const own = ends.adopt(new HttpsClient(connection), (one) => one.close())
   const dataDir = ends.adopt(mkdtempSync(join(tmpdir(), 'tenantry-')), (dir) => rmSync(dir, { recursive: true, force: true })) // prettier-ignore
-  const runtime = ends.adopt(new Runtime({ log: silent, store: await openStore({ store: 'memory', dataDir }) }), (one) => one.close()) // prettier-ignore
-  const manager = ends.adopt(createManager({ host: own, connection, runtime, log: silent, dataDir, store: 'memory' }), (one) => one.stop()) // prettier-ignore
+  const runtime = ends.adopt(new Runtime({ log: silentLog, store: await openStore({ store: 'memory', dataDir }) }), (one) => one.close()) // prettier-ignore
+  const manager = ends.adopt(createManager({ host: own, connection, runtime, log: silentLog, dataDir, store: 'memory' }), (one) => one.stop()) // prettier-ignore
   await manager.start()
   const object = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', metadata: { name: 'acme' }, spec: {} }
   const made = await eventually('it is made', () => client.create(resources.virtualclusters, object, at))

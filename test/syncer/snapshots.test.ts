@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { createCluster, createVirtualCluster, resources, type HostCluster, type KubeObject, type Resource, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore
-import { SNAPSHOTS, volumeSnapshotClasses, volumeSnapshotContents, volumeSnapshots } from '../../src/syncer/resources/storage/snapshot-api.ts' // prettier-ignore
+import { SNAPSHOT_API_GROUP, volumeSnapshotClasses, volumeSnapshotContents, volumeSnapshots } from '../../src/syncer/resources/storage/snapshot-api.ts' // prettier-ignore
 import { eventually } from '../support/eventually.ts'
 import { installSnapshots } from '../support/snapshots.ts'
 
@@ -10,7 +10,7 @@ const at = { namespace: 'default' }
 const DRIVER = 'simulated.tenantry.dev'
 const { persistentvolumeclaims: claims } = resources
 const snapshotClass = (name: string, driver: string, isDefault: boolean): KubeObject => ({
-  apiVersion: `${SNAPSHOTS}/v1`,
+  apiVersion: `${SNAPSHOT_API_GROUP}/v1`,
   kind: 'VolumeSnapshotClass',
   metadata: { name, annotations: { 'snapshot.storage.kubernetes.io/is-default-class': String(isDefault) } },
   driver,
@@ -18,7 +18,7 @@ const snapshotClass = (name: string, driver: string, isDefault: boolean): KubeOb
   parameters: { secret: 'of the cloud' },
 })
 const snapshot = (name: string, source: object, more: object = {}): KubeObject => ({
-  apiVersion: `${SNAPSHOTS}/v1`,
+  apiVersion: `${SNAPSHOT_API_GROUP}/v1`,
   kind: 'VolumeSnapshot',
   metadata: { name },
   spec: { source, ...more },
@@ -127,7 +127,7 @@ for (const placement of ['namespaces', 'single'] as const) {
     })
 
     test('claims are restored from it', async () => {
-      const source = { apiGroup: SNAPSHOTS, kind: 'VolumeSnapshot', name: 'monday' }
+      const source = { apiGroup: SNAPSHOT_API_GROUP, kind: 'VolumeSnapshot', name: 'monday' }
       await tenant.client.create(claims, claim('restored', { dataSource: source }), at)
       const { name } = (await twin(volumeSnapshots, 'monday')).metadata
       assert.deepEqual((await twin(claims, 'restored'))['spec'].dataSourceRef, { ...source, name })

@@ -184,7 +184,7 @@ for (const mode of ['namespaces', 'single'] as const) {
     test('a conflicting foreign object is left unchanged, and ours is synced once it is deleted', async () => {
       const place = placement({ mode, uid, namespace: tenant.object.metadata.namespace!, name: 'acme' })
       const namespace = place.namespace('default')
-      const foreign = configMap(place.sealed('default', 'taken'), { whose: 'host' }, namespace)
+      const foreign = configMap(place.sealedName('default', 'taken'), { whose: 'host' }, namespace)
       const keeper = await tenant.client.create(resources.pods, pod('keeper'), at)
       await phase(tenant.client, keeper.metadata.name!)
       await host.client.create(resources.configmaps, foreign, { namespace })

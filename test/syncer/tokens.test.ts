@@ -13,7 +13,7 @@ for (const mode of ['namespaces', 'single'] as const) {
 
     /** The host Secret behind a path of a pod's volumes, and the token there. */
     async function tokenAt(name: string, path: string): Promise<{ secret: KubeObject; token: string } | undefined> {
-      const { spec } = await chain.twin(resources.pods, name)
+      const { spec } = await chain.getHostObject(resources.pods, name)
       for (const volume of spec.volumes)
         for (const { secret } of volume.projected?.sources ?? []) {
           if (secret?.items[0].path !== path) continue

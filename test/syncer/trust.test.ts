@@ -30,7 +30,7 @@ suite('trust bundles', () => {
 
   /** The ConfigMap that a pod of the host reads its certificates from; undefined: it waits for it. */
   const mapOf = async (name: string): Promise<KubeObject | undefined> => {
-    const { metadata, spec } = await chain.twin(resources.pods, name)
+    const { metadata, spec } = await chain.getHostObject(resources.pods, name)
     const [source] = spec.volumes.find((volume: { name: string }) => volume.name === 'trust').projected.sources
     assert.deepEqual(source.configMap.items, [{ key: 'ca.crt', path: 'trust.pem' }])
     const { items } = await chain.host.client.list(resources.configmaps, { namespace: metadata.namespace! })

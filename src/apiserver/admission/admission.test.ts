@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { call, pod, refusalOf, testCluster } from '../registry/fixture.ts'
+import { call, pod, captureStatusError, testCluster } from '../registry/fixture.ts'
 import type { TestCluster } from '../registry/fixture.ts'
 import { SYNCER_USER } from '../authn/engine.ts'
 import { createChain } from './chain.ts'
@@ -31,7 +31,7 @@ test('a pod gets its service account, token, tolerations and priority', async ()
 test('service accounts: missing ones, no token, pull secrets, the race after a new namespace', async () => {
   const cluster = await testCluster()
   assert.equal(
-    await refusalOf(make(cluster, { serviceAccountName: 'x' })),
+    await captureStatusError(make(cluster, { serviceAccountName: 'x' })),
     '403 Forbidden: pods "a" is forbidden: error looking up service account default/x: serviceaccount "x" not found',
   )
   await cluster.create('v1/serviceaccounts', {
@@ -43,12 +43,12 @@ test('service accounts: missing ones, no token, pull secrets, the race after a n
   assert.deepEqual(spec['imagePullSecrets'], [{ name: 'pull' }])
   assert.equal(spec['volumes'], undefined)
   // The requests are not awaited one by one: in-flight writes must count.
-  const namespace = refusalOf(cluster.create('v1/namespaces', { metadata: { name: 'fresh' } }))
+  const namespace = captureStatusError(cluster.create('v1/namespaces', { metadata: { name: 'fresh' } }))
   await new Promise(setImmediate)
   const results = await Promise.all([
     namespace,
-    refusalOf(cluster.create('v1/serviceaccounts', { metadata: { name: 'default', namespace: 'fresh' } })),
-    refusalOf(cluster.create('v1/pods', pod('p', 'fresh'))),
+    captureStatusError(cluster.create('v1/serviceaccounts', { metadata: { name: 'default', namespace: 'fresh' } })),
+    captureStatusError(cluster.create('v1/pods', pod('p', 'fresh'))),
   ])
   assert.deepEqual(results, ['no error', 'no error', 'no error'])
 })
@@ -63,15 +63,15 @@ test('priority classes are resolved, unknown ones are rejected, and only one is 
     2_000_001_000,
   )
   assert.match(
-    await refusalOf(make(cluster, { priorityClassName: 'nope' }, 'c')),
+    await captureStatusError(make(cluster, { priorityClassName: 'nope' }, 'c')),
     /^403 Forbidden: pods "c" is forbidden: no PriorityClass with name nope was found/,
   )
   assert.match(
-    await refusalOf(make(cluster, { priority: 7 }, 'c')),
+    await captureStatusError(make(cluster, { priority: 7 }, 'c')),
     /the integer value of priority \(7\) must not be provided/,
   )
   const second = cluster.create(group, { metadata: { name: 'other' }, value: 1, globalDefault: true })
-  assert.match(await refusalOf(second), /PriorityClass high is already marked as default/)
+  assert.match(await captureStatusError(second), /PriorityClass high is already marked as default/)
 })
 
 test('limit ranges: defaults, minima, maxima, ratios', async () => {
@@ -96,7 +96,7 @@ test('limit ranges: defaults, minima, maxima, ratios', async () => {
   )
   const said = (resources: object, count = 1) => {
     const containers = Array.from({ length: count }, (_, i) => ({ name: `c${i}`, image: 'x', resources }))
-    return refusalOf(make(cluster, { containers }, 'b'))
+    return captureStatusError(make(cluster, { containers }, 'b'))
   }
   assert.equal(
     await said({ requests: { cpu: '50m' }, limits: { cpu: '150m' } }),
@@ -119,10 +119,13 @@ test('limit ranges: defaults, minima, maxima, ratios', async () => {
 test('runtime classes: overhead and placement', async () => {
   const cluster = await testCluster()
   assert.match(
-    await refusalOf(make(cluster, { runtimeClassName: 'kata' })),
+    await captureStatusError(make(cluster, { runtimeClassName: 'kata' })),
     /pod rejected: RuntimeClass "kata" not found/,
   )
-  assert.equal(await refusalOf(make(cluster, { runtimeClassName: '' })), '500 : resource name may not be empty')
+  assert.equal(
+    await captureStatusError(make(cluster, { runtimeClassName: '' })),
+    '500 : resource name may not be empty',
+  )
   await cluster.create('node.k8s.io/v1/runtimeclasses', {
     metadata: { name: 'kata' },
     handler: 'kata',
@@ -135,7 +138,7 @@ test('runtime classes: overhead and placement', async () => {
   assert.equal((spec['tolerations'] as object[]).length, 3)
   const conflict = make(cluster, { runtimeClassName: 'kata', nodeSelector: { sandbox: 'no' } }, 'b')
   assert.match(
-    await refusalOf(conflict),
+    await captureStatusError(conflict),
     /conflict: runtimeClass.scheduling.nodeSelector\[sandbox\] = yes; pod.spec.nodeSelector\[sandbox\] = no/,
   )
 })

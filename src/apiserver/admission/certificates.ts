@@ -9,7 +9,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import { equalJson, equalMembers } from '../../machinery/equality.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
-import { refusal } from './refusal.ts'
+import { admissionDenied } from './refusal.ts'
 
 const GROUP = 'certificates.k8s.io'
 const isRequest = (info: { group: string; resource: string }): boolean =>
@@ -35,7 +35,7 @@ export const certificateApproval: AdmissionPlugin = {
   validate(request) {
     const signer: string = request.old?.['spec']?.signerName ?? ''
     if (!mayActFor(request, 'approve', signer)) {
-      throw refusal(request, `user not permitted to approve requests with signerName ${JSON.stringify(signer)}`)
+      throw admissionDenied(request, `user not permitted to approve requests with signerName ${JSON.stringify(signer)}`)
     }
   },
 }
@@ -51,7 +51,7 @@ export const certificateSigning: AdmissionPlugin = {
     if (unsigned && equalJson(failed(now), failed(before))) return
     const signer: string = old?.['spec']?.signerName ?? ''
     if (!mayActFor(request, 'sign', signer)) {
-      throw refusal(request, `user not permitted to sign requests with signerName ${JSON.stringify(signer)}`)
+      throw admissionDenied(request, `user not permitted to sign requests with signerName ${JSON.stringify(signer)}`)
     }
   },
 }
@@ -86,7 +86,7 @@ export const clusterTrustBundleAttest: AdmissionPlugin = {
     // Storage migration and garbage collection change nothing that is attested.
     if (operation === 'UPDATE' && old !== undefined && sameButOwners(object, old)) return
     if (!mayActFor(request, 'attest', signer)) {
-      throw refusal(request, `user not permitted to attest for signerName ${JSON.stringify(signer)}`)
+      throw admissionDenied(request, `user not permitted to attest for signerName ${JSON.stringify(signer)}`)
     }
   },
 }
@@ -109,7 +109,7 @@ export const certificateSubjectRestriction: AdmissionPlugin = {
     // Validation has seen to it that it can be read.
     const { organizations } = readRequest(Buffer.from(String(spec.request ?? ''), 'base64').toString('latin1'))
     if (organizations.includes('system:masters')) {
-      throw refusal(request, `use of ${CLIENT_SIGNER} signer with system:masters group is not allowed`)
+      throw admissionDenied(request, `use of ${CLIENT_SIGNER} signer with system:masters group is not allowed`)
     }
   },
 }

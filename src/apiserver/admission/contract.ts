@@ -43,7 +43,7 @@ export interface AdmissionRequest {
 /** The cluster state that plug-ins can read. It is always current and includes writes whose commit is in flight. */
 export interface ClusterState {
   /** Whether any object of the group is stored. A cheap check that lets a plug-in skip its lookups. */
-  any(group: string): boolean
+  hasGroupObjects(group: string): boolean
   find(group: string, resource: string, namespace: string, name: string): KubeObject | undefined
   /** Committed objects of a namespace, or all for ''. */
   list(group: string, resource: string, namespace: string): readonly KubeObject[]

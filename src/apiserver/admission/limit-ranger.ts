@@ -5,7 +5,7 @@ import { formatQuantity, parseQuantity, quantityOf } from '../../machinery/quant
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
 import type { Quantities } from '../../machinery/pod-resources.ts'
 import { podLimits, podRequests, quantities } from '../../machinery/pod-resources.ts'
-import { aggregate, refusal } from './refusal.ts'
+import { aggregate, admissionDenied } from './refusal.ts'
 
 type Amounts = Record<string, string>
 
@@ -47,7 +47,7 @@ export const limitRanger = (
         request.resource.info.resource === 'pods'
           ? podProblems(request.object, limits)
           : claimProblems(request.object, limits)
-      if (reasons.length > 0) throw refusal(request, aggregate(reasons))
+      if (reasons.length > 0) throw admissionDenied(request, aggregate(reasons))
     }
   },
 })

@@ -4,7 +4,7 @@
  */
 import { errors } from '../../machinery/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
-import { refusal } from './refusal.ts'
+import { admissionDenied } from './refusal.ts'
 
 const IMMORTAL: ReadonlySet<string> = new Set(['default', 'kube-system', 'kube-public'])
 
@@ -19,7 +19,7 @@ export const namespaceLifecycle: AdmissionPlugin = {
 
 function check(request: AdmissionRequest): void {
   if (request.operation === 'DELETE') {
-    if (IMMORTAL.has(request.name)) throw refusal(request, 'this namespace may not be deleted')
+    if (IMMORTAL.has(request.name)) throw admissionDenied(request, 'this namespace may not be deleted')
     return
   }
   const { namespace } = request
@@ -29,5 +29,5 @@ function check(request: AdmissionRequest): void {
   if (found['status']?.phase !== 'Terminating' && found.metadata.deletionTimestamp === undefined) return
   const why = `unable to create new content in namespace ${namespace} because it is being terminated`
   const message = `namespace ${namespace} is being terminated`
-  throw refusal(request, why, [{ reason: 'NamespaceTerminating', message, field: 'metadata.namespace' }])
+  throw admissionDenied(request, why, [{ reason: 'NamespaceTerminating', message, field: 'metadata.namespace' }])
 }

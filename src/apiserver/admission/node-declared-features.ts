@@ -3,7 +3,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { compareQuantities, parseQuantity } from '../../machinery/quantity.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { AdmissionPlugin } from './contract.ts'
-import { refusal } from './refusal.ts'
+import { admissionDenied } from './refusal.ts'
 
 interface Container {
   readonly restartPolicy?: string
@@ -59,12 +59,12 @@ export const nodeDeclaredFeatureValidator: AdmissionPlugin = {
     const needed = FEATURES.filter(([, isNeeded]) => isNeeded(specOf(old), spec)).map(([feature]) => feature)
     if (needed.length === 0) return
     const node = state.find('', 'nodes', '', name)
-    if (node === undefined) throw refusal(request, `node ${JSON.stringify(name)} not found`)
+    if (node === undefined) throw admissionDenied(request, `node ${JSON.stringify(name)} not found`)
     const declared = (node['status']?.declaredFeatures as readonly string[] | undefined) ?? []
     const missing = needed.filter((feature) => !declared.includes(feature))
     if (missing.length === 0) return
     const text = `pod update requires features ${missing.join(', ')} which are not available on node`
-    throw refusal(request, `${text} ${JSON.stringify(name)}`)
+    throw admissionDenied(request, `${text} ${JSON.stringify(name)}`)
   },
 }
 

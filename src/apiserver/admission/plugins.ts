@@ -9,10 +9,10 @@ import {
   podCertificateSigning,
   clusterTrustBundleAttest,
 } from './certificates.ts'
-import type { Ledger } from '../allowance/ledger.ts'
-import { allowance } from '../allowance/plugin.ts'
-import type { Dialler } from '../dial/contract.ts'
-import { staysHome } from '../home.ts'
+import type { QuotaLedger } from '../allowance/ledger.ts'
+import { clusterQuotaPlugin } from '../allowance/plugin.ts'
+import type { Dialer } from '../dial/contract.ts'
+import { runsOnOwnNodes } from '../home.ts'
 import type { AdmissionPlugin } from './contract.ts'
 import { defaultIngressClass } from './defaults/ingress-class.ts'
 import { defaultStorageClass } from './defaults/storage-class.ts'
@@ -40,7 +40,7 @@ import { serviceAccount } from './service-account.ts'
 import { storageObjectInUseProtection } from './storage-protection.ts'
 import { ownNodes } from './own-nodes.ts'
 import { taintNodesByCondition } from './taint-nodes.ts'
-import { Caller } from './webhooks/call.ts'
+import { WebhookCaller } from './webhooks/call.ts'
 import { mutatingWebhooks } from './webhooks/mutating.ts'
 import { validatingWebhooks } from './webhooks/validating.ts'
 
@@ -50,11 +50,11 @@ export interface PluginOptions {
   /** Whether the controller that takes storage finalizers off is running. @default false */
   readonly storageProtection?: boolean
   /** What webhooks are called over. @default none are called */
-  readonly dialler?: Dialler
+  readonly dialler?: Dialer
   /** What pods may not be, whatever the cluster's own policies say. @default they decide */
   readonly podGuard?: () => PodGuard | undefined
   /** What the cluster may use as a whole. @default its own quotas decide */
-  readonly ledger?: Ledger
+  readonly ledger?: QuotaLedger
   /** Whether nodes of the cluster's own are beside those of its host, see ../home.ts. @default false */
   readonly mixed?: boolean
   /** Milliseconds since the epoch. @default the system's clock */
@@ -63,10 +63,10 @@ export interface PluginOptions {
 
 export function defaultPlugins(options: PluginOptions): readonly AdmissionPlugin[] {
   const { rules, storageProtection = false, dialler, podGuard: guard, ledger, mixed = false, now = Date.now } = options
-  const caller = dialler === undefined ? undefined : new Caller({ dialler, uuid: randomUUID })
+  const caller = dialler === undefined ? undefined : new WebhookCaller({ dialler, uuid: randomUUID })
   return [
     namespaceLifecycle,
-    limitRanger((object) => (mixed && staysHome(object) ? undefined : ledger?.limits)),
+    limitRanger((object) => (mixed && runsOnOwnNodes(object) ? undefined : ledger?.limits)),
     serviceAccount,
     nodeRestriction,
     taintNodesByCondition,
@@ -98,6 +98,6 @@ export function defaultPlugins(options: PluginOptions): readonly AdmissionPlugin
     validatingAdmissionPolicy,
     ...(caller === undefined ? [] : [validatingWebhooks(caller)]),
     resourceQuota(now),
-    ...(ledger === undefined ? [] : [allowance(ledger)]),
+    ...(ledger === undefined ? [] : [clusterQuotaPlugin(ledger)]),
   ]
 }

@@ -3,10 +3,10 @@
  * policies.
  */
 import type { KubeObject } from '../../machinery/object.ts'
-import type { Allowance } from '../allowance/contract.ts'
+import type { ClusterQuota } from '../allowance/contract.ts'
 import { warn } from '../registry/core.ts'
 import type { AdmissionPlugin } from './contract.ts'
-import { refusal } from './refusal.ts'
+import { admissionDenied } from './refusal.ts'
 
 export interface PodGuard {
   /** Why a pod, or a pod with these debug containers, may not be: what comes after "is forbidden: ". */
@@ -14,7 +14,7 @@ export interface PodGuard {
   /** What keeps a new pod waiting that may be. */
   warning?(pod: KubeObject): string | undefined
   /** What all of them may have together. @default no limit */
-  readonly allowance?: Allowance
+  readonly allowance?: ClusterQuota
 }
 
 /** @param guard called for each pod, because the guard can be replaced at run time */
@@ -29,7 +29,7 @@ export function podGuard(guard: () => PodGuard | undefined): AdmissionPlugin {
     validate(request) {
       const { object, operation, call } = request
       const why = guard()?.refusal(object)
-      if (why !== undefined) throw refusal(request, why)
+      if (why !== undefined) throw admissionDenied(request, why)
       const told = operation === 'CREATE' ? guard()?.warning?.(object) : undefined
       if (told !== undefined) warn(call, `the pod waits: ${told}`)
     },

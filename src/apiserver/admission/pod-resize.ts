@@ -5,7 +5,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { podRequests, quantities } from '../../machinery/pod-resources.ts'
 import { compareQuantities, quantityMilli, quantityOf, quantityValue } from '../../machinery/quantity.ts'
 import type { AdmissionPlugin } from './contract.ts'
-import { refusal } from './refusal.ts'
+import { admissionDenied } from './refusal.ts'
 
 const OS = 'kubernetes.io/os'
 
@@ -18,16 +18,16 @@ export const podResizeValidator: AdmissionPlugin = {
     const name: string = object['spec']?.nodeName ?? ''
     if (name === '' || old === undefined || old.metadata.generation === object.metadata.generation) return
     const node = state.find('', 'nodes', '', name)
-    if (node === undefined) throw refusal(request, `node ${JSON.stringify(name)} not found`)
+    if (node === undefined) throw admissionDenied(request, `node ${JSON.stringify(name)} not found`)
     const labels = node.metadata.labels ?? {}
     if (Object.hasOwn(labels, OS) && labels[OS] !== 'linux') {
       const text = `pod resize is only supported on linux nodes, node ${JSON.stringify(name)} is ${JSON.stringify(labels[OS])}`
-      throw refusal(request, text, [{ reason: 'UnsupportedPlatform' }])
+      throw admissionDenied(request, text, [{ reason: 'UnsupportedPlatform' }])
     }
     const lacking = beyond(object, node)
     if (lacking.length === 0) return
     const text = `node didn't have enough allocatable resources: ${lacking.join('; ')}`
-    throw refusal(request, text, [{ reason: 'NodeCapacity' }])
+    throw admissionDenied(request, text, [{ reason: 'NodeCapacity' }])
   },
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Call } from '../contract.ts'
-import { call, pod, refusalOf, testCluster, type TestCluster } from '../registry/fixture.ts'
+import { call, pod, captureStatusError, testCluster, type TestCluster } from '../registry/fixture.ts'
 
 const LABEL = 'pod-security.kubernetes.io'
 
@@ -16,7 +16,7 @@ test('an enforced level rejects pods and warns about workloads that would create
   const cluster = await testCluster()
   await relabelled(cluster, { [`${LABEL}/enforce`]: 'baseline' })
   assert.equal(
-    await refusalOf(cluster.create('v1/pods', pod('p', 'default', { hostPID: true }))),
+    await captureStatusError(cluster.create('v1/pods', pod('p', 'default', { hostPID: true }))),
     '403 Forbidden: pods "p" is forbidden: violates PodSecurity "baseline:latest": host namespaces (hostPID=true)',
   )
   await cluster.create('v1/pods', pod('fine'))
@@ -46,7 +46,7 @@ test('a namespace update warns once per distinct violation, and invalid labels a
   ])
   assert.deepEqual(await relabelled(cluster, { [`${LABEL}/enforce`]: 'privileged' }), [])
   assert.equal(
-    await refusalOf(relabelled(cluster, { [`${LABEL}/enforce`]: 'strict' })),
+    await captureStatusError(relabelled(cluster, { [`${LABEL}/enforce`]: 'strict' })),
     '422 Invalid: Namespace "default" is invalid: metadata.labels[pod-security.kubernetes.io/enforce]: Invalid value: "strict": must be one of privileged, baseline, restricted',
   )
 })
@@ -58,5 +58,8 @@ test('pod updates are checked only when they change images or containers', async
   const target = cluster.target('v1/pods', 'default', 'p')
   await cluster.api.patch(call, target, 'merge', { metadata: { labels: { x: 'y' } } })
   const image = { spec: { containers: [{ name: 'main', image: 'other' }] } }
-  assert.match(await refusalOf(cluster.api.patch(call, target, 'strategic', image)), /^403 .* violates PodSecurity/)
+  assert.match(
+    await captureStatusError(cluster.api.patch(call, target, 'strategic', image)),
+    /^403 .* violates PodSecurity/,
+  )
 })

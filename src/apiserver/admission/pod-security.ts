@@ -9,7 +9,7 @@ import { evaluate, violationText } from '../../machinery/podsecurity/evaluate.ts
 import { compareLevels, policyOf, standardText, type Standard } from '../../machinery/podsecurity/policy.ts'
 import type { PodRequest } from '../metrics/admission.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
-import { aggregate, refusal } from './refusal.ts'
+import { aggregate, admissionDenied } from './refusal.ts'
 
 /** Where a resource has the template of its pods. */
 const TEMPLATES: ReadonlyMap<string, (object: KubeObject) => KubeObject['template']> = new Map([
@@ -68,7 +68,7 @@ function validatePod(request: AdmissionRequest): void {
   evaluated(request, 'enforce', enforce, violations.length === 0)
   if (violations.length > 0) {
     const standard = JSON.stringify(standardText(enforce))
-    throw refusal(request, `violates PodSecurity ${standard}: ${violationText(violations)}`)
+    throw admissionDenied(request, `violates PodSecurity ${standard}: ${violationText(violations)}`)
   }
   warnAbout(request, warn, object)
 }

@@ -1,7 +1,7 @@
 /** Priority: a pod's priority and preemption policy come from its class; only one class may be the default. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { AdmissionPlugin, AdmissionRequest, ClusterState } from './contract.ts'
-import { refusal } from './refusal.ts'
+import { admissionDenied } from './refusal.ts'
 
 const GROUP = 'scheduling.k8s.io'
 const CLASSES = 'priorityclasses'
@@ -46,14 +46,14 @@ function admitPod(request: AdmissionRequest): void {
   const { name, value, policy } = resolve(request, spec.priorityClassName ?? '')
   if (name !== '') spec.priorityClassName = name
   if (spec.priority !== undefined && spec.priority !== value) {
-    throw refusal(
+    throw admissionDenied(
       request,
       `the integer value of priority (${spec.priority}) must not be provided in pod spec; priority admission controller computed ${value} from the given PriorityClass name`,
     )
   }
   spec.priority = value
   if (spec.preemptionPolicy !== undefined && spec.preemptionPolicy !== policy) {
-    throw refusal(
+    throw admissionDenied(
       request,
       `the string value of PreemptionPolicy (${spec.preemptionPolicy}) must not be provided in pod spec; priority admission controller computed ${policy} from the given PriorityClass name`,
     )
@@ -66,7 +66,7 @@ function resolve(request: AdmissionRequest, name: string): Resolved {
   const found = request.state.find(GROUP, CLASSES, '', name)
   if (found !== undefined) return resolved(found, name)
   const system = SYSTEM.get(name)
-  if (system === undefined) throw refusal(request, `no PriorityClass with name ${name} was found`)
+  if (system === undefined) throw admissionDenied(request, `no PriorityClass with name ${name} was found`)
   return { name, value: system, policy: LOWER }
 }
 
@@ -90,5 +90,5 @@ function onlyDefault(request: AdmissionRequest): void {
   if (current === undefined) return
   const { name } = current.metadata
   if (request.operation === 'UPDATE' && name === request.object.metadata.name) return
-  throw refusal(request, `PriorityClass ${name} is already marked as default. Only one default can exist`)
+  throw admissionDenied(request, `PriorityClass ${name} is already marked as default. Only one default can exist`)
 }

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { compareQuantities, parseQuantity, quantityOf } from '../../machinery/quantity.ts'
 import type { Quantity } from '../../machinery/quantity.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
-import { refusal } from './refusal.ts'
+import { admissionDenied } from './refusal.ts'
 
 const CLASS_BETA = 'volume.beta.kubernetes.io/storage-class'
 
@@ -15,12 +15,12 @@ export const persistentVolumeClaimResize: AdmissionPlugin = {
     const { object, old } = request
     if (old === undefined || compareQuantities(sizeOf(object), sizeOf(old)) <= 0) return
     if (old['status']?.phase !== 'Bound') {
-      throw refusal(request, 'Only bound persistent volume claims can be expanded')
+      throw admissionDenied(request, 'Only bound persistent volume claims can be expanded')
     }
     if (!mayGrow(request, old)) {
       const text =
         'only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize'
-      throw refusal(request, text)
+      throw admissionDenied(request, text)
     }
   },
 }

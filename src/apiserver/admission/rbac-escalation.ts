@@ -3,7 +3,7 @@
  */
 import type { RuleSource } from '../authz/rbac.ts'
 import { checkEscalation } from '../authz/escalation.ts'
-import { drive } from '../registry/steps.ts'
+import { runSteps } from '../registry/steps.ts'
 import type { AdmissionPlugin } from './contract.ts'
 
 const KINDS = ['roles', 'clusterroles', 'rolebindings', 'clusterrolebindings'] as const
@@ -31,7 +31,7 @@ export function rbacEscalation(source: RuleSource): AdmissionPlugin {
         authorizer: state.authorizer,
         source,
       })
-      return drive(steps, call.seat)
+      return runSteps(steps, call.seat)
     },
   }
 }

@@ -4,7 +4,7 @@ import { errors } from '../../machinery/status.ts'
 import type { AdmissionRequest } from './contract.ts'
 
 /** `pods "x" is forbidden: why` */
-export function refusal(request: AdmissionRequest, why: string, causes?: StatusCause[]): StatusError {
+export function admissionDenied(request: AdmissionRequest, why: string, causes?: StatusCause[]): StatusError {
   const { group, resource } = request.resource.info
   return errors.forbidden({ group, resource }, nameFor(request), why, causes)
 }

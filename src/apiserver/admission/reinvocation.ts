@@ -18,7 +18,7 @@ export class Reinvocation {
 }
 
 /** Tracks which of a plug-in's webhooks or policies are reinvoked: those after which the object changed. */
-export class Repeats {
+export class ReinvocationTracker {
   readonly #invoked = new Set<string>()
   readonly #due = new Set<string>()
 

@@ -3,11 +3,11 @@
  * exceed a limit.
  */
 import type { KubeObject } from '../../machinery/object.ts'
-import { isShown } from '../allowance/contract.ts'
+import { isMirroredFromHost } from '../allowance/contract.ts'
 import { charge } from '../../machinery/quota/charge.ts'
 import { evaluatorFor } from '../../machinery/quota/usage.ts'
 import type { AdmissionPlugin, AdmissionRequest, SideWrite } from './contract.ts'
-import { refusal } from './refusal.ts'
+import { admissionDenied } from './refusal.ts'
 
 const NOTHING: readonly SideWrite[] = []
 
@@ -30,7 +30,7 @@ export function resourceQuota(now: () => number): AdmissionPlugin {
       if ('refused' in result) {
         // A status update reports what has already happened, so it is counted but never rejected.
         if (request.subresource === 'status') return NOTHING
-        throw refusal(request, result.refused)
+        throw admissionDenied(request, result.refused)
       }
       return result.quotas.map((object) => ({ group: '', resource: 'resourcequotas', object }))
     },
@@ -42,7 +42,7 @@ function quotasOf({ state, namespace }: AdmissionRequest): KubeObject[] {
   const out: KubeObject[] = []
   for (const { metadata } of state.list('', 'resourcequotas', namespace)) {
     const newest = state.find('', 'resourcequotas', namespace, metadata.name!)
-    if (newest !== undefined && !isShown(newest)) out.push(newest)
+    if (newest !== undefined && !isMirroredFromHost(newest)) out.push(newest)
   }
   return out
 }

@@ -2,7 +2,7 @@
 import { equalJson } from '../../machinery/equality.ts'
 import { errors } from '../../machinery/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
-import { refusal } from './refusal.ts'
+import { admissionDenied } from './refusal.ts'
 
 interface Toleration {
   key?: string
@@ -27,7 +27,7 @@ export const runtimeClass: AdmissionPlugin = {
     const fixed = found.overhead?.podFixed
     if (fixed !== undefined) {
       if (spec.overhead !== undefined && !equalJson(spec.overhead, fixed)) {
-        throw refusal(request, "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead")
+        throw admissionDenied(request, "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead")
       }
       spec.overhead = { ...fixed }
     }
@@ -38,7 +38,10 @@ export const runtimeClass: AdmissionPlugin = {
     const found = classOf(request)
     if (overhead === undefined || Object.keys(overhead).length === 0) return
     if (found?.overhead?.podFixed === undefined) {
-      throw refusal(request, 'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead')
+      throw admissionDenied(
+        request,
+        'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead',
+      )
     }
   },
 }
@@ -49,7 +52,8 @@ function classOf(request: AdmissionRequest): RuntimeClass | undefined {
   // Upstream fetches the class by name, and its client rejects an empty name.
   if (name === '') throw errors.unknown('resource name may not be empty')
   const found = request.state.find('node.k8s.io', 'runtimeclasses', '', name)
-  if (found === undefined) throw refusal(request, `pod rejected: RuntimeClass ${JSON.stringify(name)} not found`)
+  if (found === undefined)
+    throw admissionDenied(request, `pod rejected: RuntimeClass ${JSON.stringify(name)} not found`)
   return found as RuntimeClass
 }
 
@@ -60,7 +64,7 @@ function schedule(request: AdmissionRequest, { scheduling }: RuntimeClass): void
   for (const [key, value] of Object.entries(scheduling.nodeSelector ?? {})) {
     const own = selector.get(key)
     if (own !== undefined && own !== value) {
-      throw refusal(
+      throw admissionDenied(
         request,
         `conflict: runtimeClass.scheduling.nodeSelector[${key}] = ${value}; pod.spec.nodeSelector[${key}] = ${own}`,
       )

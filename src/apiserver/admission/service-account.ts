@@ -5,7 +5,7 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import { generateName } from '../../machinery/names.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
-import { refusal } from './refusal.ts'
+import { admissionDenied } from './refusal.ts'
 
 const MIRROR = 'kubernetes.io/config.mirror'
 const ENFORCE = 'kubernetes.io/enforce-mountable-secrets'
@@ -78,7 +78,7 @@ export const serviceAccount: AdmissionPlugin = {
     }
     const { name, namespace } = request.object.metadata
     if (spec.serviceAccountName === undefined || spec.serviceAccountName === '') {
-      throw refusal(request, `no service account specified for pod ${namespace}/${name}`)
+      throw admissionDenied(request, `no service account specified for pod ${namespace}/${name}`)
     }
     checkSecrets(request, spec, accountOf(request, spec))
   },
@@ -90,7 +90,7 @@ function checkSecrets(request: AdmissionRequest, spec: PodSpec, account: KubeObj
     request.operation === 'CREATE'
       ? forbiddenSecret(spec, account)
       : containerSecret(spec.ephemeralContainers, 'ephemeral container', account)
-  if (why !== undefined) throw refusal(request, why)
+  if (why !== undefined) throw admissionDenied(request, why)
 }
 
 const specOf = (request: AdmissionRequest): PodSpec => (request.object['spec'] ??= {}) as PodSpec
@@ -102,7 +102,7 @@ function accountOf(request: AdmissionRequest, spec: PodSpec): KubeObject {
   const found = request.state.find('', 'serviceaccounts', request.namespace, name)
   if (found !== undefined) return found
   const missing = `serviceaccount ${JSON.stringify(name)} not found`
-  throw refusal(request, `error looking up service account ${request.namespace}/${name}: ${missing}`)
+  throw admissionDenied(request, `error looking up service account ${request.namespace}/${name}: ${missing}`)
 }
 
 /** Mounts the token volume into every container that has nothing at its path yet. */
@@ -155,7 +155,8 @@ function tokenVolume(name: string): Volume & { projected: object } {
 }
 
 function refuseMirror(request: AdmissionRequest, spec: PodSpec): void {
-  if ((spec.serviceAccountName ?? '') !== '') throw refusal(request, 'a mirror pod may not reference service accounts')
+  if ((spec.serviceAccountName ?? '') !== '')
+    throw admissionDenied(request, 'a mirror pod may not reference service accounts')
   const containers = [...(spec.initContainers ?? []), ...(spec.containers ?? []), ...(spec.ephemeralContainers ?? [])]
   const inContainers = containers.some(
     (c) =>
@@ -166,10 +167,10 @@ function refuseMirror(request: AdmissionRequest, spec: PodSpec): void {
   const inVolumes =
     (spec.volumes ?? []).some((v) => v.secret !== undefined) || sources.some((s) => s.secret !== undefined)
   if (inContainers || inVolumes || (spec.imagePullSecrets ?? []).length > 0) {
-    throw refusal(request, 'a mirror pod may not reference secrets')
+    throw admissionDenied(request, 'a mirror pod may not reference secrets')
   }
   if (sources.some((s) => s.serviceAccountToken !== undefined)) {
-    throw refusal(request, 'a mirror pod may not use ServiceAccountToken volume projections')
+    throw admissionDenied(request, 'a mirror pod may not use ServiceAccountToken volume projections')
   }
 }
 

@@ -5,7 +5,7 @@ import { testServer } from '../http/fixture.ts'
 import { Query } from '../http/query.ts'
 import { createDiscovery } from '../discovery/discovery.ts'
 import { localApiService, remoteServiceOf, type RemoteService } from './apiservice.ts'
-import { judgeService } from './availability.ts'
+import { checkService } from './availability.ts'
 import { mergedDiscovery } from './discovery.ts'
 import { mergeSpecs } from './openapi.ts'
 
@@ -40,7 +40,7 @@ test('what is wrong with its Service', () => {
   const service = (spec: object) => ({ metadata: { name: 'api' }, spec }) as unknown as KubeObject
   const slice = (more: object) => ({ metadata: { name: 'x' }, ...more }) as unknown as KubeObject
   const asked = remote('a', 'v1')
-  const reason = (...args: [KubeObject | undefined, KubeObject[]]) => judgeService(asked, ...args)?.reason
+  const reason = (...args: [KubeObject | undefined, KubeObject[]]) => checkService(asked, ...args)?.reason
   const ports = [{ name: 'https', port: 443 }]
   const good = slice({ endpoints: [{ addresses: ['10.0.0.1'] }], ports: [{ name: 'https', port: 6443 }] })
   assert.equal(reason(undefined, []), 'ServiceNotFound')

@@ -10,14 +10,14 @@ import { StatusError } from '../../machinery/status.ts'
 import type { Range } from '../../store/contract.ts'
 import type { Api, UserInfo } from '../contract.ts'
 import { objectOf } from '../contract.ts'
-import type { Dialler } from '../dial/contract.ts'
+import type { Dialer } from '../dial/contract.ts'
 import type { Documents, HttpLog } from '../http/contract.ts'
 import { after } from '../http/timers.ts'
 import type { OpenApiDocuments } from '../openapi/documents.ts'
-import type { Rendered } from '../openapi/rendered.ts'
+import type { RenderedDocument } from '../openapi/rendered.ts'
 import type { LiveCatalog } from '../registry/catalog.ts'
-import { PREFIX, conditionsOf, sameBackend, serviceKey, type RemoteService } from './apiservice.ts'
-import { judge, type Verdict } from './availability.ts'
+import { APISERVICE_PREFIX, conditionsOf, hasSameBackend, serviceKey, type RemoteService } from './apiservice.ts'
+import { checkAvailability, type Availability } from './availability.ts'
 import { Backends, type ProxyClient } from './backend.ts'
 import type { Aggregation } from './contract.ts'
 import { mergedDiscovery, type RemoteGroups } from './discovery.ts'
@@ -25,14 +25,14 @@ import { mergedOpenApi, type RemoteSpecs } from './openapi.ts'
 import { proxyRequest } from './proxy.ts'
 import { RemoteDiscovery, type VersionDiscovery } from './remote-discovery.ts'
 import { RemoteOpenApi, type SpecV2 } from './remote-openapi.ts'
-import { Services } from './services.ts'
+import { ApiServices } from './services.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface AggregatorOptions {
   readonly range: Range
   readonly catalog: LiveCatalog
   readonly api: Pick<Api, 'update'>
-  readonly dialler: Dialler
+  readonly dialler: Dialer
   /** Shows aggregated servers that requests come from this server. */
   readonly client: ProxyClient
   readonly log: HttpLog
@@ -72,7 +72,7 @@ const RETRY = 500
 
 export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
   readonly #options: AggregatorOptions
-  readonly #services: Services
+  readonly #services: ApiServices
   readonly #backends: Backends
   readonly #discovery: RemoteDiscovery
   readonly #openapi: RemoteOpenApi
@@ -93,7 +93,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     this.#backends = new Backends(options.dialler, options.client)
     this.#discovery = new RemoteDiscovery(this.#backends)
     this.#openapi = new RemoteOpenApi(this.#backends)
-    this.#services = new Services(options)
+    this.#services = new ApiServices(options)
     this.#services.onChange((before, now) => this.#changed(before, now))
     for (const remote of this.#services.all()) this.#changed(undefined, remote)
   }
@@ -147,7 +147,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     return this.#openapi.url(remote)
   }
 
-  converted(path: string): Rendered | undefined {
+  converted(path: string): RenderedDocument | undefined {
     const [, group = '', version = '', ...rest] = path.split('/', 4)
     const remote = rest.length === 0 ? this.#services.find(group, version) : undefined
     return remote === undefined ? undefined : this.#openapi.converted(remote)
@@ -198,7 +198,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
 
   #changed(before: RemoteService | undefined, now: RemoteService | undefined): void {
     this.#grow()
-    if (before !== undefined && (now === undefined || !sameBackend(before, now))) {
+    if (before !== undefined && (now === undefined || !hasSameBackend(before, now))) {
       this.#backends.forget(before.name)
       this.#discovery.forget(before)
     }
@@ -211,7 +211,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
       return
     }
     if (this.#watches.length === 0) this.#rouse()
-    this.#look(now.name, before?.available !== now.available || !sameBackend(before, now))
+    this.#look(now.name, before?.available !== now.available || !hasSameBackend(before, now))
   }
 
   #grow(): void {
@@ -309,7 +309,7 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
   }
 
   async #reconcile(remote: RemoteService, documents: boolean): Promise<void> {
-    const verdict = await judge(this.#options.range, this.#backends, remote)
+    const verdict = await checkAvailability(this.#options.range, this.#backends, remote)
     if (this.#byName(remote.name) === undefined) return
     await this.#tell(remote.name, verdict)
     const now = this.#byName(remote.name)
@@ -325,9 +325,9 @@ export class Aggregator implements Aggregation, RemoteGroups, RemoteSpecs {
     if (changed.includes(true)) this.#grow()
   }
 
-  async #tell(name: string, verdict: Verdict): Promise<void> {
+  async #tell(name: string, verdict: Availability): Promise<void> {
     const { range, api, catalog, now } = this.#options
-    const entry = range.get(`${PREFIX}/${name}`)
+    const entry = range.get(`${APISERVICE_PREFIX}/${name}`)
     const resource = catalog.find('apiregistration.k8s.io', 'v1', 'apiservices')
     if (entry === undefined || resource === undefined) return
     const object = objectOf(entry)

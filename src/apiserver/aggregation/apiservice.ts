@@ -3,10 +3,10 @@ import { localCondition } from '../../machinery/kinds/index.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 
 /** Where APIServices live in a range. */
-export const PREFIX = 'apiregistration.k8s.io/apiservices/'
+export const APISERVICE_PREFIX = 'apiregistration.k8s.io/apiservices/'
 
 /** Whose APIService it is: `onstart` for built-in groups, `true` for those of custom resources. */
-export const AUTOMANAGED = 'kube-aggregator.kubernetes.io/automanaged'
+export const AUTOMANAGED_LABEL = 'kube-aggregator.kubernetes.io/automanaged'
 
 export interface Condition {
   readonly type: string
@@ -73,7 +73,7 @@ export function serviceKey({ service }: RemoteService): string {
 }
 
 /** Whether both are reached and trusted in the same way. */
-export function sameBackend(a: RemoteService, b: RemoteService): boolean {
+export function hasSameBackend(a: RemoteService, b: RemoteService): boolean {
   return serviceKey(a) === serviceKey(b) && a.caBundle === b.caBundle && a.insecure === b.insecure
 }
 
@@ -93,7 +93,7 @@ export function localApiService(
   return {
     kind: 'APIService',
     apiVersion: 'apiregistration.k8s.io/v1',
-    metadata: { name: `${version}.${group}`, labels: { [AUTOMANAGED]: managed } },
+    metadata: { name: `${version}.${group}`, labels: { [AUTOMANAGED_LABEL]: managed } },
     spec: {
       ...(group !== '' && { group }),
       version,

@@ -13,7 +13,7 @@ const ATTEMPTS = 5
 const MAX_ANSWER = 4 * 1024 * 1024
 
 /** A condition without its time. */
-export type Verdict = Pick<Condition, 'status' | 'reason' | 'message'>
+export type Availability = Pick<Condition, 'status' | 'reason' | 'message'>
 
 interface Port {
   readonly name?: string
@@ -24,14 +24,14 @@ interface Slice {
   readonly ports?: readonly Port[] | null
 }
 
-const missing = (reason: string, message: string): Verdict => ({ status: 'False', reason, message })
+const missing = (reason: string, message: string): Availability => ({ status: 'False', reason, message })
 
 /** What is wrong with the Service of a remote APIService; undefined: nothing that is stored. */
-export function judgeService(
+export function checkService(
   remote: RemoteService,
   service: KubeObject | undefined,
   slices: readonly KubeObject[],
-): Verdict | undefined {
+): Availability | undefined {
   const { namespace, name, port } = remote.service
   const where = `service/${name} in ${JSON.stringify(namespace)}`
   if (service === undefined) return missing('ServiceNotFound', `${where} is not present`)
@@ -57,14 +57,18 @@ export function judgeService(
 }
 
 /** Checks the stored Service and endpoints, then probes the server. */
-export async function judge(range: Range, backends: Backends, remote: RemoteService): Promise<Verdict> {
+export async function checkAvailability(
+  range: Range,
+  backends: Backends,
+  remote: RemoteService,
+): Promise<Availability> {
   const { namespace, name } = remote.service
   const entry = range.get(`core/services/${namespace}/${name}`)
   const slices = range
     .list(`discovery.k8s.io/endpointslices/${namespace}/`)
     .entries.map(objectOf)
     .filter((slice) => slice.metadata.labels?.['kubernetes.io/service-name'] === name)
-  const wrong = judgeService(remote, entry === undefined ? undefined : objectOf(entry), slices)
+  const wrong = checkService(remote, entry === undefined ? undefined : objectOf(entry), slices)
   if (wrong !== undefined) return wrong
   const path = remote.group === '' ? `/api/${remote.version}` : `/apis/${remote.group}/${remote.version}`
   try {

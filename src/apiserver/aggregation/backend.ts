@@ -1,7 +1,7 @@
 /** HTTP to the servers behind remote APIServices: short calls, and requests whose bodies stream in both directions. */
 import type { Duplex } from 'node:stream'
-import type { Answer, Dialler } from '../dial/contract.ts'
-import { DialledAgent, openStreamed, type Streamed, type StreamedRequest } from '../dial/streamed.ts'
+import type { CallResponse, Dialer } from '../dial/contract.ts'
+import { DialedAgent, openStreamed, type StreamedResponse, type StreamedRequest } from '../dial/streamed.ts'
 import type { UserInfo } from '../contract.ts'
 import type { RemoteService } from './apiservice.ts'
 
@@ -21,12 +21,12 @@ const IDLE = 8
 const IDLE_FOR = 60_000
 
 export class Backends {
-  readonly #dialler: Dialler
+  readonly #dialler: Dialer
   readonly #client: ProxyClient
   /** By name of the APIService: trust is its own. */
-  readonly #agents = new Map<string, DialledAgent>()
+  readonly #agents = new Map<string, DialedAgent>()
 
-  constructor(dialler: Dialler, client: ProxyClient) {
+  constructor(dialler: Dialer, client: ProxyClient) {
     this.#dialler = dialler
     this.#client = client
   }
@@ -36,7 +36,7 @@ export class Backends {
     remote: RemoteService,
     path: string,
     { headers, timeout, maxAnswer }: { headers: Record<string, string>; timeout: number; maxAnswer: number },
-  ): Promise<Answer> {
+  ): Promise<CallResponse> {
     const mark = path.indexOf('?')
     const bare = mark < 0 ? path : path.slice(0, mark)
     return this.#dialler.call({
@@ -51,9 +51,9 @@ export class Backends {
   }
 
   /** @throws Error when the server is unreachable or disconnects before its response starts */
-  open(remote: RemoteService, request: StreamedRequest): Promise<Streamed> {
+  open(remote: RemoteService, request: StreamedRequest): Promise<StreamedResponse> {
     const upgrade = request.headers['upgrade'] !== undefined
-    const agent = upgrade ? new DialledAgent(() => this.#connect(remote)) : this.#agentFor(remote)
+    const agent = upgrade ? new DialedAgent(() => this.#connect(remote)) : this.#agentFor(remote)
     return openStreamed(agent, request)
   }
 
@@ -68,10 +68,10 @@ export class Backends {
     this.#agents.clear()
   }
 
-  #agentFor(remote: RemoteService): DialledAgent {
+  #agentFor(remote: RemoteService): DialedAgent {
     let agent = this.#agents.get(remote.name)
     if (agent === undefined) {
-      agent = new DialledAgent(() => this.#connect(remote), {
+      agent = new DialedAgent(() => this.#connect(remote), {
         keepAlive: true,
         maxFreeSockets: IDLE,
         timeout: IDLE_FOR,

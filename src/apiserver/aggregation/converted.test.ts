@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encodeV3 } from '../../machinery/openapi/index.ts'
 import { finish } from '../../machinery/schema/index.ts'
-import { convertedSpec } from './converted.ts'
+import { convertSpec } from './converted.ts'
 
 const MOST = 4_000_000
 const MANY = 300
@@ -46,7 +46,7 @@ const expected = {
 }
 
 test('a large document comes in pieces that are one', () => {
-  const converted = finish(convertedSpec(document, MOST))
+  const converted = finish(convertSpec(document, MOST))
   assert.ok([...converted.body()].length > 4)
   assert.deepEqual(parsed(converted.body()), expected)
   const encoded = bytes(converted.protobuf())
@@ -59,7 +59,7 @@ test('a large document comes in pieces that are one', () => {
 })
 
 test('the hash of a converted document matches its content', () => {
-  const hash = (of: object) => finish(convertedSpec(of as typeof document, MOST)).hash
+  const hash = (of: object) => finish(convertSpec(of as typeof document, MOST)).hash
   assert.match(hash(document), /^[0-9A-F]{128}$/)
   assert.equal(hash(document), hash(structuredClone(document)))
   assert.notEqual(hash(document), hash({ ...document, info: { title: 'Others', version: 'v1' } }))
@@ -67,22 +67,22 @@ test('the hash of a converted document matches its content', () => {
 })
 
 test('documents without anything are documents', () => {
-  const empty = finish(convertedSpec({ swagger: '2.0' }, MOST))
+  const empty = finish(convertSpec({ swagger: '2.0' }, MOST))
   assert.deepEqual(parsed(empty.body()), { openapi: '3.0.0', paths: {}, components: {} })
-  const types = finish(convertedSpec({ definitions: { A: {} } }, MOST))
+  const types = finish(convertSpec({ definitions: { A: {} } }, MOST))
   assert.deepEqual(parsed(types.body()), { openapi: '3.0.0', paths: {}, components: { schemas: { A: {} } } })
 })
 
 test('it has a bound', () => {
-  assert.throws(() => finish(convertedSpec(document, 100_000)), RangeError)
+  assert.throws(() => finish(convertSpec(document, 100_000)), RangeError)
   let deep: object = {}
   for (let i = 0; i < 100_000; i++) deep = { items: deep }
-  assert.throws(() => finish(convertedSpec({ definitions: { deep } }, MOST)), RangeError)
+  assert.throws(() => finish(convertSpec({ definitions: { deep } }, MOST)), RangeError)
 })
 
 test('what has no place in protobuf is left out of it', () => {
   const odd = { type: 'string', maxLength: 'Infinity', description: { toString: 1 }, required: 5, externalDocs: 'x' }
-  const converted = finish(convertedSpec({ definitions: { A: odd } }, MOST))
+  const converted = finish(convertSpec({ definitions: { A: odd } }, MOST))
   const plain = encodeV3({ openapi: '3.0.0', components: { schemas: { A: { externalDocs: {}, type: 'string' } } } })
   assert.equal(bytes(converted.protobuf()).length, plain.length)
 })

@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto'
 import { encodeV3, headV3, membersV3, type Section } from '../../machinery/openapi/index.ts'
 import type { Steps } from '../../machinery/schema/index.ts'
-import type { Rendered } from '../openapi/rendered.ts'
+import type { RenderedDocument } from '../openapi/rendered.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
-export interface ConvertedSpec extends Rendered {
+export interface ConvertedSpec extends RenderedDocument {
   /** Bytes that are kept. */
   readonly size: number
 }
@@ -23,7 +23,7 @@ const PORTION = 64 * 1024
  * @param most bytes of the whole
  * @throws RangeError when it has more
  */
-export function* convertedSpec(document: Readonly<Record<string, unknown>>, most: number): Steps<ConvertedSpec> {
+export function* convertSpec(document: Readonly<Record<string, unknown>>, most: number): Steps<ConvertedSpec> {
   const head = headV3(document)
   const hash = createHash('sha512').update(JSON.stringify(head))
   const portions: Portion[] = []

@@ -2,7 +2,7 @@
 import { compareVersions } from '../../machinery/schema/versions.ts'
 import type { Catalog } from '../contract.ts'
 import { inForm } from '../discovery/discovery.ts'
-import { tagged, type Tagged } from '../discovery/documents.ts'
+import { withETag, type ETaggedDocument } from '../discovery/documents.ts'
 import type { Document, Documents } from '../http/contract.ts'
 import { accepts, negotiate } from '../http/negotiation.ts'
 import { Query } from '../http/query.ts'
@@ -41,15 +41,15 @@ const AGGREGATED_TYPE = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroup
 
 /** Documents of `inner`, as they are while there is nothing remote. */
 export function mergedDiscovery(inner: Documents, remotes: RemoteGroups, catalog: Catalog): Documents {
-  let cached: { generation: number; own: string; document: Tagged } | undefined
+  let cached: { generation: number; own: string; document: ETaggedDocument } | undefined
 
-  const aggregated = (): Tagged => {
+  const aggregated = (): ETaggedDocument => {
     const own = inner.find('/apis', NONE, { accept: AGGREGATED_TYPE })!
     const etag = own.headers['etag'] ?? ''
     if (cached?.generation !== remotes.generation || cached.own !== etag) {
       const document = parseJson((own.body as Buffer).toString()) as { items: Group[] }
       const items = mergeGroups(document.items, (group) => group.metadata.name ?? '', aggregatedGroup)
-      cached = { generation: remotes.generation, own: etag, document: tagged({ ...document, items }) }
+      cached = { generation: remotes.generation, own: etag, document: withETag({ ...document, items }) }
     }
     return cached.document
   }

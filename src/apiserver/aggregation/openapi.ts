@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto'
 import { encodeMembersV2, encodeV2 } from '../../machinery/openapi/index.ts'
 import type { Document, Documents } from '../http/contract.ts'
 import { Query } from '../http/query.ts'
-import { answerV3, type OpenApiDocuments } from '../openapi/documents.ts'
-import type { MoreV2, Rendered } from '../openapi/rendered.ts'
+import { serveV3, type OpenApiDocuments } from '../openapi/documents.ts'
+import type { AdditionalV2, RenderedDocument } from '../openapi/rendered.ts'
 import type { RemoteService } from './apiservice.ts'
 import type { SpecV2 } from './remote-openapi.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
@@ -15,7 +15,7 @@ export interface RemoteSpecs {
   all(): Iterable<RemoteService>
   url(remote: RemoteService): string | undefined
   /** The version 3 document of `apis/G/V`, where its server has none of its own. */
-  converted(path: string): Rendered | undefined
+  converted(path: string): RenderedDocument | undefined
   specs(): SpecV2[]
 }
 
@@ -86,7 +86,7 @@ export function mergedOpenApi(inner: OpenApiDocuments, remotes: RemoteSpecs): Do
       if (!remotes.empty && path.startsWith(APIS)) {
         const name = path.slice(V3.length)
         const converted = remotes.converted(name)
-        if (converted !== undefined) return answerV3(name, query, headers, converted)
+        if (converted !== undefined) return serveV3(name, query, headers, converted)
       }
       const v3 = path === '/openapi/v3' || path === '/openapi/v3/'
       const merged = !remotes.empty && (v3 || path === '/openapi/v2')
@@ -114,7 +114,7 @@ function* behind(own: Document['body'], more: Buffer): Generator<Buffer> {
  * Definitions of the same name: those that this server has too are its own types or custom resources. Kubernetes' own
  * are the same everywhere; another one gets a name of its own, in everything that refers to it.
  */
-export function mergeSpecs(specs: readonly SpecV2[], isOwn: (name: string) => boolean): MoreV2 {
+export function mergeSpecs(specs: readonly SpecV2[], isOwn: (name: string) => boolean): AdditionalV2 {
   const taken = new Map<string, string>()
   const paths: string[] = []
   const definitions: string[] = []

@@ -2,7 +2,7 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 import type { UserInfo } from '../contract.ts'
 import type { Exchange } from '../exchange.ts'
-import { answeredHeaders, askedHost, forwardAnswer, forwardedHeaders, splice } from '../http/forward.ts'
+import { filterResponseHeaders, requestedHost, forwardResponse, forwardedHeaders, splice } from '../http/forward.ts'
 import type { Reply } from '../http/reply.ts'
 import type { RemoteService } from './apiservice.ts'
 import { identityHeaders, type Backends } from './backend.ts'
@@ -36,7 +36,7 @@ export async function proxyRequest(
     const streamed = await backends.open(remote, request)
     if (streamed.socket === undefined) {
       const { response } = streamed
-      return await forwardAnswer(response.statusCode ?? 502, answeredHeaders(response), response, reply)
+      return await forwardResponse(response.statusCode ?? 502, filterResponseHeaders(response), response, reply)
     }
     await splice(streamed.response, streamed.socket, streamed.head, reply)
   } catch (error) {
@@ -54,7 +54,7 @@ export async function proxyRequest(
 function requestHeaders(exchange: Exchange, remote: RemoteService, user: UserInfo): OutgoingHttpHeaders {
   const headers = forwardedHeaders(exchange)
   const { name, namespace } = remote.service
-  const asked = askedHost(exchange)
+  const asked = requestedHost(exchange)
   headers['host'] = `${name}.${namespace}.svc`
   headers['x-forwarded-uri'] = exchange.path
   headers['x-forwarded-proto'] = 'https'

@@ -4,11 +4,11 @@
  */
 import { createHash } from 'node:crypto'
 import { urlOf } from '../openapi/documents.ts'
-import { drive } from '../registry/steps.ts'
+import { runSteps } from '../registry/steps.ts'
 import type { RemoteService } from './apiservice.ts'
 import { serviceKey } from './apiservice.ts'
 import type { Backends } from './backend.ts'
-import { convertedSpec, type ConvertedSpec } from './converted.ts'
+import { convertSpec, type ConvertedSpec } from './converted.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 const TIMEOUT = 10_000
@@ -121,7 +121,7 @@ export class RemoteOpenApi {
     kept.converted = undefined
     kept.size = found ? answer.body.length : 0
     if (document === undefined || !kept.legacy) return
-    kept.converted = await drive(convertedSpec(document, MAX_CONVERTED))
+    kept.converted = await runSteps(convertSpec(document, MAX_CONVERTED))
     kept.size += kept.converted.size
   }
 

@@ -5,14 +5,14 @@
 import { localCondition } from '../../machinery/kinds/index.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Entry, Range } from '../../store/contract.ts'
-import { RevisionMismatch } from '../../store/contract.ts'
+import { RevisionMismatchError } from '../../store/contract.ts'
 import { objectOf } from '../contract.ts'
 import type { HttpLog } from '../http/contract.ts'
 import type { LiveCatalog } from '../registry/catalog.ts'
-import { encoder, orderedMeta, reencoder } from '../registry/stored.ts'
+import { createEncoder, orderedMeta, createReencoder } from '../registry/stored.ts'
 import {
-  AUTOMANAGED,
-  PREFIX,
+  AUTOMANAGED_LABEL,
+  APISERVICE_PREFIX,
   conditionsOf,
   localApiService,
   remoteServiceOf,
@@ -21,7 +21,7 @@ import {
 } from './apiservice.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
-export interface ServicesOptions {
+export interface ApiServicesOptions {
   readonly range: Range
   readonly catalog: LiveCatalog
   readonly log: HttpLog
@@ -33,8 +33,8 @@ export interface ServicesOptions {
 /** `before` or `now` is absent for what has come or gone. */
 export type ServiceListener = (before: RemoteService | undefined, now: RemoteService | undefined) => void
 
-export class Services {
-  readonly #options: ServicesOptions
+export class ApiServices {
+  readonly #options: ApiServicesOptions
   /** By `group/version`. */
   readonly #remote = new Map<string, RemoteService>()
   /** Keys of the objects that were written in addition to the bootstrap objects. */
@@ -45,14 +45,14 @@ export class Services {
   #working: Promise<void> | undefined
   #closed = false
 
-  constructor(options: ServicesOptions) {
+  constructor(options: ApiServicesOptions) {
     this.#options = options
     const { range, catalog } = options
     // APIServices of built-in groups are the same in every cluster; only written ones need to be read.
-    const { entries, revision } = range.list(PREFIX, { written: true })
+    const { entries, revision } = range.list(APISERVICE_PREFIX, { written: true })
     for (const entry of entries) this.#learn(entry)
     this.#stops = [
-      range.watch(PREFIX, revision, ({ type, entry, previous }) => {
+      range.watch(APISERVICE_PREFIX, revision, ({ type, entry, previous }) => {
         if (type === 'put') this.#learn(entry)
         else this.#forget(previous ?? entry)
         this.#schedule()
@@ -136,14 +136,14 @@ export class Services {
     const { range, catalog } = this.#options
     const wanted = new Map<string, LocalGroupVersion>()
     for (const { info, custom } of catalog.all()) {
-      if (custom !== undefined) wanted.set(`${PREFIX}/${info.version}.${info.group}`, info)
+      if (custom !== undefined) wanted.set(`${APISERVICE_PREFIX}/${info.version}.${info.group}`, info)
     }
     for (const key of this.#written) {
       // The newest: it may have been written meanwhile.
       const entry = range.latest(key)
       if (entry === undefined) continue
       const object = objectOf(entry)
-      if (!wanted.delete(key) && object.metadata.labels?.[AUTOMANAGED] === 'true') await this.#remove(entry)
+      if (!wanted.delete(key) && object.metadata.labels?.[AUTOMANAGED_LABEL] === 'true') await this.#remove(entry)
       else if (remoteServiceOf(object) === undefined && conditionsOf(object).length === 0) await this.#tell(entry)
     }
     for (const [key, info] of wanted) {
@@ -171,11 +171,11 @@ export class Services {
   }
 
   async #write(key: string, expect: number, object: KubeObject): Promise<void> {
-    await settled(this.#options.range.write([{ type: 'put', key, expect, encode: encoder(object) }]))
+    await settled(this.#options.range.write([{ type: 'put', key, expect, encode: createEncoder(object) }]))
   }
 
   async #remove(entry: Entry): Promise<void> {
-    const encode = reencoder(objectOf(entry))
+    const encode = createReencoder(objectOf(entry))
     await settled(this.#options.range.write([{ type: 'delete', key: entry.key, expect: entry.revision, encode }]))
   }
 
@@ -189,7 +189,7 @@ async function settled(write: Promise<unknown>): Promise<void> {
   try {
     await write
   } catch (error) {
-    if (!(error instanceof RevisionMismatch)) throw error
+    if (!(error instanceof RevisionMismatchError)) throw error
   }
 }
 

@@ -12,10 +12,13 @@ import { objectOf } from '../contract.ts'
 import type { HttpLog } from '../http/contract.ts'
 
 /** Where it is. */
-export const TRUST = { name: 'extension-apiserver-authentication', namespace: 'kube-system' } as const
-const KEY = `core/configmaps/${TRUST.namespace}/${TRUST.name}`
+export const AUTHENTICATION_CONFIGMAP = {
+  name: 'extension-apiserver-authentication',
+  namespace: 'kube-system',
+} as const
+const KEY = `core/configmaps/${AUTHENTICATION_CONFIGMAP.namespace}/${AUTHENTICATION_CONFIGMAP.name}`
 
-export interface TrustOptions {
+export interface AuthenticationConfigMapOptions {
   readonly range: Range
   readonly api: Pick<Api, 'catalog' | 'create' | 'update'>
   /** PEM of the client CA. */
@@ -27,7 +30,11 @@ export interface TrustOptions {
 }
 
 /** The data as kube-apiserver writes it. */
-export function trustData({ clientCa, proxyCa, frontProxy }: Omit<TrustOptions, 'range' | 'api' | 'log'>): object {
+export function buildAuthenticationData({
+  clientCa,
+  proxyCa,
+  frontProxy,
+}: Omit<AuthenticationConfigMapOptions, 'range' | 'api' | 'log'>): object {
   return {
     'client-ca-file': clientCa,
     'requestheader-allowed-names': JSON.stringify(frontProxy.allowedNames),
@@ -42,17 +49,17 @@ export function trustData({ clientCa, proxyCa, frontProxy }: Omit<TrustOptions, 
 /** `x-remote-user` → `X-Remote-User` */
 const canonical = (header: string): string => header.replace(/(?:^|-)[a-z]/g, (start) => start.toUpperCase())
 
-export interface KeptTrust {
+export interface AuthenticationConfigMapSync {
   /** Resolves when it has been right once, or could not be put right. */
   readonly ready: Promise<void>
   /** Replaces the CAs. */
-  change(authorities: Pick<TrustOptions, 'clientCa' | 'proxyCa'>): void
+  change(authorities: Pick<AuthenticationConfigMapOptions, 'clientCa' | 'proxyCa'>): void
   stop(): void
 }
 
-export function keepTrust(options: TrustOptions): KeptTrust {
+export function syncAuthenticationConfigMap(options: AuthenticationConfigMapOptions): AuthenticationConfigMapSync {
   const { range, log } = options
-  let data = trustData(options)
+  let data = buildAuthenticationData(options)
   let stopped = false
   let working: Promise<void> | undefined
   const look = (): void => {
@@ -78,7 +85,7 @@ export function keepTrust(options: TrustOptions): KeptTrust {
   return {
     ready,
     change(authorities) {
-      data = trustData({ ...options, ...authorities })
+      data = buildAuthenticationData({ ...options, ...authorities })
       setImmediate(look)
     },
     stop() {
@@ -93,15 +100,15 @@ function isRight(range: Range, data: object): boolean {
   return entry !== undefined && equalJson(objectOf(entry)['data'], data)
 }
 
-async function put({ range, api }: TrustOptions, data: object): Promise<void> {
+async function put({ range, api }: AuthenticationConfigMapOptions, data: object): Promise<void> {
   const call: Call = {
     user: { name: 'system:apiserver', groups: ['system:masters', 'system:authenticated'] },
     fieldManager: 'kube-apiserver',
   }
   const resource = api.catalog.find('', 'v1', 'configmaps')!
-  const target: Target = { resource, ...TRUST }
+  const target: Target = { resource, ...AUTHENTICATION_CONFIGMAP }
   const entry = range.latest(KEY)
-  const metadata = entry === undefined ? TRUST : objectOf(entry).metadata
+  const metadata = entry === undefined ? AUTHENTICATION_CONFIGMAP : objectOf(entry).metadata
   const object: KubeObject = { kind: 'ConfigMap', apiVersion: 'v1', metadata: { ...metadata }, data }
   if (entry === undefined) await api.create(call, { ...target, name: '' }, object)
   else await api.update(call, target, object)

@@ -3,14 +3,14 @@ import { test } from 'node:test'
 import { objectOf } from '../contract.ts'
 import { memoryStore } from '../../store/memory.ts'
 import { defaultPlugins } from '../admission/plugins.ts'
-import { call, pod, refusalOf, testCluster, type TestCluster } from '../registry/fixture.ts'
-import type { Allowance } from './contract.ts'
-import { Ledger } from './ledger.ts'
+import { call, pod, captureStatusError, testCluster, type TestCluster } from '../registry/fixture.ts'
+import type { ClusterQuota } from './contract.ts'
+import { QuotaLedger } from './ledger.ts'
 import { QuotaView } from './view.ts'
 
-async function limited(allowance: Allowance): Promise<{ cluster: TestCluster; ledger: Ledger }> {
+async function limited(allowance: ClusterQuota): Promise<{ cluster: TestCluster; ledger: QuotaLedger }> {
   const range = await memoryStore().open('test')
-  const ledger = new Ledger(range)
+  const ledger = new QuotaLedger(range)
   const cluster = await testCluster({ range, plugins: defaultPlugins({ ledger }) })
   for (const name of ['a', 'b', 'c']) {
     await cluster.create('v1/namespaces', { metadata: { name } })
@@ -28,7 +28,7 @@ const asking = (cpu: string, more: object = {}): object => ({
 test('writers of several namespaces together get what is allowed, and not one more', async () => {
   const { cluster, ledger } = await limited({ quota: { pods: '20', 'requests.cpu': '1' } })
   const all = Array.from({ length: 150 }, (_, i) =>
-    refusalOf(cluster.create('v1/pods', pod(`p${i}`, ['a', 'b', 'c'][i % 3]!, asking('100m')))),
+    captureStatusError(cluster.create('v1/pods', pod(`p${i}`, ['a', 'b', 'c'][i % 3]!, asking('100m')))),
   )
   const answers = await Promise.all(all)
   assert.equal(answers.filter((one) => one === 'no error').length, 10)
@@ -43,23 +43,23 @@ test('writers of several namespaces together get what is allowed, and not one mo
 test('failed writes and dry runs use no quota', async () => {
   const { cluster, ledger } = await limited({ quota: { pods: '2' } })
   await cluster.create('v1/pods', pod('tried', 'a'), { ...call, dryRun: true })
-  const twice = await Promise.all([1, 2, 3].map(() => refusalOf(cluster.create('v1/pods', pod('same', 'a')))))
+  const twice = await Promise.all([1, 2, 3].map(() => captureStatusError(cluster.create('v1/pods', pod('same', 'a')))))
   assert.equal(twice.filter((one) => one === 'no error').length, 1)
   await cluster.create('v1/pods', pod('other', 'b'))
   assert.deepEqual(ledger.used, { pods: '2' })
-  assert.match(await refusalOf(cluster.create('v1/pods', pod('third', 'b'))), /used: pods=2, limited: pods=2/)
+  assert.match(await captureStatusError(cluster.create('v1/pods', pod('third', 'b'))), /used: pods=2, limited: pods=2/)
 })
 
 test('a terminated pod releases its quota and cannot run again', async () => {
   const { cluster, ledger } = await limited({ quota: { pods: '1' } })
   await cluster.create('v1/pods', pod('one', 'a'))
-  assert.match(await refusalOf(cluster.create('v1/pods', pod('two', 'b'))), /exceeded quota: tenantry/)
+  assert.match(await captureStatusError(cluster.create('v1/pods', pod('two', 'b'))), /exceeded quota: tenantry/)
   const status = (phase: string) =>
     cluster.api.patch(call, cluster.target('v1/pods', 'a', 'one', 'status'), 'merge', { status: { phase } })
   await status('Succeeded')
   assert.deepEqual(ledger.used, { pods: '0' })
   await cluster.create('v1/pods', pod('two', 'b'))
-  assert.match(await refusalOf(status('Running')), /"one" is forbidden: the pod has ended/)
+  assert.match(await captureStatusError(status('Running')), /"one" is forbidden: the pod has ended/)
   await cluster.api.delete(call, cluster.target('v1/pods', 'b', 'two'), { gracePeriodSeconds: 0 })
   assert.deepEqual(ledger.used, { pods: '0' })
 })
@@ -90,34 +90,38 @@ test('services, claims and numbers of anything', async () => {
     cluster.create('v1/services', { metadata: { name, namespace }, spec: { type: 'LoadBalancer', ports: [{ port: 80 }] } }) // prettier-ignore
   await service('one', 'a')
   assert.match(
-    await refusalOf(service('two', 'b')),
+    await captureStatusError(service('two', 'b')),
     /requested: services.loadbalancers=1, used: services.loadbalancers=1/,
   )
   const claim = (name: string, storage: string) =>
     cluster.create('v1/persistentvolumeclaims', { metadata: { name, namespace: name }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } } }) // prettier-ignore
   await claim('a', '6Gi')
-  assert.match(await refusalOf(claim('b', '5Gi')), /requested: requests.storage=5Gi, used: requests.storage=6Gi, limited: requests.storage=10Gi/) // prettier-ignore
-  const map = (namespace: string) => refusalOf(cluster.create('v1/configmaps', { metadata: { name: 'm', namespace } }))
+  assert.match(await captureStatusError(claim('b', '5Gi')), /requested: requests.storage=5Gi, used: requests.storage=6Gi, limited: requests.storage=10Gi/) // prettier-ignore
+  const map = (namespace: string) =>
+    captureStatusError(cluster.create('v1/configmaps', { metadata: { name: 'm', namespace } }))
   assert.deepEqual([await map('a'), await map('b')], ['no error', 'no error'])
   assert.match(await map('c'), /requested: count\/configmaps=1, used: count\/configmaps=2/)
   const more = cluster.create('v1/namespaces', { metadata: { name: 'd' } })
-  assert.match(await refusalOf(more), /namespaces "d" is forbidden: exceeded quota: .*used: count\/namespaces=5/)
+  assert.match(
+    await captureStatusError(more),
+    /namespaces "d" is forbidden: exceeded quota: .*used: count\/namespaces=5/,
+  )
 })
 
 test('many objects that were there already are counted in slices, and writes wait for it', async () => {
   const { cluster, ledger } = await limited({})
   await Promise.all(Array.from({ length: 350 }, (_, i) => cluster.create('v1/pods', pod(`p${i}`, 'a'))))
   ledger.set({ quota: { pods: '351' } })
-  const both = ['x', 'y'].map((name) => refusalOf(cluster.create('v1/pods', pod(name, 'b'))))
+  const both = ['x', 'y'].map((name) => captureStatusError(cluster.create('v1/pods', pod(name, 'b'))))
   assert.match((await Promise.all(both)).join(), /^no error,.*used: pods=351, limited: pods=351$/)
   // Less than there is: what runs stays.
   ledger.set({ quota: { pods: '10' } })
-  assert.match(await refusalOf(cluster.create('v1/pods', pod('z', 'b'))), /used: pods=351, limited: pods=10/)
+  assert.match(await captureStatusError(cluster.create('v1/pods', pod('z', 'b'))), /used: pods=351, limited: pods=10/)
 })
 
 test('what is used is shown as a quota, which is put right and decides nothing', async () => {
   const range = await memoryStore().open('test')
-  const ledger = new Ledger(range)
+  const ledger = new QuotaLedger(range)
   const cluster = await testCluster({ range, plugins: defaultPlugins({ ledger }) })
   let due: (() => void) | undefined
   const clock = {
@@ -159,7 +163,7 @@ test('limits hold in every namespace, and fill in what pods leave out', async ()
   assert.deepEqual(made['spec'].containers[0].resources, { limits: { memory: '64Mi' }, requests: { memory: '32Mi' } })
   const containers = [{ name: 'main', image: 'nginx', resources: { limits: { memory: '2Gi' } } }]
   assert.match(
-    await refusalOf(cluster.create('v1/pods', pod('two', 'c', { containers }))),
+    await captureStatusError(cluster.create('v1/pods', pod('two', 'c', { containers }))),
     /maximum memory usage per Container is 1Gi, but limit is 2Gi/,
   )
 })

@@ -9,18 +9,19 @@ import type { KubeObject } from '../../machinery/object.ts'
 import type { Limit } from '../admission/limit-ranger.ts'
 
 /** The name of the cluster-wide quota, in errors and as a ResourceQuota. */
-export const QUOTA = 'tenantry'
+export const CLUSTER_QUOTA_NAME = 'tenantry'
 
 /** Marks an object that mirrors state from the host. */
-export const SHOWN = 'tenantry.dev/view'
+export const VIEW_ANNOTATION = 'tenantry.dev/view'
 
-export const isShown = ({ metadata }: KubeObject): boolean => metadata.annotations?.[SHOWN] === 'host'
+export const isMirroredFromHost = ({ metadata }: KubeObject): boolean =>
+  metadata.annotations?.[VIEW_ANNOTATION] === 'host'
 
 /** Amounts by resource name. */
 export type Amounts = Readonly<Record<string, string>>
 
 /** The limits of one cluster. Plain data. */
-export interface Allowance {
+export interface ClusterQuota {
   /** Like `spec.hard` of a ResourceQuota, applied to the sum over all namespaces. @default no limit */
   readonly quota?: Amounts
   /** As `spec.limits` of a LimitRange, in every namespace. @default none */

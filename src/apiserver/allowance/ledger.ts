@@ -8,18 +8,18 @@ import { compareQuantities, type Quantity } from '../../machinery/quantity.ts'
 import type { Range } from '../../store/contract.ts'
 import type { AdmissionRequest } from '../admission/contract.ts'
 import { prefixOf } from '../registry/key.ts'
-import { staysHome } from '../home.ts'
-import { QUOTA, type Allowance, type Amounts } from './contract.ts'
+import { runsOnOwnNodes } from '../home.ts'
+import { CLUSTER_QUOTA_NAME, type ClusterQuota, type Amounts } from './contract.ts'
 import { addRetainedUsage, findRetainable } from './retained.ts'
-import { ANY_TIME, Tally } from './tally.ts'
+import { ANY_TIME, UsageCounter } from './tally.ts'
 
-export class Ledger {
+export class QuotaLedger {
   readonly #range: Range
   /** By the prefix of their keys. Empty where nothing is limited: then nothing is counted. */
-  readonly #tallies = new Map<string, Tally>()
+  readonly #tallies = new Map<string, UsageCounter>()
   /** Stop the watches on volumes and contents, whose retention changes the usage. */
   readonly #unwatch: (() => void)[] = []
-  #allowance: Allowance = {}
+  #allowance: ClusterQuota = {}
   #changed: () => void = () => undefined
 
   readonly #mixed: boolean
@@ -39,12 +39,12 @@ export class Ledger {
     return this.#tallies.size === 0 ? undefined : this.#allowance.quota
   }
 
-  get limits(): Allowance['limits'] {
+  get limits(): ClusterQuota['limits'] {
     return this.#allowance.limits
   }
 
   /** Another allowance from now on. */
-  set(allowance: Allowance = {}): void {
+  set(allowance: ClusterQuota = {}): void {
     const { limits: _, ...before } = this.#allowance
     const { limits: __, ...after } = allowance
     this.#allowance = allowance
@@ -60,7 +60,10 @@ export class Ledger {
       if (evaluator === undefined || own.length === 0 || this.#tallies.has(prefix)) continue
       const underWay = open.get(prefix) ?? []
       const onChange = () => this.#changed()
-      this.#tallies.set(prefix, new Tally({ range: this.#range, prefix, evaluator, names: own, underWay, onChange }))
+      this.#tallies.set(
+        prefix,
+        new UsageCounter({ range: this.#range, prefix, evaluator, names: own, underWay, onChange }),
+      )
       const kind = findRetainable(prefix)
       if (kind !== undefined)
         this.#unwatch.push(this.#range.watch(prefixOf(kind.group, kind.volumes), this.#range.revision, onChange))
@@ -77,7 +80,7 @@ export class Ledger {
     return {
       ...evaluator,
       usage: (pod, now) => {
-        if (this.#mixed && staysHome(pod)) return NOTHING
+        if (this.#mixed && runsOnOwnNodes(pod)) return NOTHING
         const name = (pod['spec']?.runtimeClassName ?? runtimeClass) as string | undefined
         const known = name !== undefined && Object.hasOwn(overheads, name)
         const overhead = known ? overheads[name] : name && most
@@ -102,7 +105,7 @@ export class Ledger {
         return undefined
     const judge = (used: Quantities): string | undefined => {
       const status = { hard: this.#allowance.quota, used: written(this.#withRetained(resource.prefix, used, object)) }
-      const quota: KubeObject = { metadata: { name: QUOTA }, status }
+      const quota: KubeObject = { metadata: { name: CLUSTER_QUOTA_NAME }, status }
       const result = charge([quota], tally.evaluator, object, old, ANY_TIME)
       return 'refused' in result ? result.refused : undefined
     }

@@ -1,16 +1,16 @@
 /** Enforces the cluster-wide quota, independently of the cluster's own ResourceQuotas. */
 import { evaluatorFor } from '../../machinery/quota/usage.ts'
 import type { AdmissionPlugin, AdmissionRequest, SideWrite } from '../admission/contract.ts'
-import { refusal } from '../admission/refusal.ts'
-import type { Ledger } from './ledger.ts'
+import { admissionDenied } from '../admission/refusal.ts'
+import type { QuotaLedger } from './ledger.ts'
 
 const NOTHING: readonly SideWrite[] = []
 const SUBRESOURCES = new Set(['', 'resize', 'status'])
 
-export function allowance(ledger: Ledger): AdmissionPlugin {
+export function clusterQuotaPlugin(ledger: QuotaLedger): AdmissionPlugin {
   const judge = (request: AdmissionRequest): void => {
     const why = ledger.refusal(request)
-    if (why !== undefined) throw refusal(request, why)
+    if (why !== undefined) throw admissionDenied(request, why)
   }
   return {
     name: 'Allowance',
@@ -27,7 +27,10 @@ export function allowance(ledger: Ledger): AdmissionPlugin {
       // Marking a pod as terminated releases its quota, so it cannot be undone.
       if (request.subresource === 'status' && request.resource.prefix === 'core/pods/')
         if (hasEnded(request.old) && !hasEnded(request.object))
-          throw refusal(request, 'the pod has ended, and its status.phase cannot be changed back; create a new pod')
+          throw admissionDenied(
+            request,
+            'the pod has ended, and its status.phase cannot be changed back; create a new pod',
+          )
       return ledger.counted(request)
     },
     reserve(request) {

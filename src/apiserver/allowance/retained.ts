@@ -10,7 +10,7 @@ import { evaluatorFor } from '../../machinery/quota/usage.ts'
 import type { Range } from '../../store/contract.ts'
 import { objectOf } from '../contract.ts'
 import { prefixOf } from '../registry/key.ts'
-import { isShown } from './contract.ts'
+import { isMirroredFromHost } from './contract.ts'
 import { ANY_TIME } from './tally.ts'
 
 const SNAPSHOTS = 'snapshot.storage.k8s.io'
@@ -91,7 +91,7 @@ function listRetained(range: Range, kind: Retainable): KubeObject[] {
     .list(prefixOf(kind.group, kind.volumes))
     .entries.map((entry) => objectOf(entry))
     .filter((volume) => {
-      if (!isShown(volume)) return false
+      if (!isMirroredFromHost(volume)) return false
       const { namespace, name, uid } = volume['spec']?.[kind.referenceField] ?? {}
       if (!uid) return volume.metadata.deletionTimestamp === undefined
       const owner = range.latest(`${ownerPrefix}${namespace}/${name}`)

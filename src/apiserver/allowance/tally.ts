@@ -14,7 +14,7 @@ const NOTHING: Quantities = new Map()
 /** A pod that is ending uses what it has until it is gone: no time is late enough. */
 export const ANY_TIME = 0
 
-export interface TallyOptions {
+export interface UsageCounterOptions {
   readonly range: Range
   /** Of the resource's keys. */
   readonly prefix: string
@@ -32,18 +32,18 @@ type Change = (sum: Quantity, amount: Quantity) => Quantity
  * Committed objects are counted from their events. An admitted write counts from its admission on; the keyspace shows
  * whether it is still in flight.
  */
-export class Tally {
+export class UsageCounter {
   readonly evaluator: Evaluator
   /** Resolves when what was there at the start has been counted; undefined: it has. */
   counted: Promise<void> | undefined
-  readonly #options: TallyOptions
+  readonly #options: UsageCounterOptions
   readonly #sum: Map<string, Quantity>
   /** What writes add, by key. */
   readonly #pending = new Map<string, Quantities>()
   readonly #stop: () => void
   #stopped = false
 
-  constructor(options: TallyOptions) {
+  constructor(options: UsageCounterOptions) {
     const { range, prefix, evaluator, names, underWay, onChange } = options
     this.#options = options
     this.evaluator = evaluator

@@ -5,33 +5,33 @@
 import type { Clock } from '../../client/clock.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { RevisionMismatch, type Range } from '../../store/contract.ts'
+import { RevisionMismatchError, type Range } from '../../store/contract.ts'
 import { objectOf } from '../contract.ts'
-import { encoder, orderedMeta, reencoder } from '../registry/stored.ts'
-import { isShown, QUOTA, SHOWN } from './contract.ts'
-import type { Ledger } from './ledger.ts'
+import { createEncoder, orderedMeta, createReencoder } from '../registry/stored.ts'
+import { isMirroredFromHost, CLUSTER_QUOTA_NAME, VIEW_ANNOTATION } from './contract.ts'
+import type { QuotaLedger } from './ledger.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 const NAMESPACE = 'default'
-const KEY = `core/resourcequotas/${NAMESPACE}/${QUOTA}`
+const KEY = `core/resourcequotas/${NAMESPACE}/${CLUSTER_QUOTA_NAME}`
 /** Milliseconds in which many changes become one write. */
 const GATHER = 500
 
-export interface ViewOptions {
+export interface QuotaViewOptions {
   readonly range: Range
-  readonly ledger: Ledger
+  readonly ledger: QuotaLedger
   readonly clock: Clock
   readonly uuid: () => string
   onError(error: unknown): void
 }
 
 export class QuotaView {
-  readonly #options: ViewOptions
+  readonly #options: QuotaViewOptions
   readonly #unwatch: () => void
   #cancel: (() => void) | undefined
   #stopped = false
 
-  constructor(options: ViewOptions) {
+  constructor(options: QuotaViewOptions) {
     this.#options = options
     const { range, ledger } = options
     ledger.onChange(() => this.#later())
@@ -44,7 +44,7 @@ export class QuotaView {
     this.#cancel ??= this.#options.clock.after(GATHER, () => {
       this.#cancel = undefined
       this.#write().catch((error: unknown) => {
-        if (error instanceof RevisionMismatch) this.#later()
+        if (error instanceof RevisionMismatchError) this.#later()
         else if (!this.#stopped) this.#options.onError(error)
       })
     })
@@ -55,20 +55,20 @@ export class QuotaView {
     const entry = range.latest(KEY)
     const there = entry === undefined ? undefined : objectOf(entry)
     // A quota of that name that is the users' own.
-    if (there !== undefined && !isShown(there)) return
+    if (there !== undefined && !isMirroredFromHost(there)) return
     const { quota: hard } = ledger
     if (hard === undefined) {
       if (entry === undefined) return
-      await range.write([{ type: 'delete', key: KEY, expect: entry.revision, encode: reencoder(there!) }])
+      await range.write([{ type: 'delete', key: KEY, expect: entry.revision, encode: createReencoder(there!) }])
       return
     }
     const body = { spec: { hard }, status: { hard, used: ledger.used } }
     if (there !== undefined && equalJson({ spec: there['spec'], status: there['status'] }, body)) return
     const { uid = uuid(), creationTimestamp = timestamp(clock.now()) } = there?.metadata ?? {}
-    const annotations = { [SHOWN]: 'host' }
-    const metadata = orderedMeta({ name: QUOTA, namespace: NAMESPACE, uid, resourceVersion: '', creationTimestamp, annotations }) // prettier-ignore
+    const annotations = { [VIEW_ANNOTATION]: 'host' }
+    const metadata = orderedMeta({ name: CLUSTER_QUOTA_NAME, namespace: NAMESPACE, uid, resourceVersion: '', creationTimestamp, annotations }) // prettier-ignore
     const object: KubeObject = { kind: 'ResourceQuota', apiVersion: 'v1', metadata, ...body }
-    await range.write([{ type: 'put', key: KEY, expect: entry?.revision ?? 0, encode: encoder(object) }])
+    await range.write([{ type: 'put', key: KEY, expect: entry?.revision ?? 0, encode: createEncoder(object) }])
   }
 
   stop(): void {

@@ -7,7 +7,7 @@
  */
 import type { Attributes } from '../contract.ts'
 import type { Exchange } from '../exchange.ts'
-import { fineClock } from './fine-clock.ts'
+import { createHighResolutionClock } from './fine-clock.ts'
 import { LEVELS, policyEvaluator, type AuditConfig, type AuditPolicy, type Level } from './policy.ts'
 import { AuditRecord, type AuditOutput } from './record.ts'
 
@@ -27,7 +27,7 @@ export interface AuditorOptions {
   readonly now?: () => number
 }
 
-export function auditor({ policy, output, now = fineClock(Date.now) }: AuditorOptions): Auditor {
+export function auditor({ policy, output, now = createHighResolutionClock(Date.now) }: AuditorOptions): Auditor {
   const evaluate = policyEvaluator(policy)
   const counts = { ...(Object.fromEntries(LEVELS.map((level) => [level, 0])) as Record<Level, number>), events: 0 }
   const counted: AuditOutput = {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { fineClock } from './fine-clock.ts'
+import { createHighResolutionClock } from './fine-clock.ts'
 
 test('the clock reports fractional milliseconds and follows clock jumps', () => {
   let [wall, passed] = [1_000_000.25, 50]
-  const clock = fineClock(
+  const clock = createHighResolutionClock(
     () => Math.floor(wall),
     () => passed,
   )

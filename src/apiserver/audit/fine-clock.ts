@@ -4,7 +4,10 @@
  * @param now returns whole milliseconds since the epoch
  * @param steady returns fractional milliseconds of a monotonic clock
  */
-export function fineClock(now: () => number, steady: () => number = () => performance.now()): () => number {
+export function createHighResolutionClock(
+  now: () => number,
+  steady: () => number = () => performance.now(),
+): () => number {
   let origin = Number.NaN
   return () => {
     const [whole, passed] = [Math.floor(now()), steady()]

@@ -14,7 +14,7 @@ export interface AuditOutput {
 }
 
 /** The data of a request that is known when its record starts. */
-export interface Received {
+export interface ReceivedRequest {
   readonly id: string
   /** As sent, with the query. */
   readonly uri: string
@@ -39,7 +39,7 @@ const MAX_AGENT = 1024
 export class AuditRecord implements AuditSink {
   readonly level: Level
   readonly #config: AuditConfig
-  readonly #received: Received
+  readonly #received: ReceivedRequest
   readonly #output: AuditOutput
   readonly #now: () => number
   #impersonated: UserInfo | undefined
@@ -50,7 +50,7 @@ export class AuditRecord implements AuditSink {
   #status: Partial<Status> | undefined
   #annotations: Map<string, string> | undefined
 
-  constructor(config: AuditConfig, received: Received, output: AuditOutput, now: () => number) {
+  constructor(config: AuditConfig, received: ReceivedRequest, output: AuditOutput, now: () => number) {
     this.level = config.level
     this.#config = config
     this.#received = received

@@ -16,7 +16,7 @@ import { periodIn, subjectOf } from '../../machinery/pki/certificate.ts'
 import type { UserInfo } from '../contract.ts'
 import type { Exchange } from '../exchange.ts'
 import { frontProxyUser, type FrontProxyOptions } from './front-proxy.ts'
-import type { TokenNotes, TokenResult, TokenSource } from './bearer.ts'
+import type { TokenObserver, TokenResult, TokenSource } from './bearer.ts'
 import { webSocketToken } from './websocket-token.ts'
 import { AUTHENTICATED, CREDENTIAL_ID_EXTRA, anonymous } from './username.ts'
 
@@ -56,7 +56,7 @@ interface CertificateUser {
 /** Undefined: 401. */
 export type Authenticate = (
   request: Credentials,
-  notes?: TokenNotes,
+  notes?: TokenObserver,
 ) => UserInfo | undefined | Promise<UserInfo | undefined>
 
 export function authenticator(options: AuthenticatorOptions): Authenticate {
@@ -117,7 +117,7 @@ export function authenticator(options: AuthenticatorOptions): Authenticate {
 function firstUser(
   source: TokenSource,
   tokens: readonly string[],
-  notes: TokenNotes | undefined,
+  notes: TokenObserver | undefined,
   refused: (result: { readonly problem: string }) => void,
 ): ReturnType<Authenticate> {
   const [token, ...rest] = tokens

@@ -8,7 +8,7 @@ export type TokenResult =
   | { readonly user?: undefined; readonly problem: string }
 
 /** Receives audit annotations and warnings about a token that is used. */
-export interface TokenNotes {
+export interface TokenObserver {
   /** For the audit log. */
   annotate(key: string, value: string): void
   /** For who uses it. */
@@ -18,12 +18,12 @@ export interface TokenNotes {
 /** One kind of tokens. */
 export interface TokenSource {
   /** @param audiences of which the token must be for one. @default the API server's */
-  check(token: string, audiences?: readonly string[], notes?: TokenNotes): TokenResult | Promise<TokenResult>
+  check(token: string, audiences?: readonly string[], notes?: TokenObserver): TokenResult | Promise<TokenResult>
 }
 
 /** Tokens that know nothing of audiences: they are for the API server. */
 export interface PlainTokenSource {
-  check(token: string, notes?: TokenNotes): PlainResult | Promise<PlainResult>
+  check(token: string, notes?: TokenObserver): PlainResult | Promise<PlainResult>
 }
 
 export type PlainResult = { readonly user: UserInfo } | { readonly user?: undefined; readonly problem: string }
@@ -57,7 +57,7 @@ export function tokenUnion(sources: readonly TokenSource[]): TokenSource {
 interface Asked {
   readonly token: string
   readonly audiences: readonly string[] | undefined
-  readonly notes: TokenNotes | undefined
+  readonly notes: TokenObserver | undefined
 }
 
 function ask(

@@ -52,7 +52,7 @@ export interface ClaimsRequest {
 }
 
 /** Claims in the order in which upstream writes them. */
-export function makeClaims(request: ClaimsRequest): TokenClaims {
+export function buildClaims(request: ClaimsRequest): TokenClaims {
   const { account, pod, secret, node, now, warnAfter } = request
   return {
     aud: request.audiences,
@@ -101,7 +101,7 @@ function isRef(value: unknown): value is Ref {
 }
 
 /** Why a signed token does not count now, or undefined. `now` in Unix seconds. */
-export function claimsProblem(claims: TokenClaims, objects: BoundObjects, now: number): string | undefined {
+export function validateClaims(claims: TokenClaims, objects: BoundObjects, now: number): string | undefined {
   if (now - LEEWAY > claims.exp) return 'service account token has expired'
   if (now + LEEWAY < claims.nbf) return 'service account token is not valid yet'
   if (now + LEEWAY < claims.iat) return 'service account token is issued in the future'

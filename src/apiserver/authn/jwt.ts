@@ -23,7 +23,7 @@ export function tokenKey(key: KeyObject): TokenKey {
 }
 
 /** A private key that is read when it is first used: that takes a millisecond, and many clusters never see a token. */
-export function keyOnDemand(read: () => KeyObject): TokenKey {
+export function createLazyKey(read: () => KeyObject): TokenKey {
   let key: TokenKey | undefined
   const known = (): TokenKey => (key ??= tokenKey(read()))
   return {

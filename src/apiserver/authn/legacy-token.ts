@@ -5,7 +5,7 @@
 import { objectOf, type UserInfo } from '../contract.ts'
 import type { Range } from '../../store/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import type { PlainResult, PlainTokenSource, TokenNotes } from './bearer.ts'
+import type { PlainResult, PlainTokenSource, TokenObserver } from './bearer.ts'
 import { isSignedBy, parseToken, signToken, type TokenKey } from './jwt.ts'
 import { accountGroups, accountUsername } from './username.ts'
 
@@ -79,7 +79,7 @@ export function legacyTokens(range: Range, keys: readonly TokenKey[], use: Legac
 interface Context {
   readonly range: Range
   readonly use: LegacyUse
-  readonly notes: TokenNotes | undefined
+  readonly notes: TokenObserver | undefined
 }
 
 function problemOf(context: Context, token: string, { namespace, name, uid, secret: secretName }: LegacyAccount) {

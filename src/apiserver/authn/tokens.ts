@@ -1,8 +1,8 @@
 /** Issues and authenticates the service account tokens of one cluster. */
 import { createHash } from 'node:crypto'
-import type { TokenNotes, TokenResult, TokenSource } from './bearer.ts'
+import type { TokenObserver, TokenResult, TokenSource } from './bearer.ts'
 import type { BoundObjects } from './bound.ts'
-import { claimsProblem, makeClaims, readClaims, userOf, type ClaimsRequest, type TokenClaims } from './claims.ts'
+import { validateClaims, buildClaims, readClaims, userOf, type ClaimsRequest, type TokenClaims } from './claims.ts'
 import { isSignedBy, parseToken, signToken, type TokenKey } from './jwt.ts'
 
 export interface TokenOptions {
@@ -47,11 +47,11 @@ export class ServiceAccountTokens implements TokenSource {
 
   issue(request: Omit<ClaimsRequest, 'issuer' | 'now'>): string {
     const now = Math.floor(this.#now() / 1000)
-    return signToken(this.#keys[0], makeClaims({ ...request, issuer: this.issuer, now }))
+    return signToken(this.#keys[0], buildClaims({ ...request, issuer: this.issuer, now }))
   }
 
   /** @param wanted audiences of which the token must be for one. @default the API server's */
-  check(token: string, wanted: readonly string[] = this.audiences, notes?: TokenNotes): TokenResult {
+  check(token: string, wanted: readonly string[] = this.audiences, notes?: TokenObserver): TokenResult {
     const claims = this.#verified(token)
     if (typeof claims === 'string') return { problem: claims }
     const audiences = wanted.filter((audience) => claims.aud.includes(audience))
@@ -60,14 +60,18 @@ export class ServiceAccountTokens implements TokenSource {
       return { problem: `token audiences ${lists[0]} is invalid for the target audiences ${lists[1]}` }
     }
     const now = this.#now() / 1000
-    const problem = claimsProblem(claims, this.objects, now)
+    const problem = validateClaims(claims, this.objects, now)
     if (problem !== undefined) return { problem }
     this.#track(claims, now, notes)
     return { user: userOf(claims), audiences }
   }
 
   /** Tokens that live on only for those who do not renew them are counted. */
-  #track({ sub, 'kubernetes.io': { warnafter = 0 } }: TokenClaims, now: number, notes: TokenNotes | undefined): void {
+  #track(
+    { sub, 'kubernetes.io': { warnafter = 0 } }: TokenClaims,
+    now: number,
+    notes: TokenObserver | undefined,
+  ): void {
     if (warnafter === 0) return
     const stale = now > warnafter
     this.#used?.(stale ? 'stale' : 'valid')

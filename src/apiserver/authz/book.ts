@@ -56,12 +56,12 @@ interface Pages {
 const emptyPages = (): Pages => ({ roles: new Map(), bindings: new Map(), bySubject: new Map() })
 
 /** The shared, immutable part. */
-export type BaseBook = Readonly<Pages>
+export type BootstrapRoleIndex = Readonly<Pages>
 
-const compiled = new WeakMap<readonly KeyedObject[], BaseBook>()
+const compiled = new WeakMap<readonly KeyedObject[], BootstrapRoleIndex>()
 
 /** Compiles bootstrap objects; the same array gives the same book. */
-export function baseBook(objects: readonly KeyedObject[]): BaseBook {
+export function getBootstrapRoleIndex(objects: readonly KeyedObject[]): BootstrapRoleIndex {
   let book = compiled.get(objects)
   if (book === undefined) {
     book = emptyPages()
@@ -71,11 +71,11 @@ export function baseBook(objects: readonly KeyedObject[]): BaseBook {
   return book
 }
 
-export class RoleBook {
-  readonly #base: BaseBook
+export class RoleIndex {
+  readonly #base: BootstrapRoleIndex
   readonly #own = emptyPages()
 
-  constructor(base: BaseBook) {
+  constructor(base: BootstrapRoleIndex) {
     this.#base = base
   }
 

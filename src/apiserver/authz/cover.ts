@@ -92,7 +92,7 @@ function coversResource(owner: readonly string[], wanted: string): boolean {
 }
 
 /** Joins the verbs of parts that differ in nothing else. */
-export function* compact(parts: readonly PolicyRule[]): Steps<PolicyRule[]> {
+export function* compactRules(parts: readonly PolicyRule[]): Steps<PolicyRule[]> {
   const joined = new Map<string, { rule: PolicyRule; verbs: string[] }>()
   const out: PolicyRule[] = []
   for (const [i, part] of parts.entries()) {

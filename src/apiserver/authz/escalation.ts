@@ -8,7 +8,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import type { Steps } from '../../machinery/schema/steps.ts'
 import type { Authorizer, UserInfo } from '../contract.ts'
 import { RBAC_GROUP, type RoleRef } from './book.ts'
-import { compact, describeRule, missingPermissions, quotedList } from './cover.ts'
+import { compactRules, describeRule, missingPermissions, quotedList } from './cover.ts'
 import { PRIVILEGED_GROUP, type RuleSource } from './rbac.ts'
 import { rulesOf, type PolicyRule } from './rule.ts'
 
@@ -80,7 +80,7 @@ function* confirm(check: EscalationCheck, wanted: readonly PolicyRule[]): Steps<
   const missing = yield* missingPermissions(rules, wanted)
   if (missing.length === 0) return
   const lines = new Set<string>()
-  for (const rule of yield* compact(missing)) {
+  for (const rule of yield* compactRules(missing)) {
     if (lines.size % 1000 === 999) yield undefined
     lines.add(describeRule(rule))
   }

@@ -3,7 +3,15 @@
  */
 import { objectOf, type Attributes, type Authorizer, type Decision, type UserInfo } from '../contract.ts'
 import type { Range, StoreEvent } from '../../store/contract.ts'
-import { RoleBook, baseBook, prefixes, subjectIndex, type Binding, type KeyedObject, type RoleRef } from './book.ts'
+import {
+  RoleIndex,
+  getBootstrapRoleIndex,
+  prefixes,
+  subjectIndex,
+  type Binding,
+  type KeyedObject,
+  type RoleRef,
+} from './book.ts'
 import { ruleAllows, type PolicyRule } from './rule.ts'
 
 /** Members may do everything, regardless of roles. */
@@ -35,7 +43,7 @@ export function rbacAuthorizer(range: Range, base: readonly KeyedObject[]): Rbac
 class Rbac implements RbacAuthorizer {
   readonly #range: Range
   readonly #base: readonly KeyedObject[]
-  #book: RoleBook | undefined
+  #book: RoleIndex | undefined
   #stops: (() => void)[] = []
 
   constructor(range: Range, base: readonly KeyedObject[]) {
@@ -88,9 +96,9 @@ class Rbac implements RbacAuthorizer {
   }
 
   /** Most idle clusters never get here: the index is built for the first request of a user without the bypass. */
-  #opened(): RoleBook {
+  #opened(): RoleIndex {
     if (this.#book !== undefined) return this.#book
-    const book = new RoleBook(baseBook(this.#base))
+    const book = new RoleIndex(getBootstrapRoleIndex(this.#base))
     for (const prefix of Object.values(prefixes)) {
       const from = this.#read(book, prefix)
       this.#stops.push(this.#range.watch(prefix, from, (event) => follow(book, event)))
@@ -100,7 +108,7 @@ class Rbac implements RbacAuthorizer {
   }
 
   /** Reads what the cluster changed under a prefix. Base entries have the range's first revision: they are known. */
-  #read(book: RoleBook, prefix: string): number {
+  #read(book: RoleIndex, prefix: string): number {
     const { entries, revision } = this.#range.list(prefix, { written: true })
     const base = new Set(book.baseKeys(prefix))
     for (const entry of entries) {
@@ -114,7 +122,7 @@ class Rbac implements RbacAuthorizer {
   }
 }
 
-function follow(book: RoleBook, event: StoreEvent): void {
+function follow(book: RoleIndex, event: StoreEvent): void {
   book.set(event.entry.key, event.type === 'delete' ? undefined : objectOf(event.entry))
 }
 

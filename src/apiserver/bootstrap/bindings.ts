@@ -1,7 +1,7 @@
 /** The default bindings and namespaced roles of Kubernetes 1.37. */
-import type { RoleFacts } from './notation.ts'
+import type { RoleDefinition } from './notation.ts'
 
-export interface BindingFacts {
+export interface BindingDefinition {
   readonly name: string
   /** '' or absent: a ClusterRoleBinding of the ClusterRole; else a RoleBinding of the Role. */
   readonly namespace?: string
@@ -11,7 +11,7 @@ export interface BindingFacts {
   readonly subjects: readonly string[]
 }
 
-export const roles: readonly RoleFacts[] = [
+export const roles: readonly RoleDefinition[] = [
   {
     namespace: 'kube-public',
     name: 'system:controller:bootstrap-signer',
@@ -60,7 +60,7 @@ export const roles: readonly RoleFacts[] = [
 ]
 
 /** In addition to these, each ClusterRole `system:controller:X` is bound to the service account X of kube-system. */
-export const bindings: readonly BindingFacts[] = [
+export const bindings: readonly BindingDefinition[] = [
   { name: 'cluster-admin', subjects: ['group:system:masters'] },
   { name: 'system:basic-user', subjects: ['group:system:authenticated'] },
   { name: 'system:cluster-trust-bundle-discovery', subjects: ['group:system:serviceaccounts'] },

@@ -2,9 +2,9 @@
  * The default ClusterRoles of Kubernetes 1.37, in the notation of notation.ts. All of them also get the bootstrapping
  * label and the autoupdate annotation. `scripts/check-bootstrap.ts` compares them with a real kube-apiserver.
  */
-import type { RoleFacts } from './notation.ts'
+import type { RoleDefinition } from './notation.ts'
 
-export const clusterRoles: readonly RoleFacts[] = [
+export const clusterRoles: readonly RoleDefinition[] = [
   {
     name: 'admin',
     aggregates: 'admin',

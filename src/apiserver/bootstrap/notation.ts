@@ -4,7 +4,7 @@
  */
 import type { PolicyRule } from '../authz/rule.ts'
 
-export interface RoleFacts {
+export interface RoleDefinition {
   readonly name: string
   /** '' or absent: a ClusterRole. */
   readonly namespace?: string

@@ -2,9 +2,9 @@
 import { aggregatedRules } from '../authz/aggregation.ts'
 import { RBAC_GROUP, prefixes, type KeyedObject } from '../authz/book.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { bindings, roles, type BindingFacts } from './bindings.ts'
+import { bindings, roles, type BindingDefinition } from './bindings.ts'
 import { clusterRoles } from './clusterroles.ts'
-import { parseRule, type RoleFacts } from './notation.ts'
+import { parseRule, type RoleDefinition } from './notation.ts'
 
 const AGGREGATE = 'rbac.authorization.k8s.io/aggregate-to-'
 const CONTROLLER = 'system:controller:'
@@ -22,7 +22,7 @@ function make(): readonly KeyedObject[] {
   fillAggregates(cluster)
   const controllers = clusterRoles
     .filter(({ name }) => name.startsWith(CONTROLLER))
-    .map(({ name }): BindingFacts => ({ name, subjects: [`sa:${name.slice(CONTROLLER.length)}`] }))
+    .map(({ name }): BindingDefinition => ({ name, subjects: [`sa:${name.slice(CONTROLLER.length)}`] }))
   return [
     ...cluster.map((object) => keyed(prefixes.ClusterRole, object)),
     ...roles.map((facts) => keyed(prefixes.Role, roleObject(facts))),
@@ -48,7 +48,7 @@ function metadata(
   }
 }
 
-function roleObject(facts: RoleFacts): KubeObject {
+function roleObject(facts: RoleDefinition): KubeObject {
   const labels = facts.aggregateTo === undefined ? {} : { [`${AGGREGATE}${facts.aggregateTo}`]: 'true' }
   const object: KubeObject = {
     kind: facts.namespace === undefined ? 'ClusterRole' : 'Role',
@@ -74,7 +74,7 @@ function fillAggregates(all: readonly KubeObject[]): void {
   }
 }
 
-function bindingObject(facts: BindingFacts): KubeObject {
+function bindingObject(facts: BindingDefinition): KubeObject {
   const kind = facts.namespace === undefined ? 'ClusterRole' : 'Role'
   return {
     kind: `${kind}Binding`,

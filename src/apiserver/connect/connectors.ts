@@ -3,34 +3,34 @@ import { offeredProtocols } from '../authn/websocket-token.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import type { Connection, Connector } from '../http/contract.ts'
-import { isHome, isView } from '../home.ts'
+import { isBoundToOwnNodes, isMirroredNode } from '../home.ts'
 import { PROTOCOL } from './channels.ts'
-import { servicePlaceElsewhere, streamRest, type Elsewhere } from './elsewhere.ts'
-import { answerLog, type LogSource } from './logs.ts'
+import { resolveServiceOnHost, buildStreamPath, type HostPodAccess } from './elsewhere.ts'
+import { serveLog, type LogSource } from './logs.ts'
 import { escapePath, joinPath } from './paths.ts'
 import {
   containerOf,
-  kubeletOf,
+  resolveKubeletLocation,
   nodeNameOf,
-  podPlace,
-  servicePlace,
-  speaksWebSocket,
+  resolvePodLocation,
+  resolveServiceLocation,
+  supportsWebSocket,
   splitName,
-  type Objects,
+  type ObjectLookup,
   type OnNode,
-  type Place,
+  type ConnectLocation,
 } from './place.ts'
-import { dialPlace, hostOf, passOn, wantsUpgrade, withConnection, type Proxying } from './proxy.ts'
-import { translate, type StreamOptions } from './translate.ts'
-import { offersTunnel, tunnel } from './tunnel.ts'
+import { dialLocation, hostOf, forwardRequest, isUpgradeRequest, withConnection, type ProxyContext } from './proxy.ts'
+import { translateToSpdy, type StreamOptions } from './translate.ts'
+import { offersTunnel, tunnelSpdy } from './tunnel.ts'
 
-export interface ConnectorOptions extends Proxying {
-  readonly objects: Objects
+export interface ConnectorOptions extends ProxyContext {
+  readonly objects: ObjectLookup
   readonly logs: LogSource
   /** Explains why a node runs no containers; undefined for a node that does. @default every node runs its pods */
   readonly absent?: (node: KubeObject | undefined) => string | undefined
   /** Where the pods of this cluster are, if they are pods of another one. @default on its own nodes */
-  readonly elsewhere?: Elsewhere
+  readonly elsewhere?: HostPodAccess
   /** With `elsewhere`: whether some pods run on the tenant's own nodes, see ../home.ts. @default false */
   readonly mixed?: boolean
   /** A number in [0, 1). */
@@ -48,7 +48,7 @@ export function createConnectors(options: ConnectorOptions): Readonly<Record<str
   const command = (verb: 'exec' | 'attach') => (connection: Connection) => stream(options, connection, verb)
   return {
     'pods/log': ({ reply, target: { namespace, name }, query }) =>
-      answerLog(options, objects, options.logs, { reply, namespace, name, query }),
+      serveLog(options, objects, options.logs, { reply, namespace, name, query }),
     'pods/exec': command('exec'),
     'pods/attach': command('attach'),
     'pods/portforward': (connection) => stream(options, connection, 'portForward'),
@@ -58,9 +58,9 @@ export function createConnectors(options: ConnectorOptions): Readonly<Record<str
       const pod = podOf(objects, namespace, name)
       if (elsewhere !== undefined && !isHere(options, pod)) {
         const there = { ...pod, status: { podIPs: [{ ip: await elsewhere.address(pod) }] } }
-        return proxy(options, connection, { place: podPlace(there, scheme || 'http', port), node: '' })
+        return proxy(options, connection, { place: resolvePodLocation(there, scheme || 'http', port), node: '' })
       }
-      const there = { place: podPlace(pod, scheme || 'http', port), node: nodeNameOf(pod) }
+      const there = { place: resolvePodLocation(pod, scheme || 'http', port), node: nodeNameOf(pod) }
       const { place, node } = ofPod(objects, there)
       return proxy(options, connection, { place: { ...place, tunnelled: elsewhere !== undefined }, node })
     },
@@ -70,22 +70,22 @@ export function createConnectors(options: ConnectorOptions): Readonly<Record<str
       if (elsewhere !== undefined) {
         const asked = { scheme: scheme || 'http', name, port } as const
         return proxy(options, connection, {
-          place: await servicePlaceElsewhere(elsewhere, objects, namespace, asked),
+          place: await resolveServiceOnHost(elsewhere, objects, namespace, asked),
           node: '',
         })
       }
       const asked = { scheme: scheme || 'http', name, port } as const
-      return proxy(options, connection, ofPod(objects, servicePlace(objects, namespace, asked, random)))
+      return proxy(options, connection, ofPod(objects, resolveServiceLocation(objects, namespace, asked, random)))
     },
     'nodes/proxy': async (connection) => {
       const { scheme, name, port } = split(connection.target.name, 'node')
       const node = nodeOf(objects, name)
       // They are another cluster's, whose kubelets would do more than its pods may.
-      if (elsewhere !== undefined && (options.mixed !== true || isView(node)))
+      if (elsewhere !== undefined && (options.mixed !== true || isMirroredNode(node)))
         throw errors.serviceUnavailable(`error trying to reach service: ${NOT_HERE}`)
-      const kubelet = kubeletOf(node)
+      const kubelet = resolveKubeletLocation(node)
       const own = port === '' || port === kubelet.port
-      const other: Place = { ...kubelet, scheme: scheme || 'http', port, kubelet: false, on: undefined }
+      const other: ConnectLocation = { ...kubelet, scheme: scheme || 'http', port, kubelet: false, on: undefined }
       const place = { ...(own ? kubelet : other), vetted: true, tunnelled: elsewhere !== undefined }
       return proxy(options, connection, { place, node: name })
     },
@@ -94,10 +94,10 @@ export function createConnectors(options: ConnectorOptions): Readonly<Record<str
 
 /** Anybody can write a Node: it means something only where nodes join. */
 const isHere = ({ mixed, objects }: ConnectorOptions, pod: KubeObject): boolean =>
-  mixed === true && isHome(pod, objects.node)
+  mixed === true && isBoundToOwnNodes(pod, objects.node)
 
 /** Its node may hold a tunnel. */
-const ofPod = (objects: Objects, { place, node }: OnNode): OnNode => ({
+const ofPod = (objects: ObjectLookup, { place, node }: OnNode): OnNode => ({
   place: { ...place, on: objects.node(node)?.metadata },
   node,
 })
@@ -110,13 +110,13 @@ function split(id: string, kind: string): NonNullable<ReturnType<typeof splitNam
   return parts
 }
 
-function podOf(objects: Objects, namespace: string, name: string): KubeObject {
+function podOf(objects: ObjectLookup, namespace: string, name: string): KubeObject {
   const pod = objects.pod(namespace, name)
   if (pod === undefined) throw errors.notFound({ group: '', resource: 'pods' }, name)
   return pod
 }
 
-function nodeOf(objects: Objects, name: string): KubeObject {
+function nodeOf(objects: ObjectLookup, name: string): KubeObject {
   const node = objects.node(name)
   if (node === undefined) throw errors.notFound({ group: '', resource: 'nodes' }, name)
   return node
@@ -129,7 +129,7 @@ function proxy(
 ): Promise<void> {
   const absent = options.absent?.(options.objects.node(node))
   if (absent !== undefined) throw errors.serviceUnavailable(`error trying to reach service: ${absent}`)
-  return passOn(options, { reply, place, path: joinPath(String(asked['path'] ?? '')), query: '', asked: path })
+  return forwardRequest(options, { reply, place, path: joinPath(String(asked['path'] ?? '')), query: '', asked: path })
 }
 
 async function stream(
@@ -144,35 +144,35 @@ async function stream(
   const nodeName = nodeNameOf(pod)
   if (nodeName === '') throw errors.badRequest(`pod ${name} does not have a host assigned`)
   if (options.elsewhere !== undefined && !isHere(options, pod)) {
-    if (!wantsUpgrade(exchange)) throw errors.badRequest('Upgrade request required')
-    return options.elsewhere.stream(pod, streamRest(asked, verb.toLowerCase(), container), reply)
+    if (!isUpgradeRequest(exchange)) throw errors.badRequest('Upgrade request required')
+    return options.elsewhere.stream(pod, buildStreamPath(asked, verb.toLowerCase(), container), reply)
   }
   const node = objects.node(nodeName)
   // Upstream names the resource of the request.
   if (node === undefined) throw errors.notFound({ group: '', resource: 'pods' }, nodeName)
-  const place = kubeletOf(node)
+  const place = resolveKubeletLocation(node)
   const path = `/${[verb, namespace, name, ...(container === undefined ? [] : [container])].join('/')}`
   const query = streamQuery(asked, verb)
-  if (!wantsUpgrade(exchange)) throw errors.badRequest('Upgrade request required')
+  if (!isUpgradeRequest(exchange)) throw errors.badRequest('Upgrade request required')
   const dial = (signal: AbortSignal) => async () => {
     const absent = options.absent?.(node)
     if (absent !== undefined) throw new Error(absent)
-    return dialPlace(options, place, signal)
+    return dialLocation(options, place, signal)
   }
   const target = escapePath(path) + (query === '' ? '' : `?${query}`)
-  const translated = exchange.headers['upgrade']?.toLowerCase() === 'websocket' && !speaksWebSocket(node)
+  const translated = exchange.headers['upgrade']?.toLowerCase() === 'websocket' && !supportsWebSocket(node)
   if (translated && verb === 'portForward' && offersTunnel(reply))
-    return withConnection(exchange, (signal) => tunnel(reply, target, dial(signal), signal))
+    return withConnection(exchange, (signal) => tunnelSpdy(reply, target, dial(signal), signal))
   if (translated && verb !== 'portForward' && offeredProtocols(exchange.headers).includes(PROTOCOL)) {
     const streams = asked as StreamOptions
     const origin = `https://${hostOf(place)}`
     return withConnection(exchange, (signal) =>
-      translate({ reply, target, origin, streams, signal, dial: dial(signal) }),
+      translateToSpdy({ reply, target, origin, streams, signal, dial: dial(signal) }),
     )
   }
   const absent = options.absent?.(node)
   if (absent !== undefined) throw errors.unknown(`error dialing backend: ${absent}`)
-  await passOn(options, { reply, place, path, query, upgradeOnly: true, asked: path })
+  await forwardRequest(options, { reply, place, path, query, upgradeOnly: true, asked: path })
 }
 
 /** Encodes the kubelet request as Go's encoder does. */

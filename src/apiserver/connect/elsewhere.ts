@@ -4,9 +4,9 @@ import { errors, StatusError } from '../../machinery/status.ts'
 import type { ServiceResolver } from '../dial/contract.ts'
 import type { Reply } from '../http/reply.ts'
 import type { UsageSource } from '../usage/contract.ts'
-import type { Objects, Place } from './place.ts'
+import type { ObjectLookup, ConnectLocation } from './place.ts'
 
-export interface Elsewhere {
+export interface HostPodAccess {
   /**
    * Serves the request with the host cluster's response for the corresponding host pod. `rest` is the path after the
    * pod, such as `exec?command=ls`.
@@ -26,12 +26,12 @@ interface Port {
 }
 
 /** Where a Service is reached, by the name or number of a port. @throws StatusError 404, 503 */
-export async function servicePlaceElsewhere(
-  { services }: Elsewhere,
-  objects: Objects,
+export async function resolveServiceOnHost(
+  { services }: HostPodAccess,
+  objects: ObjectLookup,
   namespace: string,
-  { scheme, name, port }: { readonly scheme: Place['scheme']; readonly name: string; readonly port: string },
-): Promise<Place> {
+  { scheme, name, port }: { readonly scheme: ConnectLocation['scheme']; readonly name: string; readonly port: string },
+): Promise<ConnectLocation> {
   const service = objects.service(namespace, name)
   const numbered = /^[+-]?[0-9]+$/.test(port)
   const quoted = JSON.stringify(name)
@@ -52,7 +52,7 @@ export async function servicePlaceElsewhere(
 }
 
 /** The path and query for the host's API server that correspond to this request. */
-export function streamRest(asked: KubeObject, subresource: string, container: string | undefined): string {
+export function buildStreamPath(asked: KubeObject, subresource: string, container: string | undefined): string {
   const pairs: [string, string][] = container === undefined ? [] : [['container', container]]
   for (const [name, value] of Object.entries(asked)) {
     if (['kind', 'apiVersion', 'metadata', 'container'].includes(name)) continue

@@ -1,18 +1,18 @@
 /** `pods/log`: served by the node simulator if the pod's node is simulated, otherwise by the kubelet. */
 import type { KubeObject } from '../../machinery/object.ts'
-import { textUpTo } from '../../client/streams/streams.ts'
+import { readTextUpTo } from '../../client/streams/streams.ts'
 import { forbidden, invalid, type FieldError } from '../../machinery/field.ts'
 import { errors, StatusError, type Status } from '../../machinery/status.ts'
-import { DialledAgent, openStreamed } from '../dial/streamed.ts'
+import { DialedAgent, openStreamed } from '../dial/streamed.ts'
 import { offeredProtocols } from '../authn/websocket-token.ts'
-import type { AnswerStream } from '../exchange.ts'
-import { forwardAnswer, forwardBody } from '../http/forward.ts'
+import type { ResponseStream } from '../exchange.ts'
+import { forwardResponse, forwardBody } from '../http/forward.ts'
 import type { Query } from '../http/query.ts'
 import type { Reply } from '../http/reply.ts'
 import { handshake, wantsWebSocket } from '../http/websocket/handshake.ts'
 import { byteFramings, WebSocketStream } from '../http/websocket/websocket.ts'
-import { containerOf, kubeletOf, nodeNameOf, type Objects, type Place } from './place.ts'
-import { dialPlace, hostOf, withConnection, type Proxying } from './proxy.ts'
+import { containerOf, resolveKubeletLocation, nodeNameOf, type ObjectLookup, type ConnectLocation } from './place.ts'
+import { dialLocation, hostOf, withConnection, type ProxyContext } from './proxy.ts'
 import { escapePath } from './paths.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
@@ -29,7 +29,7 @@ export interface LogQuery {
 }
 
 /** Whole, or its bytes as fast as they are read. */
-export type Log = string | AsyncIterable<Uint8Array>
+export type PodLog = string | AsyncIterable<Uint8Array>
 
 /**
  * Provides a pod's log from a source other than a kubelet, or returns undefined to use the node's kubelet. `node` is
@@ -41,12 +41,12 @@ export type LogSource = (
   query: LogQuery,
   node: KubeObject | undefined,
   signal: AbortSignal,
-) => Promise<Log | undefined> | Log | undefined
+) => Promise<PodLog | undefined> | PodLog | undefined
 
 /** Serves the request. @throws StatusError */
-export async function answerLog(
-  proxying: Proxying,
-  objects: Objects,
+export async function serveLog(
+  proxying: ProxyContext,
+  objects: ObjectLookup,
   source: LogSource,
   { reply, namespace, name, query }: { reply: Reply; namespace: string; name: string; query: Query },
 ): Promise<void> {
@@ -65,7 +65,7 @@ export async function answerLog(
     const path = escapePath(`/containerLogs/${namespace}/${name}/${container}`)
     const text = kubeletQuery(asked)
     await stream(proxying, reply, {
-      place: kubeletOf(node),
+      place: resolveKubeletLocation(node),
       target: text === '' ? path : `${path}?${text}`,
       name,
       signal,
@@ -74,17 +74,17 @@ export async function answerLog(
 }
 
 /** As fast as the client takes it; as messages to those who open a WebSocket. @throws StatusError 400 */
-export async function sendLog(log: Log, reply: Reply): Promise<void> {
+export async function sendLog(log: PodLog, reply: Reply): Promise<void> {
   if (wantsWebSocket(reply.exchange)) {
     const stream = messages(reply)
     if (typeof log !== 'string') return forwardBody(stream, log, reply)
     stream.write(log)
     stream.end()
   } else if (typeof log === 'string') reply.raw(200, 'text/plain', log)
-  else await forwardAnswer(200, { 'content-type': 'text/plain' }, log, reply)
+  else await forwardResponse(200, { 'content-type': 'text/plain' }, log, reply)
 }
 
-function messages(reply: Reply): AnswerStream {
+function messages(reply: Reply): ResponseStream {
   const offered = offeredProtocols(reply.exchange.headers)
   const protocol = offered.find((name) => byteFramings.has(name))
   if (protocol === undefined && offered.length > 0) {
@@ -101,7 +101,7 @@ function messages(reply: Reply): AnswerStream {
 }
 
 interface Kubelet {
-  readonly place: Place
+  readonly place: ConnectLocation
   /** The path with its query. */
   readonly target: string
   /** Of the pod. */
@@ -109,8 +109,8 @@ interface Kubelet {
   readonly signal: AbortSignal
 }
 
-async function stream(proxying: Proxying, reply: Reply, { place, target, name, signal }: Kubelet): Promise<void> {
-  const agent = new DialledAgent(() => dialPlace(proxying, place, signal))
+async function stream(proxying: ProxyContext, reply: Reply, { place, target, name, signal }: Kubelet): Promise<void> {
+  const agent = new DialedAgent(() => dialLocation(proxying, place, signal))
   const headers = { host: hostOf(place), connection: 'close' }
   const { response } = await openStreamed(agent, { method: 'GET', path: target, headers, signal }).catch(
     (error: unknown) => {
@@ -122,7 +122,7 @@ async function stream(proxying: Proxying, reply: Reply, { place, target, name, s
   if (statusCode >= 200 && statusCode <= 206) {
     return sendLog(response, reply)
   }
-  throw refusal(statusCode, await textUpTo(response, MAX_REFUSAL), name)
+  throw refusal(statusCode, await readTextUpTo(response, MAX_REFUSAL), name)
 }
 
 /** Maximum bytes of a kubelet's error body that are reported. */

@@ -6,17 +6,24 @@
  */
 import type { ClientHttp2Session } from 'node:http2'
 import type { Duplex } from 'node:stream'
-import { KUBELET, lastWords, NODE_TUNNELS, TUNNEL, WHY, WINDOW } from '../../client/node-tunnel/protocol.ts'
+import {
+  KUBELET_AUTHORITY,
+  flushBeforeHttp2,
+  NODE_TUNNELS_PATH,
+  TUNNEL_PROTOCOL,
+  REASON_HEADER,
+  WINDOW_BYTES,
+} from '../../client/node-tunnel/protocol.ts'
 import { isGlobalUnicast } from '../../machinery/ip.ts'
 import type { ObjectMeta } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import { accountOf, NODE_NAME_EXTRA, nodeOf } from '../authn/username.ts'
 import type { UserInfo } from '../contract.ts'
-import type { Address, Through } from '../dial/contract.ts'
-import { authority } from '../dial/secure.ts'
-import type { Ready } from '../dial/services.ts'
+import type { Address, TunnelDialer } from '../dial/contract.ts'
+import { joinHostPort } from '../dial/secure.ts'
+import type { ReadyEndpoint } from '../dial/services.ts'
 import type { Reply } from '../http/reply.ts'
-import { nodeNameOf, podAt, type Objects } from './place.ts'
+import { nodeNameOf, findPodByAddress, type ObjectLookup } from './place.ts'
 
 /** Tunnels of one node; the oldest goes when there is one more. */
 const EACH = 4
@@ -26,50 +33,50 @@ const SILENT = 20_000
 const MAX_WHY = 200
 
 /** Whether a user who may offer tunnels may offer that of this node. Pure. */
-export function isOf(node: string, user: UserInfo): boolean {
+export function belongsToNode(node: string, user: UserInfo): boolean {
   if (accountOf(user.name) !== undefined) return user.extra?.[NODE_NAME_EXTRA]?.[0] === node
   const own = nodeOf(user.name)
   return own === undefined || own === node
 }
 
 export class NodeTunnels {
-  readonly #objects: Objects
+  readonly #objects: ObjectLookup
   /** Tunnels by node uid, newest last. A recreated Node is a different machine. */
   readonly #open = new Map<string, ClientHttp2Session[]>()
 
-  constructor(objects: Objects) {
+  constructor(objects: ObjectLookup) {
     this.#objects = objects
   }
 
   has(path: string): boolean {
-    return path.startsWith(NODE_TUNNELS)
+    return path.startsWith(NODE_TUNNELS_PATH)
   }
 
   /** Takes the tunnel that is offered, until it ends. @throws StatusError */
   async answer(path: string, user: UserInfo, reply: Reply): Promise<void> {
-    const name = path.slice(NODE_TUNNELS.length)
+    const name = path.slice(NODE_TUNNELS_PATH.length)
     const resource = { group: '', resource: 'nodes' }
-    if (!isOf(name, user)) throw errors.forbidden(resource, name, `${user.name} offers no tunnel of this node`)
+    if (!belongsToNode(name, user)) throw errors.forbidden(resource, name, `${user.name} offers no tunnel of this node`)
     const uid = this.#objects.node(name)?.metadata.uid
     if (uid === undefined) throw errors.notFound(resource, name)
     const { exchange } = reply
-    if (exchange.upgrade === undefined || exchange.headers['upgrade'] !== TUNNEL)
-      throw errors.badRequest(`an upgrade to ${TUNNEL} is required`)
+    if (exchange.upgrade === undefined || exchange.headers['upgrade'] !== TUNNEL_PROTOCOL)
+      throw errors.badRequest(`an upgrade to ${TUNNEL_PROTOCOL} is required`)
     const socket = reply.takeOver(101)
-    const head = `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${TUNNEL}\r\n\r\n`
-    if (!(await lastWords(socket, head))) return
+    const head = `HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${TUNNEL_PROTOCOL}\r\n\r\n`
+    if (!(await flushBeforeHttp2(socket, head))) return
     const session = process.getBuiltinModule('node:http2').connect('http://node', {
       createConnection: () => socket,
-      settings: { enablePush: false, initialWindowSize: WINDOW.connection },
+      settings: { enablePush: false, initialWindowSize: WINDOW_BYTES.connection },
     })
-    session.once('connect', () => session.setLocalWindowSize(WINDOW.tunnel))
+    session.once('connect', () => session.setLocalWindowSize(WINDOW_BYTES.tunnel))
     await this.#hold(uid, session, exchange.signal)
   }
 
   /** Returns a dialer for the kubelet of a node that has a tunnel, or for a pod address on that node. */
-  to({ uid = '' }: ObjectMeta, pod?: Address): Through | undefined {
+  to({ uid = '' }: ObjectMeta, pod?: Address): TunnelDialer | undefined {
     if (!this.#open.has(uid) || (pod !== undefined && !isGlobalUnicast(pod.host))) return undefined
-    const place = pod === undefined ? KUBELET : authority(pod.host, pod.port)
+    const place = pod === undefined ? KUBELET_AUTHORITY : joinHostPort(pod.host, pod.port)
     return async (signal) => {
       // The caller may keep the dialer for longer than one tunnel lasts.
       const session = this.#open.get(uid)?.at(-1)
@@ -79,9 +86,9 @@ export class NodeTunnels {
   }
 
   /** The same for an endpoint of a Service, if a pod is behind it. */
-  toEndpoint(namespace: string, endpoint: Ready): Through | undefined {
+  toEndpoint(namespace: string, endpoint: ReadyEndpoint): TunnelDialer | undefined {
     if (this.#open.size === 0) return undefined
-    const pod = podAt(this.#objects, namespace, endpoint)
+    const pod = findPodByAddress(this.#objects, namespace, endpoint)
     const node = pod && this.#objects.node(nodeNameOf(pod))
     return node && this.to(node.metadata, endpoint)
   }
@@ -135,7 +142,7 @@ function through(session: ClientHttp2Session, to: string, signal: AbortSignal): 
     stream.once('error', broken)
     stream.once('close', broken)
     stream.once('response', (headers) => {
-      const why = headers[WHY]
+      const why = headers[REASON_HEADER]
       if (headers[':status'] !== 200) return fail(new Error(`tunnel: ${String(why ?? 'refused').slice(0, MAX_WHY)}`))
       clearTimeout(timer)
       signal.removeEventListener('abort', abort)

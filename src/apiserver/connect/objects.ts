@@ -3,9 +3,9 @@ import type { KubeObject } from '../../machinery/object.ts'
 import type { Range } from '../../store/contract.ts'
 import { objectOf } from '../contract.ts'
 import { rangeServices } from '../dial/services.ts'
-import type { Objects } from './place.ts'
+import type { ObjectLookup } from './place.ts'
 
-export function rangeObjects(range: Range): Objects {
+export function rangeObjects(range: Range): ObjectLookup {
   const find = (key: string, ...names: readonly string[]): KubeObject | undefined => {
     if (names.some((name) => name.includes('/'))) return undefined
     const entry = range.get(key + names.join('/'))

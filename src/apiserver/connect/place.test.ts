@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { isGlobalUnicast } from '../../machinery/ip.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { containerOf, kubeletOf, podPlace, speaksWebSocket, splitName } from './place.ts'
+import { containerOf, resolveKubeletLocation, resolvePodLocation, supportsWebSocket, splitName } from './place.ts'
 
 const object = (rest: object): KubeObject => ({ metadata: { name: 'x' }, ...rest }) as KubeObject
 
@@ -45,7 +45,7 @@ test('a kubelet is at the preferred address, at its port or the usual one', () =
     { type: 'InternalIP', address: '1.1.1.1' },
   ]
   const at = (status: object) => {
-    const { scheme, host, port } = kubeletOf(object({ status }))
+    const { scheme, host, port } = resolveKubeletLocation(object({ status }))
     return `${scheme}://${host}:${port}`
   }
   assert.equal(at({ addresses }), 'https://1.1.1.1:10250')
@@ -55,8 +55,8 @@ test('a kubelet is at the preferred address, at its port or the usual one', () =
   )
   assert.equal(at({ addresses: addresses.slice(0, 1) }), 'https://h:10250')
   assert.throws(() => at({}), { message: 'no preferred addresses found; known addresses: []' })
-  assert.ok(speaksWebSocket(object({ status: { declaredFeatures: ['ExtendWebSocketsToKubelet'] } })))
-  assert.ok(!speaksWebSocket(object({})))
+  assert.ok(supportsWebSocket(object({ status: { declaredFeatures: ['ExtendWebSocketsToKubelet'] } })))
+  assert.ok(!supportsWebSocket(object({})))
 })
 
 test('containers of every sort may be named', () => {
@@ -80,15 +80,15 @@ test('a pod is at its first address', () => {
     spec: { containers: [{ name: 'a' }, { name: 'b', ports: [{ containerPort: 8080 }] }] },
     status: { podIP: '10.1.1.1', podIPs: [{ ip: '10.0.0.1' }, { ip: 'fd00::1' }] },
   })
-  assert.equal(podPlace(pod, 'http', '').port, '8080')
-  assert.deepEqual(podPlace(pod, 'https', '7'), {
+  assert.equal(resolvePodLocation(pod, 'http', '').port, '8080')
+  assert.deepEqual(resolvePodLocation(pod, 'https', '7'), {
     scheme: 'https',
     host: '10.0.0.1',
     port: '7',
     kubelet: false,
     vetted: true,
   })
-  assert.throws(() => podPlace(object({ status: { podIPs: [{ ip: '169.254.169.254' }] } }), 'http', '80'), {
+  assert.throws(() => resolvePodLocation(object({ status: { podIPs: [{ ip: '169.254.169.254' }] } }), 'http', '80'), {
     message: 'address not allowed',
   })
 })

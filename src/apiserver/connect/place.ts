@@ -8,16 +8,16 @@
 import type { KubeObject, ObjectMeta } from '../../machinery/object.ts'
 import { isGlobalUnicast } from '../../machinery/ip.ts'
 import { errors } from '../../machinery/status.ts'
-import { type Ready, type ServiceSource, readyEndpoints } from '../dial/services.ts'
+import { type ReadyEndpoint, type ServiceSource, readyEndpoints } from '../dial/services.ts'
 
 /** Objects of a cluster by name. */
-export interface Objects extends ServiceSource {
+export interface ObjectLookup extends ServiceSource {
   pod(namespace: string, name: string): KubeObject | undefined
   node(name: string): KubeObject | undefined
 }
 
 /** One end of a connection. */
-export interface Place {
+export interface ConnectLocation {
   readonly scheme: 'http' | 'https'
   /** An address or a name. */
   readonly host: string
@@ -35,7 +35,7 @@ export interface Place {
 
 /** A place, and the name of the node it is on. */
 export interface OnNode {
-  readonly place: Place
+  readonly place: ConnectLocation
   readonly node: string
 }
 
@@ -62,11 +62,11 @@ const PREFERRED = ['InternalIP', 'ExternalIP', 'Hostname']
 const KUBELET_PORT = 10_250
 
 /** Whether the node's kubelet declares WebSocket support. */
-export const speaksWebSocket = (node: KubeObject): boolean =>
+export const supportsWebSocket = (node: KubeObject): boolean =>
   ((node['status'] as NodeStatus | undefined)?.declaredFeatures ?? []).includes('ExtendWebSocketsToKubelet')
 
 /** @throws StatusError 500 for a node without an address */
-export function kubeletOf(node: KubeObject): Place {
+export function resolveKubeletLocation(node: KubeObject): ConnectLocation {
   const { addresses = [], daemonEndpoints } = (node['status'] ?? {}) as NodeStatus
   const port = daemonEndpoints?.kubeletEndpoint?.Port ?? 0
   for (const type of PREFERRED) {
@@ -109,7 +109,7 @@ export function splitName(
 }
 
 /** The pod's first address, at the requested port or the first one that its containers name. @throws StatusError 400 */
-export function podPlace(pod: KubeObject, scheme: Place['scheme'], port: string): Place {
+export function resolvePodLocation(pod: KubeObject, scheme: ConnectLocation['scheme'], port: string): ConnectLocation {
   const { containers = [] } = (pod['spec'] ?? {}) as PodSpec
   const first = containers.find(({ ports = [] }) => ports.length > 0)?.ports?.[0]?.containerPort
   const ip = ((pod['status'] ?? {}) as { podIPs?: { ip?: string }[] }).podIPs?.[0]?.ip ?? ''
@@ -128,10 +128,10 @@ interface Port {
  * @param random a number in [0, 1)
  * @throws StatusError 404, 503
  */
-export function servicePlace(
-  objects: Objects,
+export function resolveServiceLocation(
+  objects: ObjectLookup,
   namespace: string,
-  { scheme, name, port }: { readonly scheme: Place['scheme']; readonly name: string; readonly port: string },
+  { scheme, name, port }: { readonly scheme: ConnectLocation['scheme']; readonly name: string; readonly port: string },
   random: () => number,
 ): OnNode {
   const none = errors.serviceUnavailable(`no endpoints available for service ${JSON.stringify(name)}`)
@@ -149,9 +149,15 @@ export function servicePlace(
   }
   const ready: OnNode[] = []
   for (const endpoint of readyEndpoints(objects.slices(namespace), name, portName)) {
-    const pod = podAt(objects, namespace, endpoint)
+    const pod = findPodByAddress(objects, namespace, endpoint)
     if (pod === undefined) continue
-    const place: Place = { scheme, host: endpoint.host, port: String(endpoint.port), kubelet: false, vetted: true }
+    const place: ConnectLocation = {
+      scheme,
+      host: endpoint.host,
+      port: String(endpoint.port),
+      kubelet: false,
+      vetted: true,
+    }
     ready.push({ place, node: nodeNameOf(pod) })
   }
   if (ready.length === 0) throw none
@@ -159,7 +165,11 @@ export function servicePlace(
 }
 
 /** Only pods are proxied to: an address alone could be anybody's. */
-export function podAt(objects: Objects, namespace: string, { targetRef, host }: Ready): KubeObject | undefined {
+export function findPodByAddress(
+  objects: ObjectLookup,
+  namespace: string,
+  { targetRef, host }: ReadyEndpoint,
+): KubeObject | undefined {
   if (targetRef === undefined || targetRef.namespace !== namespace || targetRef.name === undefined) return undefined
   const pod = objects.pod(namespace, targetRef.name)
   const { podIPs = [] } = (pod?.['status'] ?? {}) as { podIPs?: { ip?: string }[] }

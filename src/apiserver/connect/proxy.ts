@@ -3,27 +3,27 @@ import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { isGlobalUnicast } from '../../machinery/ip.ts'
 import { errors, StatusError } from '../../machinery/status.ts'
-import type { Dialler } from '../dial/contract.ts'
-import { DialledAgent, openStreamed, type Streamed, type StreamedRequest } from '../dial/streamed.ts'
-import { answeredHeaders, askedHost, forwardAnswer, forwardedHeaders, splice } from '../http/forward.ts'
+import type { Dialer } from '../dial/contract.ts'
+import { DialedAgent, openStreamed, type StreamedResponse, type StreamedRequest } from '../dial/streamed.ts'
+import { filterResponseHeaders, requestedHost, forwardResponse, forwardedHeaders, splice } from '../http/forward.ts'
 import type { Exchange } from '../exchange.ts'
 import type { Reply } from '../http/reply.ts'
 import { rewrittenBody } from './html.ts'
 import { escapePath, joinPath, throughProxy, type Mount } from './paths.ts'
 import type { NodeTunnels } from './node-tunnels.ts'
-import type { Place } from './place.ts'
+import type { ConnectLocation } from './place.ts'
 
-export interface Proxying {
-  readonly dialler: Dialler
+export interface ProxyContext {
+  readonly dialler: Dialer
   /** The PEM client certificate and key that identify this server to kubelets. */
   readonly kubeletClient: { readonly certificate: string; readonly key: string }
   /** The reverse tunnels that nodes have opened. @default every node is dialed directly */
   readonly tunnels?: Pick<NodeTunnels, 'to'>
 }
 
-export interface Passage {
+export interface ProxyTarget {
   readonly reply: Reply
-  readonly place: Place
+  readonly place: ConnectLocation
   /** Decoded. */
   readonly path: string
   /** Of upgrades, instead of the client's. */
@@ -39,9 +39,9 @@ const CONNECT = 30_000
 const NAMED_PORTS: Readonly<Record<string, number>> = { http: 80, https: 443 }
 
 /** @throws StatusError 400 for an address that proxies may not reach; Error in Go's words */
-export async function dialPlace(
-  { dialler, kubeletClient, tunnels }: Proxying,
-  place: Place,
+export async function dialLocation(
+  { dialler, kubeletClient, tunnels }: ProxyContext,
+  place: ConnectLocation,
   signal: AbortSignal,
 ): Promise<Duplex> {
   const port = portOf(place)
@@ -68,7 +68,7 @@ function vet(addresses: readonly string[]): void {
   if (!addresses.every(isGlobalUnicast)) throw errors.badRequest('address not allowed')
 }
 
-function portOf({ scheme, port }: Place): number {
+function portOf({ scheme, port }: ConnectLocation): number {
   if (port === '') return scheme === 'https' ? 443 : 80
   if (!/^[0-9]+$/.test(port)) {
     const named = NAMED_PORTS[port]
@@ -81,20 +81,20 @@ function portOf({ scheme, port }: Place): number {
 }
 
 /** The host and port in URL form, such as `1.2.3.4:80`. */
-export function hostOf({ host, port }: Pick<Place, 'host' | 'port'>): string {
+export function hostOf({ host, port }: Pick<ConnectLocation, 'host' | 'port'>): string {
   const name = host.includes(':') ? `[${host}]` : host
   return port === '' ? name : `${name}:${port}`
 }
 
 /** Whether the client requests a protocol upgrade. */
-export const wantsUpgrade = ({ headers, upgrade }: Exchange): boolean =>
+export const isUpgradeRequest = ({ headers, upgrade }: Exchange): boolean =>
   upgrade !== undefined && (headers['connection'] ?? '').toLowerCase().includes('upgrade')
 
 /** Serves the request. @throws StatusError */
-export async function passOn(proxying: Proxying, passage: Passage): Promise<void> {
+export async function forwardRequest(proxying: ProxyContext, passage: ProxyTarget): Promise<void> {
   const { reply, place } = passage
   const { exchange } = reply
-  const upgrade = wantsUpgrade(exchange)
+  const upgrade = isUpgradeRequest(exchange)
   if (!upgrade && passage.upgradeOnly === true) throw errors.badRequest('Upgrade request required')
   const path = upgrade || passage.path.endsWith('/') || !passage.asked.endsWith('/') ? passage.path : `${passage.path}/`
   if (!upgrade && path === '' && (exchange.method === 'GET' || exchange.method === 'HEAD')) {
@@ -102,12 +102,12 @@ export async function passOn(proxying: Proxying, passage: Passage): Promise<void
     return reply.bare(301, { location: `${passage.asked}/${query}` })
   }
   await withConnection(exchange, async (signal) => {
-    const agent = new DialledAgent(() => dialPlace(proxying, place, signal))
+    const agent = new DialedAgent(() => dialLocation(proxying, place, signal))
     if (upgrade) return passUpgrade(agent, passage, signal)
     const suffix = passage.asked.endsWith('/') && !passage.path.endsWith('/') ? `${passage.path}/` : passage.path
     const { asked } = passage
     const prefix = asked.endsWith(suffix) ? asked.slice(0, asked.length - suffix.length) : asked
-    const mount = { prefix, source: hostOf(place), asked: askedHost(exchange) }
+    const mount = { prefix, source: hostOf(place), asked: requestedHost(exchange) }
     return passRequest(agent, passage, path, mount, signal)
   })
 }
@@ -132,10 +132,10 @@ const messageOf = (error: unknown): string => (error instanceof Error ? error.me
 
 /** @throws StatusError as thrown by the connection; any other error as converted by `otherwise` */
 async function opened(
-  agent: DialledAgent,
+  agent: DialedAgent,
   request: StreamedRequest,
   otherwise: (why: string) => Error,
-): Promise<Streamed> {
+): Promise<StreamedResponse> {
   try {
     return await openStreamed(agent, request)
   } catch (error) {
@@ -144,13 +144,17 @@ async function opened(
   }
 }
 
-async function passUpgrade(agent: DialledAgent, { reply, path, query }: Passage, signal: AbortSignal): Promise<void> {
+async function passUpgrade(
+  agent: DialedAgent,
+  { reply, path, query }: ProxyTarget,
+  signal: AbortSignal,
+): Promise<void> {
   const { exchange } = reply
   const headers = forwardedHeaders(exchange)
   Object.assign(headers, {
     connection: 'Upgrade',
     upgrade: exchange.headers['upgrade'],
-    host: askedHost(exchange) ?? '',
+    host: requestedHost(exchange) ?? '',
   })
   delete headers['content-length']
   const target = escapePath(path === '' ? '/' : path) + (query === '' ? '' : `?${query}`)
@@ -161,12 +165,12 @@ async function passUpgrade(agent: DialledAgent, { reply, path, query }: Passage,
   const { response } = streamed
   const { statusCode = 502 } = response
   if (statusCode < 400) throw errors.unknown(`invalid upgrade response: status code ${statusCode}`)
-  await forwardAnswer(statusCode, answeredHeaders(response), response, reply)
+  await forwardResponse(statusCode, filterResponseHeaders(response), response, reply)
 }
 
 async function passRequest(
-  agent: DialledAgent,
-  { reply }: Passage,
+  agent: DialedAgent,
+  { reply }: ProxyTarget,
   path: string,
   mount: Mount,
   signal: AbortSignal,
@@ -190,7 +194,7 @@ async function passRequest(
 }
 
 async function answer(response: IncomingMessage, mount: Mount, reply: Reply): Promise<void> {
-  const headers = answeredHeaders(response)
+  const headers = filterResponseHeaders(response)
   const { location } = headers
   const code = response.statusCode ?? 502
   if (location !== undefined && location !== '') headers['location'] = throughProxy(location, mount)
@@ -198,10 +202,10 @@ async function answer(response: IncomingMessage, mount: Mount, reply: Reply): Pr
     const body = rewrittenBody(response, headers['content-encoding'], (reference) => throughProxy(reference, mount))
     if (body !== undefined) {
       delete headers['content-length']
-      return forwardAnswer(code, headers, body, reply)
+      return forwardResponse(code, headers, body, reply)
     }
   }
-  await forwardAnswer(code, headers, response, reply)
+  await forwardResponse(code, headers, response, reply)
 }
 
 const isHtml = (type: string | undefined): boolean =>

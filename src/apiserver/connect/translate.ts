@@ -7,7 +7,7 @@ import { SpdyClient } from '../../client/streams/spdy.ts'
 import { errors, type Status } from '../../machinery/status.ts'
 import type { Reply } from '../http/reply.ts'
 import { handshake } from '../http/websocket/handshake.ts'
-import { DialledAgent, openStreamed } from '../dial/streamed.ts'
+import { DialedAgent, openStreamed } from '../dial/streamed.ts'
 import { Channels, ERROR, PROTOCOL, RESIZE, STDERR, STDIN, STDOUT } from './channels.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
@@ -36,7 +36,7 @@ const SPOKEN = [5, 4, 3, 2].map((version) => `v${version}.channel.k8s.io`).conca
 const MAX_STATUS = 64 * 1024
 
 /** Serves the request. Failures from the handshake on are reported on the error channel. @throws StatusError */
-export async function translate({ reply, target, origin, streams, signal, dial }: Translation): Promise<void> {
+export async function translateToSpdy({ reply, target, origin, streams, signal, dial }: Translation): Promise<void> {
   const head = handshake(reply.exchange, { 'Sec-WebSocket-Protocol': PROTOCOL })
   const socket = reply.takeOver(101)
   const gone = Promise.withResolvers<undefined>()
@@ -73,7 +73,7 @@ async function connect(dial: () => Promise<Duplex>, target: string, origin: stri
     'x-stream-protocol-version': [...SPOKEN],
   }
   const request = { method: 'POST', path: target, headers, signal }
-  const streamed = await openStreamed(new DialledAgent(dial), request).catch((error: unknown) => {
+  const streamed = await openStreamed(new DialedAgent(dial), request).catch((error: unknown) => {
     const why = error instanceof Error ? error.message : String(error)
     throw new Error(`error sending request: Post ${JSON.stringify(origin + target)}: ${why}`, { cause: error })
   })

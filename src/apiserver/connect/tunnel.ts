@@ -2,8 +2,8 @@
 import type { Duplex } from 'node:stream'
 import { BINARY, closeFrame, frameHead, Frames } from '../../client/streams/websocket-frames.ts'
 import { errors } from '../../machinery/status.ts'
-import { DialledAgent, openStreamed } from '../dial/streamed.ts'
-import { answeredHeaders, askedHost, finish, forwardAnswer, forwardedHeaders } from '../http/forward.ts'
+import { DialedAgent, openStreamed } from '../dial/streamed.ts'
+import { filterResponseHeaders, requestedHost, finish, forwardResponse, forwardedHeaders } from '../http/forward.ts'
 import type { Reply } from '../http/reply.ts'
 import { offeredProtocols } from '../authn/websocket-token.ts'
 import { handshake } from '../http/websocket/handshake.ts'
@@ -17,7 +17,7 @@ const isTunnel = (protocol: string): boolean => protocol.startsWith(PREFIX) && p
 export const offersTunnel = (reply: Reply): boolean => offeredProtocols(reply.exchange.headers).some(isTunnel)
 
 /** Serves the request. @throws StatusError */
-export async function tunnel(
+export async function tunnelSpdy(
   reply: Reply,
   target: string,
   dial: () => Promise<Duplex>,
@@ -30,20 +30,20 @@ export async function tunnel(
   const headers = forwardedHeaders(exchange)
   for (const name of Object.keys(headers)) if (name.startsWith('sec-websocket-')) delete headers[name]
   Object.assign(headers, {
-    host: askedHost(exchange) ?? '',
+    host: requestedHost(exchange) ?? '',
     connection: 'Upgrade',
     upgrade: 'SPDY/3.1',
     'x-stream-protocol-version': protocols.map((protocol) => protocol.slice(PREFIX.length)),
   })
   const request = { method: 'POST', path: target, headers, signal }
-  const streamed = await openStreamed(new DialledAgent(dial), request).catch((error: unknown) => {
+  const streamed = await openStreamed(new DialedAgent(dial), request).catch((error: unknown) => {
     throw errors.unknown(`error dialing backend: ${error instanceof Error ? error.message : String(error)}`)
   })
   const { response } = streamed
   if (streamed.socket === undefined) {
     const { statusCode = 502 } = response
     if (statusCode < 400) throw errors.unknown(`invalid upgrade response: status code ${statusCode}`)
-    return forwardAnswer(statusCode, answeredHeaders(response), response, reply)
+    return forwardResponse(statusCode, filterResponseHeaders(response), response, reply)
   }
   const { socket } = streamed
   if (response.headers.upgrade?.toLowerCase().includes('spdy/3.1') !== true) {

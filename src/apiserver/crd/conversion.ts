@@ -5,7 +5,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { parseApiVersion } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import type { Conversion, ConversionInput } from '../contract.ts'
-import type { Destination, Dialler } from '../dial/contract.ts'
+import type { Destination, Dialer } from '../dial/contract.ts'
 import { postJson } from '../dial/post.ts'
 import type { ClusterMetrics } from '../metrics/cluster.ts'
 import type { ConversionFailure } from '../metrics/conversions.ts'
@@ -20,7 +20,7 @@ const TIMEOUT = 30_000
 const MAX_ANSWER = 6 * 1024 * 1024
 
 /** Converters that call over `dialler`. */
-export function webhookConverters(dialler: Dialler, metrics?: Pick<ClusterMetrics, 'conversions'>): Converters {
+export function webhookConverters(dialler: Dialer, metrics?: Pick<ClusterMetrics, 'conversions'>): Converters {
   return (definition) => {
     const { conversion } = definition.spec
     if (conversion?.strategy !== 'Webhook') return undefined
@@ -46,14 +46,14 @@ function kindOf({ apiVersion = '', kind = '' }: KubeObject): string {
 }
 
 class WebhookConversion implements Conversion {
-  readonly #dialler: Dialler
+  readonly #dialler: Dialer
   readonly #metrics: Pick<ClusterMetrics, 'conversions'> | undefined
   readonly #name: string
   readonly #destination: Destination | undefined
   readonly #caBundle: string | undefined
   readonly #version: string | undefined
 
-  constructor(definition: Definition, dialler: Dialler, metrics: Pick<ClusterMetrics, 'conversions'> | undefined) {
+  constructor(definition: Definition, dialler: Dialer, metrics: Pick<ClusterMetrics, 'conversions'> | undefined) {
     this.#dialler = dialler
     this.#metrics = metrics
     this.#name = definition.metadata.name ?? ''

@@ -6,8 +6,8 @@ import type { CompiledSchema } from '../../machinery/schema/index.ts'
 import type { FieldError } from '../../machinery/field.ts'
 import type { ResourceInfo, SubresourceInfo } from '../../machinery/types/table.ts'
 import { memoryPressure } from '../../store/pressure.ts'
-import type { Conversion, CustomResource, ServedResource, Validating } from '../contract.ts'
-import { drive } from '../registry/steps.ts'
+import type { Conversion, CustomResource, ServedResource, CustomValidationOptions } from '../contract.ts'
+import { runSteps } from '../registry/steps.ts'
 import { scaleErrors } from './scale.ts'
 
 export interface Names {
@@ -263,11 +263,11 @@ class CustomVersion implements CustomResource {
     this.#schema.defaults(object, keepNulls)
   }
 
-  validate(object: KubeObject, options: Validating): FieldError[] | Promise<FieldError[]> {
+  validate(object: KubeObject, options: CustomValidationOptions): FieldError[] | Promise<FieldError[]> {
     const { scale } = this
     const { seat, ...rest } = options
     const more = scale === undefined ? undefined : (value: object) => scaleErrors(value, scale, options.part)
-    return drive(this.#schema.validate(object, { ...rest, more }), seat)
+    return runSteps(this.#schema.validate(object, { ...rest, more }), seat)
   }
 
   unknownFields(object: KubeObject): string[] {

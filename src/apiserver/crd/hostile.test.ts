@@ -1,7 +1,7 @@
 /** Definitions and objects of somebody who means no good: clear answers, and nobody else waits. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { longestTurn, slowness } from '../../machinery/time-fixture.ts'
+import { longestTick, slowness } from '../../machinery/time-fixture.ts'
 import { testServer } from '../http/fixture.ts'
 import type { Any, Answer, Server } from '../http/fixture.ts'
 import { DEFINITIONS } from './testdata/requests.ts'
@@ -93,11 +93,11 @@ test('thousands of rules are compiled in turns, and evaluated in turns', async (
       maxLength: 20,
       'x-kubernetes-validations': [{ rule: `self.startsWith('a') || self.size() > ${i % 7}` }],
     }
-  const made = await longestTurn(() => define(server, trap({ type: 'object', properties })))
+  const made = await longestTick(() => define(server, trap({ type: 'object', properties })))
   assert.equal(made.result.status, 201, made.result.text.slice(0, 500))
   assert.ok(made.longest < 250 * slowness(), `${made.longest} ms`)
   const spec = Object.fromEntries(Object.keys(properties as object).map((name) => [name, 'abc']))
-  const created = await longestTurn(() => server.ask('POST', OBJECTS, object(spec)))
+  const created = await longestTick(() => server.ask('POST', OBJECTS, object(spec)))
   assert.equal(created.result.status, 201)
   assert.ok(created.longest < 250 * slowness(), `${created.longest} ms`)
 })
@@ -109,7 +109,7 @@ test('an object has a budget for all its rules', async () => {
   const defined = await define(server, trap(spec))
   assert.equal(defined.status, 201, defined.text)
   const l = Array.from({ length: 150_000 }, () => 'bab')
-  const { result, longest } = await longestTurn(() => server.ask('POST', OBJECTS, object({ l })))
+  const { result, longest } = await longestTick(() => server.ask('POST', OBJECTS, object({ l })))
   assert.ok(result.status === 201 || result.json.message.includes('budget'), result.text.slice(0, 300))
   assert.ok(longest < 600 * slowness(), `${longest} ms`)
 })
@@ -128,7 +128,7 @@ test('large enums and many required fields are looked up, not searched', async (
   const item = { type: 'string', enum: values }
   await define(server, trap({ type: 'object', properties: { l: { type: 'array', items: item } } }))
   const l = Array.from({ length: 50_000 }, (_, i) => `value-${i % 20_000}`)
-  const { result, longest } = await longestTurn(() => server.ask('POST', OBJECTS, object({ l })))
+  const { result, longest } = await longestTick(() => server.ask('POST', OBJECTS, object({ l })))
   assert.equal(result.status, 201)
   assert.ok(longest < 500 * slowness(), `${longest} ms`)
 })

@@ -8,20 +8,20 @@
  */
 import { equalJson } from '../../machinery/equality.ts'
 import type { Entry, Range } from '../../store/contract.ts'
-import { RevisionMismatch } from '../../store/contract.ts'
+import { RevisionMismatchError } from '../../store/contract.ts'
 import type { Api, ServedResource, UserInfo } from '../contract.ts'
 import { objectOf } from '../contract.ts'
-import type { Dialler } from '../dial/contract.ts'
+import type { Dialer } from '../dial/contract.ts'
 import type { HttpLog } from '../http/contract.ts'
 import type { LiveCatalog } from '../registry/catalog.ts'
 import type { ClusterMetrics } from '../metrics/cluster.ts'
-import { encoder, orderedMeta, reencoder } from '../registry/stored.ts'
+import { createEncoder, orderedMeta, createReencoder } from '../registry/stored.ts'
 import { webhookConverters } from './conversion.ts'
 import type { Definition } from './definition.ts'
 import type { Converters, Served } from './definition.ts'
 import { FINALIZER, isTrue, prefixOf, servedResources } from './definition.ts'
 import { withStatusManager } from './managed.ts'
-import { hasFinalizer, judge, withCondition } from './status.ts'
+import { hasFinalizer, computeStatus, withCondition } from './status.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 const PREFIX = 'apiextensions.k8s.io/customresourcedefinitions/'
@@ -42,7 +42,7 @@ export interface CustomResourcesOptions {
   readonly api: Pick<Api, 'deleteCollection'>
   readonly log: HttpLog
   /** Calls conversion webhooks. @default none: versions of definitions with a webhook differ in apiVersion only */
-  readonly dialler?: Dialler
+  readonly dialler?: Dialer
   /** @default conversions are not counted */
   readonly metrics?: Pick<ClusterMetrics, 'conversions'>
   /** Milliseconds since the epoch. */
@@ -159,7 +159,7 @@ class Follower implements CustomResources {
         await this.#reconcile(key)
       } catch (error) {
         // Somebody wrote in between: that write is an event of its own.
-        if (error instanceof RevisionMismatch || this.#closed) continue
+        if (error instanceof RevisionMismatchError || this.#closed) continue
         this.#options.log.error('custom resource definition', { key, error: String(error) })
       }
     }
@@ -176,7 +176,7 @@ class Follower implements CustomResources {
     const others: Definition[] = []
     for (const sibling of this.#groups.get(definition.spec.group) ?? [])
       if (sibling !== key) others.push(this.#known.get(sibling)!.definition)
-    const verdict = judge(definition, others, this.#time())
+    const verdict = computeStatus(definition, others, this.#time())
     const next: Definition = {
       ...definition,
       status: { ...definition.status, ...verdict } as NonNullable<Definition['status']>,
@@ -231,14 +231,16 @@ class Follower implements CustomResources {
     const marked = withCondition(definition, 'Terminating', 'False', 'InstanceDeletionCompleted', done, this.#time())
     const next = { ...marked, metadata: orderedMeta({ ...definition.metadata, finalizers }) }
     const type = finalizers.length === 0 ? 'delete' : 'put'
-    const encode = type === 'delete' ? reencoder(next) : encoder(next)
+    const encode = type === 'delete' ? createReencoder(next) : createEncoder(next)
     await range.write([{ type, key, expect: entry.revision, encode }])
   }
 
   async #write(entry: Entry, before: Definition, after: Definition): Promise<void> {
     if (equalJson(before, after)) return
     const own = { ...after, metadata: orderedMeta({ ...after.metadata }) }
-    await this.#options.range.write([{ type: 'put', key: entry.key, expect: entry.revision, encode: encoder(own) }])
+    await this.#options.range.write([
+      { type: 'put', key: entry.key, expect: entry.revision, encode: createEncoder(own) },
+    ])
   }
 
   #endWait(key: string): void {

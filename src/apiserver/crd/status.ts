@@ -97,7 +97,7 @@ function approval(definition: Definition, now: string): Condition | undefined {
 }
 
 /** The status of `definition` beside the other definitions of its group. `now` in RFC 3339. */
-export function judge(definition: Definition, others: readonly Definition[], now: string): Verdict {
+export function computeStatus(definition: Definition, others: readonly Definition[], now: string): Verdict {
   const { names, conflict } = acceptNames(definition, others)
   const conditions: Condition[] = []
   if (conflict === undefined) {

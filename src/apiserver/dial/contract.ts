@@ -24,14 +24,14 @@ export type Destination =
     }
 
 /** Opens a connection to a target that is not dialed directly. @throws Error with the reason for the failure */
-export type Through = (signal: AbortSignal) => Promise<Duplex>
+export type TunnelDialer = (signal: AbortSignal) => Promise<Duplex>
 
 /** The address of a Service. The TLS `serverName` is always `<name>.<namespace>.svc`, whatever the address. */
 export interface Address {
   readonly host: string
   readonly port: number
   /** @default the address is dialed directly */
-  readonly through?: Through
+  readonly through?: TunnelDialer
 }
 
 /** Resolves a Service to an address from stored objects. @throws Error with upstream's message if it has none */
@@ -71,7 +71,7 @@ export interface EndpointOptions {
   /** PEM of a client certificate. @default none */
   readonly client?: { readonly certificate: string; readonly key: string }
   /** Provides the connection. If set, the host is neither resolved nor dialed. @default none */
-  readonly through?: Through
+  readonly through?: TunnelDialer
   /** Called with the host's addresses before dialing. If it throws, the dial fails with that error. @default none */
   readonly vet?: (addresses: readonly string[]) => void
   /** Connection timeout in milliseconds. */
@@ -79,7 +79,7 @@ export interface EndpointOptions {
   readonly signal?: AbortSignal
 }
 
-export interface Answer {
+export interface CallResponse {
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
   readonly body: Buffer
@@ -92,14 +92,14 @@ export interface Answer {
  *
  * Calls use HTTP/1.1, as upstream does for webhooks. ALPN selects it on servers that also support HTTP/2.
  */
-export interface Dialler {
+export interface Dialer {
   /**
    * Returns the response, whatever its status code. No content encoding is requested.
    * @throws Error with the message that upstream's client prints after the address (`context deadline exceeded`, `tls:
    * failed to verify certificate: x509: …`, `dial tcp 10.0.0.1:443: connect: connection refused`, `service "x" not
    * found`), or the signal's reason
    */
-  call(options: CallOptions): Promise<Answer>
+  call(options: CallOptions): Promise<CallResponse>
   /**
    * Opens a TLS connection (ALPN `http/1.1`) for spliced or streamed traffic: aggregated watches and upgrades. The
    * caller owns and closes it. `timeout` and `signal` apply only to connecting.

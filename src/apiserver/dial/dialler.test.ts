@@ -11,17 +11,17 @@ import type { TLSSocket } from 'node:tls'
 import { closedPort } from '../../../test/support/processes.ts'
 import { eventually } from '../../../test/support/eventually.ts'
 import { createCa, issueCertificate } from '../../machinery/pki/certificate.ts'
-import type { Address, CallOptions, Dialler } from './contract.ts'
+import type { Address, CallOptions, Dialer } from './contract.ts'
 import { addressOf, DialPools } from './dialler.ts'
 import type { DialPoolOptions } from './dialler.ts'
 import { httpsServer } from './fixture.ts'
-import { reach } from './reach.ts'
+import { createEgressPolicy } from './reach.ts'
 
 const services: Record<string, Address> = {}
 
 function pools(options: DialPoolOptions = {}) {
   const shared = new DialPools(options)
-  return (t: TestContext, cluster = 'a'): Dialler => {
+  return (t: TestContext, cluster = 'a'): Dialer => {
     const dialler = shared.dialler({
       cluster,
       services: {
@@ -312,7 +312,7 @@ test('addresses are checked after names are resolved, for URLs and for Services'
   const dialler = shared.dialler({
     cluster: 'tenant',
     services: { resolve: (namespace, name) => services[`${namespace}/${name}`]! },
-    reach: reach({ denied: ['127.0.0.2/32'] }),
+    reach: createEgressPolicy({ denied: ['127.0.0.2/32'] }),
   })
   t.after(() => dialler.close())
   const refused = /may not connect to this address/
@@ -330,7 +330,7 @@ test('simulated addresses are not dialed, and local-only calls reach this machin
   const shared = new DialPools()
   const bounds = { cluster: 'tenant', services: { resolve: () => ({ host: '127.0.0.1', port: server.port }) } }
   const empty = shared.dialler({ ...bounds, vacant: (address) => address === '127.0.0.1' })
-  const home = shared.dialler({ ...bounds, cluster: 'home', reach: reach({ denied: [], outside: false }) })
+  const home = shared.dialler({ ...bounds, cluster: 'home', reach: createEgressPolicy({ denied: [], outside: false }) })
   t.after(() => Promise.all([empty.close(), home.close()]))
   const message = `dial tcp 127.0.0.1:${server.port}: connect: connection refused`
   const service = { service: { namespace: 'ns', name: 'any' } }

@@ -5,33 +5,33 @@ import { systemClock, type Clock } from '../../client/clock.ts'
 import type { Pool } from 'undici'
 import type { Dispatcher } from 'undici'
 import type {
-  Answer,
+  CallResponse,
   CallOptions,
   Destination,
-  Dialler,
+  Dialer,
   EndpointOptions,
   ServiceResolver,
-  Through,
+  TunnelDialer,
 } from './contract.ts'
-import { answerFailure, DEADLINE, refusedAt } from './failure.ts'
-import { gather, TooMuch } from './gather.ts'
-import { Lanes } from './lanes.ts'
-import type { LaneOptions, Leave } from './lanes.ts'
+import { describeResponseFailure, DEADLINE_EXCEEDED, connectionRefused } from './failure.ts'
+import { requestBuffered, ResponseTooLargeError } from './gather.ts'
+import { CallLimiter } from './lanes.ts'
+import type { CallLimiterOptions, ReleaseCall } from './lanes.ts'
 import { createLookup } from './lookup.ts'
 import type { Lookup } from './lookup.ts'
-import { Meter } from './meter.ts'
-import type { MeterOptions } from './meter.ts'
-import { everywhere } from './reach.ts'
-import type { Reach } from './reach.ts'
-import { authority, connectPlainly, connectSecurely, outOfReach, secure, type Target } from './secure.ts'
-import { Trusts } from './trust.ts'
-import type { Trust } from './trust.ts'
+import { MemoryLimiter } from './meter.ts'
+import type { MemoryLimiterOptions } from './meter.ts'
+import { allowAllEgress } from './reach.ts'
+import type { EgressPolicy } from './reach.ts'
+import { joinHostPort, connectPlainly, connectTls, egressDenied, startTls, type Target } from './secure.ts'
+import { TlsContextCache } from './trust.ts'
+import type { TlsContext } from './trust.ts'
 import { undici } from '../../client/undici.ts'
 import { hostOf } from '../../client/url-host.ts'
 
 export interface DialPoolOptions {
-  readonly lanes?: LaneOptions
-  readonly memory?: MeterOptions
+  readonly lanes?: CallLimiterOptions
+  readonly memory?: MemoryLimiterOptions
   /** @default the hosts file and DNS */
   readonly lookup?: Lookup
   /** Destinations whose connections are kept. @default 1024 */
@@ -42,12 +42,12 @@ export interface DialPoolOptions {
   readonly clock?: Pick<Clock, 'now' | 'steady'>
 }
 
-export interface DiallerOptions {
+export interface DialerOptions {
   /** Bounds are for each. */
   readonly cluster: string
   readonly services: ServiceResolver
   /** @default everywhere: for clusters of the operator only */
-  readonly reach?: Reach
+  readonly reach?: EgressPolicy
   /**
    * Addresses at which nothing listens, such as those of simulated pods. They are refused without dialing.
    * @default none
@@ -57,7 +57,7 @@ export interface DiallerOptions {
 
 /** Where one cluster may go. */
 interface Bounds {
-  readonly reach: Reach
+  readonly reach: EgressPolicy
   readonly vacant: (address: string) => boolean | Promise<boolean>
 }
 
@@ -80,7 +80,7 @@ interface Way {
   readonly serverName: string
   readonly host: string
   readonly port: number
-  readonly through?: Through
+  readonly through?: TunnelDialer
 }
 
 interface Kept {
@@ -93,10 +93,10 @@ interface Kept {
 /** What the clusters of a process share. */
 export class DialPools {
   readonly #options: DialPoolOptions
-  readonly #lanes: Lanes
-  readonly #memory: Meter
+  readonly #lanes: CallLimiter
+  readonly #memory: MemoryLimiter
   readonly #lookup: Lookup
-  readonly #trusts = new Trusts()
+  readonly #trusts = new TlsContextCache()
   /** By cluster and key, least recently used first. */
   readonly #kept = new Map<string, Kept>()
   readonly #streams = new Map<string, number>()
@@ -104,8 +104,8 @@ export class DialPools {
 
   constructor(options: DialPoolOptions = {}) {
     this.#options = options
-    this.#lanes = new Lanes(options.lanes)
-    this.#memory = new Meter(options.memory)
+    this.#lanes = new CallLimiter(options.lanes)
+    this.#memory = new MemoryLimiter(options.memory)
     this.#lookup = options.lookup ?? createLookup()
     this.#clock = options.clock ?? systemClock
   }
@@ -115,7 +115,7 @@ export class DialPools {
     return { ...this.#lanes.load, pools: this.#kept.size }
   }
 
-  dialler({ cluster, services, reach = everywhere, vacant = () => false }: DiallerOptions): Dialler {
+  dialler({ cluster, services, reach = allowAllEgress, vacant = () => false }: DialerOptions): Dialer {
     const bounds = { reach, vacant }
     const closed = new AbortController()
     const prefix = `${cluster}\n`
@@ -148,14 +148,14 @@ export class DialPools {
     services: ServiceResolver,
     bounds: Bounds,
     closed: AbortSignal,
-  ): Promise<Answer> {
+  ): Promise<CallResponse> {
     const { timeout, maxAnswer = MAX_ANSWER } = options
     const sent = options.body?.length ?? 0
     if (!this.#memory.take(cluster, sent))
       throw new Error('the outbound calls of this cluster exceed their memory limit')
     const over = deadline(timeout, options.signal, closed)
     let held = 0
-    let leave: Leave | undefined
+    let leave: ReleaseCall | undefined
     try {
       leave = await this.#turn(cluster, over.signal)
       const way = await wayTo(options.destination, services)
@@ -170,19 +170,20 @@ export class DialPools {
         const kept = this.#poolFor(cluster, way, trust, options.insecure === true, bounds, closed)
         const reused = kept.answered
         try {
-          const answer = await gather(kept.pool, requestOf(way, options), { signal: over.signal, take })
+          const answer = await requestBuffered(kept.pool, requestOf(way, options), { signal: over.signal, take })
           kept.answered = true
           return answer
         } catch (error) {
           over.signal.throwIfAborted()
-          if (error instanceof TooMuch) throw new Error(`the answer has more than ${held} bytes`, { cause: error })
+          if (error instanceof ResponseTooLargeError)
+            throw new Error(`the answer has more than ${held} bytes`, { cause: error })
           const stale =
             first &&
             reused &&
             REPEATABLE.has(options.method) &&
             held === 0 &&
             STALE.has((error as { code?: string }).code ?? '')
-          if (!stale) throw answerFailure(error, maxAnswer)
+          if (!stale) throw describeResponseFailure(error, maxAnswer)
         }
       }
     } finally {
@@ -230,16 +231,16 @@ export class DialPools {
       const stream = await through(signal)
       if (plain) return stream
       const { context } = this.#trusts.get(undefined, client)
-      return secure(stream, port, { serverName: host, context, insecure, signal, now: () => this.#clock.now() })
+      return startTls(stream, port, { serverName: host, context, insecure, signal, now: () => this.#clock.now() })
     }
     const targets = await this.#reachable(host, port, bounds, vet)
     const way = { targets, port, signal }
     if (plain) return connectPlainly(way)
     const { context } = this.#trusts.get(undefined, client)
-    return connectSecurely({ ...way, serverName: host, context, insecure, now: () => this.#clock.now() })
+    return connectTls({ ...way, serverName: host, context, insecure, now: () => this.#clock.now() })
   }
 
-  async #turn(cluster: string, signal: AbortSignal): Promise<Leave> {
+  async #turn(cluster: string, signal: AbortSignal): Promise<ReleaseCall> {
     signal.throwIfAborted()
     const { promise, resolve, reject } = Promise.withResolvers<undefined>()
     const leave = this.#lanes.enter(cluster, () => resolve(undefined))
@@ -257,8 +258,8 @@ export class DialPools {
     return leave
   }
 
-  #poolFor(cluster: string, way: Way, trust: Trust, insecure: boolean, bounds: Bounds, closed: AbortSignal): Kept {
-    const where = `${authority(way.host, way.port)}${way.through === undefined ? '' : ' through'}`
+  #poolFor(cluster: string, way: Way, trust: TlsContext, insecure: boolean, bounds: Bounds, closed: AbortSignal): Kept {
+    const where = `${joinHostPort(way.host, way.port)}${way.through === undefined ? '' : ' through'}`
     const key = `${cluster}${trust.id} ${insecure} ${way.origin} ${where}`
     const now = this.#clock.steady()
     let kept = this.#kept.get(key)
@@ -287,7 +288,7 @@ export class DialPools {
     }
   }
 
-  #makePool(way: Way, trust: Trust, insecure: boolean, bounds: Bounds, closed: AbortSignal): Pool {
+  #makePool(way: Way, trust: TlsContext, insecure: boolean, bounds: Bounds, closed: AbortSignal): Pool {
     return new (undici().Pool)(way.origin, {
       allowH2: false,
       pipelining: 1,
@@ -307,12 +308,12 @@ export class DialPools {
     })
   }
 
-  async #secure(way: Way, context: Trust['context'], insecure: boolean, bounds: Bounds, signal: AbortSignal) {
+  async #secure(way: Way, context: TlsContext['context'], insecure: boolean, bounds: Bounds, signal: AbortSignal) {
     const { host, port, serverName, through } = way
     const tls = { serverName, context, insecure, signal, now: () => this.#clock.now() }
-    if (through !== undefined) return secure(await through(signal), port, tls)
+    if (through !== undefined) return startTls(await through(signal), port, tls)
     const targets = await this.#reachable(host, port, bounds)
-    return connectSecurely({ targets, port, ...tls })
+    return connectTls({ targets, port, ...tls })
   }
 
   async #reachable(
@@ -325,13 +326,13 @@ export class DialPools {
     vet?.(found)
     const occupied: string[] = []
     for (const address of found) if (!(await vacant(address))) occupied.push(address)
-    if (found.length > 0 && occupied.length === 0) throw refusedAt(found[0]!, port)
+    if (found.length > 0 && occupied.length === 0) throw connectionRefused(found[0]!, port)
     const targets = occupied.flatMap((address): Target[] => {
       const way = reach.way(address)
       return way === 'no' ? [] : [{ address, home: way === 'home' }]
     })
     if (targets.length > 0) return targets
-    throw outOfReach(found[0] ?? host, port)
+    throw egressDenied(found[0] ?? host, port)
   }
 
   async #find(host: string, asks: boolean): Promise<readonly string[]> {
@@ -355,7 +356,7 @@ interface Deadline {
 
 function deadline(timeout: number, outer: AbortSignal | undefined, closed: AbortSignal): Deadline {
   const own = new AbortController()
-  const timer = setTimeout(() => own.abort(new Error(DEADLINE)), Math.max(0, timeout)).unref()
+  const timer = setTimeout(() => own.abort(new Error(DEADLINE_EXCEEDED)), Math.max(0, timeout)).unref()
   const follow = (signal: AbortSignal) => () => own.abort(signal.reason)
   const ended = follow(closed)
   const gone = outer === undefined ? undefined : follow(outer)

@@ -4,7 +4,7 @@ import type { TLSSocket } from 'node:tls'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 /** The time is over. */
-export const DEADLINE = 'context deadline exceeded'
+export const DEADLINE_EXCEEDED = 'context deadline exceeded'
 
 const CONNECT: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connect: connection refused',
@@ -31,7 +31,7 @@ interface Coded {
 }
 
 /** The error for a port on which nothing listens. */
-export const refusedAt = (host: string, port: number): Error =>
+export const connectionRefused = (host: string, port: number): Error =>
   new Error(`dial tcp ${host.includes(':') ? `[${host}]` : host}:${port}: ${CONNECT['ECONNREFUSED']}`)
 
 /** Before there is a connection. `authority` is `1.2.3.4:443`. */
@@ -106,7 +106,7 @@ function wrongName(names: string | undefined, subject: string | undefined, wante
 }
 
 /** Describes a failure after the request was sent. `limit` is the maximum response size in bytes. */
-export function answerFailure(error: unknown, limit: number): Error {
+export function describeResponseFailure(error: unknown, limit: number): Error {
   const { code = '', message } = error as Coded
   const text = ((): string => {
     if (code === 'UND_ERR_RES_EXCEEDED_MAX_SIZE') return `the answer has more than ${limit} bytes`
@@ -116,7 +116,7 @@ export function answerFailure(error: unknown, limit: number): Error {
     if (code === 'ECONNRESET') return 'read: connection reset by peer'
     if (code === 'EPIPE') return 'write: broken pipe'
     if (code === 'UND_ERR_SOCKET') return 'EOF'
-    if (code === 'UND_ERR_HEADERS_TIMEOUT' || code === 'UND_ERR_BODY_TIMEOUT') return DEADLINE
+    if (code === 'UND_ERR_HEADERS_TIMEOUT' || code === 'UND_ERR_BODY_TIMEOUT') return DEADLINE_EXCEEDED
     return message
   })()
   return new Error(text, { cause: error })

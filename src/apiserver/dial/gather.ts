@@ -1,19 +1,19 @@
 /** Sends one request and buffers the response up to a size limit. Implemented as an undici dispatch handler. */
 import type { Dispatcher } from 'undici'
-import type { Answer } from './contract.ts'
+import type { CallResponse } from './contract.ts'
 
-export interface GatherOptions {
+export interface BufferedRequestOptions {
   readonly signal: AbortSignal
   /** Called with the size of each piece; false: no more is taken. */
   take(bytes: number): boolean
 }
 
 /** @throws the error of undici, or the signal's reason; then nothing of the response is kept */
-export function gather(
+export function requestBuffered(
   dispatcher: Dispatcher,
   request: Dispatcher.DispatchOptions,
-  options: GatherOptions,
-): Promise<Answer> {
+  options: BufferedRequestOptions,
+): Promise<CallResponse> {
   if (options.signal.aborted) return Promise.reject(options.signal.reason as Error)
   return new Promise((resolve, reject) => {
     dispatcher.dispatch(request, new Gatherer(resolve, reject, options))
@@ -21,19 +21,23 @@ export function gather(
 }
 
 /** The response exceeds the size limit. */
-export class TooMuch extends Error {}
+export class ResponseTooLargeError extends Error {}
 
 class Gatherer implements Dispatcher.DispatchHandler {
-  readonly #resolve: (answer: Answer) => void
+  readonly #resolve: (answer: CallResponse) => void
   readonly #reject: (reason: unknown) => void
-  readonly #options: GatherOptions
+  readonly #options: BufferedRequestOptions
   readonly #abort: () => void
   #controller: Dispatcher.DispatchController | undefined
   #status = 0
   readonly #headers: Record<string, string> = Object.create(null) as Record<string, string>
   readonly #chunks: Buffer[] = []
 
-  constructor(resolve: (answer: Answer) => void, reject: (reason: unknown) => void, options: GatherOptions) {
+  constructor(
+    resolve: (answer: CallResponse) => void,
+    reject: (reason: unknown) => void,
+    options: BufferedRequestOptions,
+  ) {
     this.#resolve = resolve
     this.#reject = reject
     this.#options = options
@@ -68,7 +72,7 @@ class Gatherer implements Dispatcher.DispatchHandler {
     }
     this.#chunks.length = 0
     this.#release()
-    const error = new TooMuch('too much')
+    const error = new ResponseTooLargeError('too much')
     this.#reject(error)
     controller.abort(error)
   }

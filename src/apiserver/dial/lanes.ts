@@ -3,7 +3,7 @@
  * up to a per-cluster limit. A cluster whose calls all hang therefore exhausts only its own share.
  */
 
-export interface LaneOptions {
+export interface CallLimiterOptions {
   /** Calls of a cluster that are always let in. @default 4 */
   readonly own?: number
   /** Calls of a cluster at a time, with its own. @default 64 */
@@ -15,7 +15,7 @@ export interface LaneOptions {
 }
 
 /** Defaults of the options. */
-export const LANES = { own: 4, each: 64, shared: 1024, queue: 256 } as const satisfies LaneOptions
+export const DEFAULT_CALL_LIMITS = { own: 4, each: 64, shared: 1024, queue: 256 } as const satisfies CallLimiterOptions
 
 interface Cluster {
   running: number
@@ -24,9 +24,9 @@ interface Cluster {
 }
 
 /** Ends a call's use of its lane, or its waiting. Calling it again does nothing. */
-export type Leave = () => void
+export type ReleaseCall = () => void
 
-export class Lanes {
+export class CallLimiter {
   readonly #own: number
   readonly #each: number
   readonly #shared: number
@@ -35,8 +35,8 @@ export class Lanes {
   readonly #clusters = new Map<string, Cluster>()
   #taken = 0
 
-  constructor(options: LaneOptions = {}) {
-    const { own, each, shared, queue } = { ...LANES, ...options }
+  constructor(options: CallLimiterOptions = {}) {
+    const { own, each, shared, queue } = { ...DEFAULT_CALL_LIMITS, ...options }
     this.#own = own
     this.#each = each
     this.#shared = shared
@@ -58,7 +58,7 @@ export class Lanes {
    * Calls `start` as soon as a slot is free, and returns a function that releases it. Returns undefined if this
    * cluster's queue is full.
    */
-  enter(id: string, start: () => void): Leave | undefined {
+  enter(id: string, start: () => void): ReleaseCall | undefined {
     let cluster = this.#clusters.get(id)
     if (cluster === undefined) this.#clusters.set(id, (cluster = { running: 0, waiting: new Set() }))
     let state: 'waiting' | 'running' | 'over' = 'waiting'

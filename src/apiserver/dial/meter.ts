@@ -1,6 +1,6 @@
 /** Limits the memory that outbound requests and their responses hold, as {@link CallLimiter} limits calls. Pure. */
 
-export interface MeterOptions {
+export interface MemoryLimiterOptions {
   /** Bytes that every cluster may always hold. @default 8 MiB */
   readonly own?: number
   /** Bytes of one cluster at most. @default 64 MiB */
@@ -11,17 +11,21 @@ export interface MeterOptions {
 
 const MI = 1024 * 1024
 /** Defaults of the options. */
-export const MEMORY = { own: 8 * MI, each: 64 * MI, shared: 256 * MI } as const satisfies MeterOptions
+export const DEFAULT_MEMORY_LIMITS = {
+  own: 8 * MI,
+  each: 64 * MI,
+  shared: 256 * MI,
+} as const satisfies MemoryLimiterOptions
 
-export class Meter {
+export class MemoryLimiter {
   readonly #own: number
   readonly #each: number
   readonly #shared: number
   readonly #held = new Map<string, number>()
   #taken = 0
 
-  constructor(options: MeterOptions = {}) {
-    const { own, each, shared } = { ...MEMORY, ...options }
+  constructor(options: MemoryLimiterOptions = {}) {
+    const { own, each, shared } = { ...DEFAULT_MEMORY_LIMITS, ...options }
     this.#own = own
     this.#each = each
     this.#shared = shared

@@ -5,14 +5,14 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import type { KubeObject } from '../../machinery/object.ts'
-import { Lanes } from './lanes.ts'
+import { CallLimiter } from './lanes.ts'
 import { createLookup } from './lookup.ts'
-import { Meter } from './meter.ts'
-import { reach } from './reach.ts'
+import { MemoryLimiter } from './meter.ts'
+import { createEgressPolicy } from './reach.ts'
 import { endpointResolver } from './services.ts'
 
 test('sensitive addresses are denied in every notation', () => {
-  const allowed = reach({})
+  const allowed = createEgressPolicy({})
   for (const address of [
     '127.0.0.1',
     '127.9.9.9',
@@ -37,18 +37,18 @@ test('sensitive addresses are denied in every notation', () => {
   for (const address of ['10.0.0.1', '192.168.1.1', '8.8.8.8', '2001:db8::1', 'fd12::1', '64:ff9b::808:808']) {
     assert.equal(allowed.way(address), 'any', address)
   }
-  const own = reach({ denied: ['10.0.0.0/8', '127.0.0.0/8'], allowed: ['10.1.2.3/32'] })
+  const own = createEgressPolicy({ denied: ['10.0.0.0/8', '127.0.0.0/8'], allowed: ['10.1.2.3/32'] })
   const addresses = ['10.0.0.1', '10.1.2.3', '10.1.2.4', '11.0.0.1']
   assert.deepEqual(addresses.map(own.way), ['no', 'any', 'no', 'any'])
-  assert.throws(() => reach({ denied: ['10.0.0.0'] }), TypeError)
+  assert.throws(() => createEgressPolicy({ denied: ['10.0.0.0'] }), TypeError)
 })
 
 test('a local-only policy reaches allowed names and queries name servers only for them', () => {
-  const home = reach({ outside: false })
+  const home = createEgressPolicy({ outside: false })
   assert.deepEqual(['10.0.0.1', '127.0.0.1', '2001:db8::1'].map(home.way), ['home', 'no', 'home'])
   assert.equal(home.asks, false)
-  assert.equal(reach({ outside: false, allowed: ['127.0.0.0/8'] }).asks, false)
-  const some = reach({ outside: false, allowed: ['10.0.0.0/24'] })
+  assert.equal(createEgressPolicy({ outside: false, allowed: ['127.0.0.0/8'] }).asks, false)
+  const some = createEgressPolicy({ outside: false, allowed: ['10.0.0.0/24'] })
   assert.deepEqual(['10.0.0.1', '10.0.1.1'].map(some.way), ['any', 'home'])
   assert.equal(some.asks, true)
 })
@@ -58,7 +58,7 @@ test('CallLimiter keeps its limits, protects reserved slots and never queues a c
   fc.assert(
     fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
       const options = { own: 1, each: 4, shared: 5, queue: 3 }
-      const lanes = new Lanes(options)
+      const lanes = new CallLimiter(options)
       const running = [new Set<number>(), new Set<number>(), new Set<number>(), new Set<number>()]
       const calls: { cluster: number; id: number; leave: () => void }[] = []
       let next = 0
@@ -89,7 +89,7 @@ test('CallLimiter keeps its limits, protects reserved slots and never queues a c
 })
 
 test('the meter: a cluster holds what is its own, and more while there is', () => {
-  const meter = new Meter({ own: 10, each: 30, shared: 25 })
+  const meter = new MemoryLimiter({ own: 10, each: 30, shared: 25 })
   assert.equal(meter.take('a', 30), true)
   assert.equal(meter.take('a', 1), false)
   assert.equal(meter.take('b', 16), false)

@@ -6,7 +6,7 @@ import { posix } from 'node:path'
 import { decodeJsonBytes, jsonTypeOf } from '../../machinery/codec/json.ts'
 import { StatusError } from '../../machinery/status.ts'
 import type { Status } from '../../machinery/status.ts'
-import type { Destination, Dialler } from './contract.ts'
+import type { Destination, Dialer } from './contract.ts'
 import { addressOf } from './dialler.ts'
 
 export interface PostOptions {
@@ -30,7 +30,7 @@ const SHOWN = 2048
  * @throws StatusError for an error response, as the server returned it; Error `Post "https://…": …` if there is no
  * response
  */
-export async function postJson(dialler: Dialler, options: PostOptions): Promise<Record<string, unknown>> {
+export async function postJson(dialler: Dialer, options: PostOptions): Promise<Record<string, unknown>> {
   const { caBundle, body, timeout, signal, maxAnswer } = options
   const destination = cleaned(options.destination)
   const query = `timeout=${Math.ceil(timeout / 1000)}s`

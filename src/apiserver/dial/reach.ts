@@ -12,7 +12,7 @@ import { isInRange, maskAddress, parseAddress, parsePrefix } from '../../machine
 
 /** Ranges as `10.0.0.0/8`, `fe80::/10`. What is allowed wins over what is denied. */
 export interface ReachOptions {
-  /** @default {@link SENSITIVE} */
+  /** @default {@link SENSITIVE_RANGES} */
   readonly denied?: readonly string[]
   /** @default none */
   readonly allowed?: readonly string[]
@@ -29,7 +29,7 @@ export interface ReachOptions {
  * the unspecified address, which the kernel treats as loopback), cloud metadata services, multicast and broadcast. IPv6
  * forms that a gateway translates to IPv4 are checked as the IPv4 address.
  */
-export const SENSITIVE: readonly string[] = [
+export const SENSITIVE_RANGES: readonly string[] = [
   '0.0.0.0/8',
   '127.0.0.0/8',
   '169.254.0.0/16',
@@ -44,7 +44,7 @@ export const SENSITIVE: readonly string[] = [
   'ff00::/8',
 ]
 
-export interface Reach {
+export interface EgressPolicy {
   /** How an address may be dialled: `home` by a connection that cannot leave this machine. */
   way(address: string): 'no' | 'home' | 'any'
   /** Whether name servers may be queried. Otherwise only locally known names resolve. */
@@ -52,14 +52,14 @@ export interface Reach {
 }
 
 /** For clusters of the operator. */
-export const everywhere: Reach = { way: () => 'any', asks: true }
+export const allowAllEgress: EgressPolicy = { way: () => 'any', asks: true }
 
 /** By options as text: the virtual clusters of a process have the same few. */
-const made = new Map<string, Reach>()
+const made = new Map<string, EgressPolicy>()
 const MOST_MADE = 64
 
 /** @throws TypeError for what is no range */
-export function reach(options: ReachOptions): Reach {
+export function createEgressPolicy(options: ReachOptions): EgressPolicy {
   const key = JSON.stringify(options)
   let found = made.get(key)
   if (found === undefined) {
@@ -70,7 +70,7 @@ export function reach(options: ReachOptions): Reach {
   return found
 }
 
-function make({ denied = SENSITIVE, allowed = [], outside = true }: ReachOptions): Reach {
+function make({ denied = SENSITIVE_RANGES, allowed = [], outside = true }: ReachOptions): EgressPolicy {
   const no = denied.map(matcher)
   const yes = allowed.map(matcher)
   return {
@@ -78,7 +78,7 @@ function make({ denied = SENSITIVE, allowed = [], outside = true }: ReachOptions
     way(text) {
       const address = parseAddress(text)
       if (address === undefined) return 'no'
-      const bytes = embedded(address.bytes)
+      const bytes = extractEmbeddedIPv4(address.bytes)
       if (yes.some((matches) => matches(bytes))) return 'any'
       if (no.some((matches) => matches(bytes))) return 'no'
       return outside ? 'any' : 'home'
@@ -100,7 +100,7 @@ function matcher(range: string): (bytes: Uint8Array) => boolean {
 const CARRIERS = ['64:ff9b::', '::'].map((text) => parseAddress(text)!.bytes.subarray(0, 12))
 
 /** The IPv4 address that an IPv6 one stands for where there is a gateway; others as they are. */
-export function embedded(bytes: Uint8Array): Uint8Array {
+export function extractEmbeddedIPv4(bytes: Uint8Array): Uint8Array {
   if (bytes.length !== 16) return bytes
   const carried = CARRIERS.some((head) => head.every((byte, i) => byte === bytes[i]))
   const tail = bytes.subarray(12)

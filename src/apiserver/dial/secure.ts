@@ -32,21 +32,21 @@ export interface SecureOptions extends PlainOptions {
 }
 
 /** `1.2.3.4:443`, `[::1]:443` */
-export const authority = (host: string, port: number): string => `${host.includes(':') ? `[${host}]` : host}:${port}`
+export const joinHostPort = (host: string, port: number): string => `${host.includes(':') ? `[${host}]` : host}:${port}`
 
 /** @throws Error with Go's words: of the first address when none can be reached, as Go has it */
-export const connectSecurely = (options: SecureOptions): Promise<TLSSocket> =>
+export const connectTls = (options: SecureOptions): Promise<TLSSocket> =>
   firstOf(options, (target) => connectTo(target, options))
 
-/** Over a connection to that port which stands, and which is its own from now on. @throws Error as {@link connectSecurely} */
-export async function secure(
+/** Over a connection to that port which stands, and which is its own from now on. @throws Error as {@link connectTls} */
+export async function startTls(
   stream: Duplex,
   port: number,
   options: Omit<SecureOptions, 'targets' | 'port'>,
 ): Promise<TLSSocket> {
   try {
     return await shake({ socket: stream }, options, (error) =>
-      connectFailure(error, authority(options.serverName, port)),
+      connectFailure(error, joinHostPort(options.serverName, port)),
     )
   } catch (error) {
     stream.destroy()
@@ -81,11 +81,11 @@ const ends = ({ address, home }: Target, port: number) => ({
 /** Why there is no connection. */
 function refusal(error: unknown, { address, home }: Target, port: number): Error {
   const elsewhere = home && (error as { code?: string }).code === 'EADDRNOTAVAIL'
-  return elsewhere ? outOfReach(address, port) : connectFailure(error, authority(address, port))
+  return elsewhere ? egressDenied(address, port) : connectFailure(error, joinHostPort(address, port))
 }
 
-export const outOfReach = (host: string, port: number): Error =>
-  new Error(`dial tcp ${authority(host, port)}: this cluster may not connect to this address`)
+export const egressDenied = (host: string, port: number): Error =>
+  new Error(`dial tcp ${joinHostPort(host, port)}: this cluster may not connect to this address`)
 
 function plainTo(target: Target, { port, signal }: PlainOptions): Promise<Socket> {
   signal.throwIfAborted()

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import type { Range } from '../../store/contract.ts'
 import { objectOf } from '../contract.ts'
-import type { Address, ServiceResolver, Through } from './contract.ts'
+import type { Address, ServiceResolver, TunnelDialer } from './contract.ts'
 
 /** The cluster state that Service resolution reads. */
 export interface ServiceSource {
@@ -25,7 +25,7 @@ interface Endpoint {
 }
 
 /** A ready endpoint of a Service's port. */
-export interface Ready extends Address {
+export interface ReadyEndpoint extends Address {
   readonly slice: KubeObject
   /** The object behind the endpoint, if specified. */
   readonly targetRef: Endpoint['targetRef']
@@ -42,7 +42,7 @@ const SERVICE_NAME = 'kubernetes.io/service-name'
 export function endpointResolver(
   source: ServiceSource,
   random: () => number,
-  wayTo?: (namespace: string, endpoint: Ready) => Through | undefined,
+  wayTo?: (namespace: string, endpoint: ReadyEndpoint) => TunnelDialer | undefined,
 ): ServiceResolver {
   return {
     resolve(namespace, name, port) {
@@ -72,9 +72,9 @@ function readyAddresses(
   service: string,
   portName: string,
   family: string | undefined,
-): readonly Ready[] {
-  const preferred: Ready[] = []
-  const others: Ready[] = []
+): readonly ReadyEndpoint[] {
+  const preferred: ReadyEndpoint[] = []
+  const others: ReadyEndpoint[] = []
   for (const ready of readyEndpoints(slices, service, portName)) {
     const list = family === undefined || ready.slice['addressType'] === family ? preferred : others
     list.push(ready)
@@ -83,7 +83,11 @@ function readyAddresses(
 }
 
 /** The ready endpoints of a Service's port, by the port's name. */
-export function* readyEndpoints(slices: readonly KubeObject[], service: string, portName: string): Iterable<Ready> {
+export function* readyEndpoints(
+  slices: readonly KubeObject[],
+  service: string,
+  portName: string,
+): Iterable<ReadyEndpoint> {
   for (const slice of slices) {
     if (slice.metadata.labels?.[SERVICE_NAME] !== service) continue
     const port = (slice['ports'] as Port[] | undefined)?.find((each) => (each.name ?? '') === portName)?.port

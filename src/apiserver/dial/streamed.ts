@@ -16,12 +16,12 @@ export interface StreamedRequest {
 }
 
 /** The result: an ordinary response, or an upgraded connection. */
-export type Streamed =
+export type StreamedResponse =
   | { readonly response: IncomingMessage; readonly socket?: undefined }
   | { readonly response: IncomingMessage; readonly socket: Duplex; readonly head: Buffer }
 
 /** Connections come from a dialler. */
-export class DialledAgent extends http.Agent {
+export class DialedAgent extends http.Agent {
   readonly #dial: () => Promise<Duplex>
 
   constructor(dial: () => Promise<Duplex>, options: AgentOptions = {}) {
@@ -39,9 +39,9 @@ export class DialledAgent extends http.Agent {
 
 /** @throws Error when the server is unreachable or disconnects before its response starts */
 export function openStreamed(
-  agent: DialledAgent,
+  agent: DialedAgent,
   { method, path, headers, body, signal }: StreamedRequest,
-): Promise<Streamed> {
+): Promise<StreamedResponse> {
   return new Promise((resolve, reject) => {
     const request = http.request({ agent, method, path, headers, setHost: false, signal })
     request.on('response', (response) => resolve({ response }))

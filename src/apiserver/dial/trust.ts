@@ -3,13 +3,13 @@ import { createSecureContext, getCACertificates } from 'node:tls'
 import type { SecureContext } from 'node:tls'
 import { KEY_GROUPS } from '../../machinery/pki/groups.ts'
 
-export interface Identity {
+export interface ClientIdentity {
   readonly certificate: string
   readonly key: string
 }
 
 /** `id` is part of the key of a pool: connections are shared only among those who trust alike. */
-export interface Trust {
+export interface TlsContext {
   readonly id: number
   readonly context: SecureContext
 }
@@ -23,18 +23,18 @@ const LEAST = 16 * 1024
 /** Bytes of a bundle: reading certificates takes time that all clusters of the process share. */
 const MAX_BUNDLE = 512 * 1024
 
-export class Trusts {
+export class TlsContextCache {
   /** By bundle, least recently used first. */
-  readonly #known = new Map<string, Map<string, Trust>>()
+  readonly #known = new Map<string, Map<string, TlsContext>>()
   #size = 0
   #count = 0
 
   /** @throws Error with upstream's words for a text that holds no certificate */
-  get(caBundle: string | undefined, identity: Identity | undefined): Trust {
+  get(caBundle: string | undefined, identity: ClientIdentity | undefined): TlsContext {
     const ca = caBundle ?? ''
     let byIdentity = this.#known.get(ca)
     if (byIdentity === undefined) {
-      byIdentity = new Map<string, Trust>()
+      byIdentity = new Map<string, TlsContext>()
       this.#size += Math.max(LEAST, ca.length)
     } else this.#known.delete(ca)
     this.#known.set(ca, byIdentity)
@@ -54,7 +54,7 @@ export class Trusts {
   }
 }
 
-function contextOf(ca: string, identity: Identity | undefined): SecureContext {
+function contextOf(ca: string, identity: ClientIdentity | undefined): SecureContext {
   if (ca.length > MAX_BUNDLE) throw new Error(`unable to load root certificates: more than ${MAX_BUNDLE} bytes`)
   const own = identity === undefined ? {} : { cert: identity.certificate, key: identity.key }
   try {

@@ -8,7 +8,7 @@ import { writeYaml } from '../../machinery/codec/yaml/write.ts'
 import { PROTOBUF, accepts, negotiate, type Encoding } from '../http/negotiation.ts'
 import { protobufOf } from '../http/protobuf.ts'
 import { DiscoveryDocuments } from './documents.ts'
-import type { Tagged } from './documents.ts'
+import type { ETaggedDocument } from './documents.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 const states = new WeakMap<readonly ServedResource[], DiscoveryDocuments>()
@@ -23,7 +23,7 @@ function documentsOf(catalog: Catalog): DiscoveryDocuments {
 const AGGREGATED = { g: 'apidiscovery.k8s.io', v: 'v2', as: 'APIGroupDiscoveryList' }
 const AGGREGATED_TYPE = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList'
 
-function answer(document: Tagged, type: string, headers: Readonly<Record<string, string>>): Document {
+function answer(document: ETaggedDocument, type: string, headers: Readonly<Record<string, string>>): Document {
   const cache = { etag: document.etag, vary: 'Accept', 'cache-control': 'public' }
   if (headers['if-none-match'] === document.etag) return { status: 304, headers: cache, body: '' }
   return { status: 200, headers: { ...cache, 'content-type': type }, body: document.body }

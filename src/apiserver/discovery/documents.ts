@@ -7,12 +7,12 @@ import { groupsOf } from './groups.ts'
 import type { ServedGroup, ServedVersion } from './groups.ts'
 
 /** A body with its hash in quotes. */
-export interface Tagged {
+export interface ETaggedDocument {
   readonly body: Buffer
   readonly etag: string
 }
 
-export function tagged(document: object | string): Tagged {
+export function withETag(document: object | string): ETaggedDocument {
   const body = Buffer.from(`${typeof document === 'string' ? document : JSON.stringify(document)}\n`)
   return { body, etag: `"${createHash('sha256').update(body).digest('hex').toUpperCase()}"` }
 }
@@ -139,7 +139,7 @@ function resourceList({ groupVersion, resources }: ServedVersion): object {
 export class DiscoveryDocuments {
   readonly #core: readonly ServedGroup[]
   readonly #named: readonly ServedGroup[]
-  readonly #rendered = new Map<string, Tagged>()
+  readonly #rendered = new Map<string, ETaggedDocument>()
 
   constructor(all: readonly ServedResource[]) {
     const groups = groupsOf(all)
@@ -147,14 +147,14 @@ export class DiscoveryDocuments {
     this.#named = groups.filter((g) => g.group !== '')
   }
 
-  #once(key: string, render: () => object | string): Tagged {
+  #once(key: string, render: () => object | string): ETaggedDocument {
     let document = this.#rendered.get(key)
-    if (document === undefined) this.#rendered.set(key, (document = tagged(render())))
+    if (document === undefined) this.#rendered.set(key, (document = withETag(render())))
     return document
   }
 
   /** APIGroupDiscoveryList of `/api` or `/apis`. */
-  aggregated(root: 'api' | 'apis'): Tagged {
+  aggregated(root: 'api' | 'apis'): ETaggedDocument {
     return this.#once(root, () => aggregated(root === 'api' ? this.#core : this.#named))
   }
 
@@ -164,7 +164,7 @@ export class DiscoveryDocuments {
   }
 
   /** APIGroupList, APIGroup or APIResourceList at `path`. */
-  legacy(path: string): Tagged | undefined {
+  legacy(path: string): ETaggedDocument | undefined {
     const [root, group, version, ...rest] = path.slice(1).split('/')
     if (rest.length > 0) return undefined
     if (root === 'api') return version === undefined && group !== undefined ? this.#version('', group) : undefined
@@ -179,7 +179,7 @@ export class DiscoveryDocuments {
     return this.#once(`group ${group}`, () => ({ kind: 'APIGroup', apiVersion: 'v1', ...apiGroup(found) }))
   }
 
-  #version(group: string, version: string): Tagged | undefined {
+  #version(group: string, version: string): ETaggedDocument | undefined {
     const groups = group === '' ? this.#core : this.#named
     const found = groups.find((g) => g.group === group)?.versions.find((v) => v.version === version)
     if (found === undefined) return undefined

@@ -14,8 +14,8 @@
 import { availableParallelism } from 'node:os'
 import { errors, type StatusError } from '../../machinery/status.ts'
 import type { Seat } from '../contract.ts'
-import { Rounds } from './rounds.ts'
-import { Turns } from './turns.ts'
+import { SeatScheduler } from './rounds.ts'
+import { TimeSlicer } from './turns.ts'
 
 export interface FairShareOptions {
   /** Requests (by cost) that run at a time in this process. @default 64 */
@@ -46,7 +46,7 @@ export interface FairShareOptions {
 export type Release = () => void
 
 /** The seats that a request needs. */
-export interface Asked {
+export interface SeatRequest {
   /** Seats: 1 for one object, more for lists. @default 1 */
   readonly cost?: number
   /** Whether it goes before its tenant's other requests. @default false */
@@ -56,7 +56,7 @@ export interface Asked {
 }
 
 /** A request that was let in. */
-export interface Held extends Seat {
+export interface HeldSeat extends Seat {
   /** Gives its seats back. Calling it again does nothing. */
   release(): void
 }
@@ -68,7 +68,7 @@ interface Waiter {
 }
 
 /** Defaults of the options. */
-export const DEFAULTS = {
+export const FAIR_SHARE_DEFAULTS = {
   seats: 64,
   queue: 512,
   total: 16_384,
@@ -85,8 +85,8 @@ const HELPERS = { seats: Math.max(1, availableParallelism() - 1), reserve: 0, qu
 
 export class FairShare {
   readonly #options: FairShareOptions
-  readonly #rounds: Rounds<Waiter>
-  readonly #turns: Turns
+  readonly #rounds: SeatScheduler<Waiter>
+  readonly #turns: TimeSlicer
   readonly #clock: () => number
   /** Seats that there are. */
   readonly seats: number
@@ -98,10 +98,10 @@ export class FairShare {
   constructor(options: FairShareOptions = {}) {
     this.#options = options
     this.#clock = options.clock ?? (() => performance.now())
-    const { seats, queue, total, quantum, reserve } = { ...DEFAULTS, ...options }
+    const { seats, queue, total, quantum, reserve } = { ...FAIR_SHARE_DEFAULTS, ...options }
     this.seats = seats
-    this.#rounds = new Rounds({ seats, queue, total, quantum, reserve })
-    this.#turns = new Turns(options.slice === undefined ? {} : { slice: options.slice })
+    this.#rounds = new SeatScheduler({ seats, queue, total, quantum, reserve })
+    this.#turns = new TimeSlicer(options.slice === undefined ? {} : { slice: options.slice })
   }
 
   /** Seats in use and requests waiting, now. */
@@ -113,7 +113,7 @@ export class FairShare {
    * Admits a request, immediately or after queueing.
    * @throws StatusError 429 with retryAfterSeconds when the queue is full or the wait times out; the signal's reason
    */
-  admit(cluster: string, asked: Asked = {}): Held | Promise<Held> {
+  admit(cluster: string, asked: SeatRequest = {}): HeldSeat | Promise<HeldSeat> {
     const { cost = 1, urgent = false } = asked
     // Lines of their own: requests of one kind do not keep those of the other from their seats.
     const line = urgent ? `${cluster}!` : cluster
@@ -195,7 +195,7 @@ export class FairShare {
   /** Counts a watch or another request without an end. @throws StatusError 429 */
   admitLongRunning(cluster: string): Release {
     const open = this.#long.get(cluster) ?? 0
-    if (open >= (this.#options.longRunning ?? DEFAULTS.longRunning)) {
+    if (open >= (this.#options.longRunning ?? FAIR_SHARE_DEFAULTS.longRunning)) {
       this.#options.onRefuse?.(cluster, 'long-running')
       throw tooMany()
     }
@@ -236,7 +236,7 @@ export class FairShare {
   }
 
   get #maxWait(): number {
-    return this.#options.maxWait ?? DEFAULTS.maxWait
+    return this.#options.maxWait ?? FAIR_SHARE_DEFAULTS.maxWait
   }
 
   #expire(): void {
@@ -254,7 +254,7 @@ export class FairShare {
   }
 }
 
-class HeldSeats implements Held {
+class HeldSeats implements HeldSeat {
   readonly #share: FairShare
   readonly #cluster: string
   readonly #line: string

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'
-import { Rounds } from './rounds.ts'
+import { SeatScheduler } from './rounds.ts'
 
 /** Runs the queued requests, releasing one seat at a time, and returns their order. */
-function order(rounds: Rounds<string>, seats: number): string[] {
+function order(rounds: SeatScheduler<string>, seats: number): string[] {
   const used = [{ id: 'x', seats }]
   const out: string[] = []
   for (;;) {
@@ -20,7 +20,7 @@ function order(rounds: Rounds<string>, seats: number): string[] {
 
 describe('rounds', () => {
   test('a tenant alone has everything', () => {
-    const rounds = new Rounds<string>({ seats: 4, queue: 10, total: 10, quantum: 1 })
+    const rounds = new SeatScheduler<string>({ seats: 4, queue: 10, total: 10, quantum: 1 })
     for (let i = 0; i < 4; i++) assert.equal(rounds.enter('x', 1), true)
     assert.equal(rounds.enter('x', 1), false)
     rounds.release('x', 1)
@@ -28,7 +28,7 @@ describe('rounds', () => {
   })
 
   test('the small one does not wait behind the greedy one', () => {
-    const rounds = new Rounds<string>({ seats: 1, queue: 100, total: 1000, quantum: 1 })
+    const rounds = new SeatScheduler<string>({ seats: 1, queue: 100, total: 1000, quantum: 1 })
     rounds.enter('x', 1)
     for (let i = 0; i < 6; i++) rounds.queue('greedy', 1, `g${i}`)
     rounds.queue('small', 1, 's0')
@@ -37,7 +37,7 @@ describe('rounds', () => {
   })
 
   test('a large request counts as many', () => {
-    const rounds = new Rounds<string>({ seats: 4, queue: 100, total: 1000, quantum: 1 })
+    const rounds = new SeatScheduler<string>({ seats: 4, queue: 100, total: 1000, quantum: 1 })
     rounds.enter('x', 4)
     for (let i = 0; i < 3; i++) rounds.queue('lists', 4, `L${i}`)
     for (let i = 0; i < 6; i++) rounds.queue('gets', 1, `g${i}`)
@@ -46,7 +46,7 @@ describe('rounds', () => {
   })
 
   test('bounds: of one tenant and of all', () => {
-    const rounds = new Rounds<string>({ seats: 1, queue: 2, total: 3, quantum: 1 })
+    const rounds = new SeatScheduler<string>({ seats: 1, queue: 2, total: 3, quantum: 1 })
     rounds.enter('x', 1)
     assert.deepEqual(
       ['a', 'a', 'a', 'b', 'c'].map((id, i) => rounds.queue(id, 1, `${i}`)),
@@ -55,7 +55,7 @@ describe('rounds', () => {
   })
 
   test('who holds everything for long does not keep others out', () => {
-    const rounds = new Rounds<string>({ seats: 4, queue: 9, total: 99, quantum: 1, reserve: 2 })
+    const rounds = new SeatScheduler<string>({ seats: 4, queue: 9, total: 99, quantum: 1, reserve: 2 })
     for (let i = 0; i < 4; i++) assert.equal(rounds.enter('slow', 1), true)
     assert.equal(rounds.queue('slow', 1, 's4'), true)
     assert.equal(rounds.enter('b', 2), true)
@@ -81,7 +81,7 @@ describe('rounds', () => {
       fc.property(fc.array(step, { maxLength: 120 }), (steps) => {
         const seats = 5
         const reserve = 2
-        const rounds = new Rounds<number>({ seats, queue: 20, total: 40, quantum: 2, reserve })
+        const rounds = new SeatScheduler<number>({ seats, queue: 20, total: 40, quantum: 2, reserve })
         const waiting: { id: string; item: number; seats: number }[] = []
         const running: { id: string; seats: number }[] = []
         let count = 0

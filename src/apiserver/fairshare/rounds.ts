@@ -5,7 +5,7 @@
  * each tenant, so that long requests of other tenants cannot starve it.
  */
 
-export interface RoundsOptions {
+export interface SeatSchedulerOptions {
   /** Seats in use at a time. */
   readonly seats: number
   /** Requests that one tenant may have waiting. */
@@ -33,8 +33,8 @@ interface Tenant<T> {
   served: boolean
 }
 
-export class Rounds<T> {
-  readonly #options: RoundsOptions
+export class SeatScheduler<T> {
+  readonly #options: SeatSchedulerOptions
   /** Only tenants with something waiting. */
   readonly #tenants = new Map<string, Tenant<T>>()
   /** The same tenants in round-robin order. */
@@ -47,7 +47,7 @@ export class Rounds<T> {
   #used = 0
   #waiting = 0
 
-  constructor(options: RoundsOptions) {
+  constructor(options: SeatSchedulerOptions) {
     this.#options = options
   }
 

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import fc from 'fast-check'
-import { Turns } from './turns.ts'
+import { TimeSlicer } from './turns.ts'
 
 /** A loop by hand: time passes only by `work`, rounds come only by `look`. */
 class Loop {
   now = 0
   readonly #later: (() => void)[] = []
   readonly #behind: (() => void)[] = []
-  readonly turns: Turns
+  readonly turns: TimeSlicer
   readonly log: string[] = []
 
   constructor(slice = 1, shared = slice) {
-    this.turns = new Turns({
+    this.turns = new TimeSlicer({
       slice,
       shared,
       grace: 0,

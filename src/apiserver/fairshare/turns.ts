@@ -9,7 +9,7 @@
  * tenants are active, slices are shorter, so that I/O is polled sooner. An idle tenant has no state and no timer.
  */
 
-export interface TurnsOptions {
+export interface TimeSlicerOptions {
   /** Milliseconds that a tenant may run between two I/O polls. @default 0.5 */
   readonly slice?: number
   /** The same while several tenants are active. @default 0.15, at most `slice` */
@@ -84,7 +84,7 @@ interface Tenant {
   readonly ordinary: Line
 }
 
-export class Turns {
+export class TimeSlicer {
   readonly #alone: number
   readonly #shared: number
   readonly #grace: number
@@ -120,7 +120,7 @@ export class Turns {
   /** The deadline for running queued work, while that is in progress. */
   #until = Infinity
 
-  constructor(options: TurnsOptions = {}) {
+  constructor(options: TimeSlicerOptions = {}) {
     this.#alone = options.slice ?? 0.5
     this.#shared = Math.min(this.#alone, options.shared ?? 0.15)
     this.#slice = this.#alone

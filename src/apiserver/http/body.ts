@@ -6,10 +6,10 @@ import { decodeYaml } from '../../machinery/codec/yaml/read.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors, StatusError } from '../../machinery/status.ts'
 import { typeTable } from '../../machinery/types/index.ts'
-import { Unreadable } from '../contract.ts'
+import { UnreadablePatch } from '../contract.ts'
 import type { Catalog, PatchType, Target } from '../contract.ts'
-import { hasMany, mayHoldMany, noteShaped, parsed, placeOf } from '../large/many.ts'
-import { onThread } from '../large/thread.ts'
+import { hasManyMembers, mayHaveManyMembers, markNormalized, parseLarge, toJobTarget } from '../large/many.ts'
+import { runOnWorker } from '../large/thread.ts'
 import { type Sent, decodeObject, kindOf } from './object.ts'
 import type { WriteOptions } from './parameters.ts'
 import type { Reply } from './reply.ts'
@@ -59,7 +59,7 @@ export async function objectBody(
   const bytes = await bodyOf(reply, limit)
   const mediaType = reply.exchange.headers['content-type'] ?? ''
   const unknown = write.fieldValidation !== 'Ignore'
-  const sent = mayHoldMany(bytes, mediaType)
+  const sent = mayHaveManyMembers(bytes, mediaType)
     ? await manyMembers(reply, bytes, mediaType, target, unknown, now)
     : decodeObject(bytes, mediaType, target, unknown)
   if (sent.emptied !== undefined) reply.emptied = sent.emptied
@@ -76,11 +76,11 @@ async function manyMembers(
   unknown: boolean,
   now: number,
 ): Promise<Sent> {
-  const input = { place: placeOf(target), bytes: new Uint8Array(bytes), mediaType, unknown, now }
-  const { text, problems, emptied } = await onThread(reply.seat, 'decode', input)
-  reply.large = reply.many = hasMany(text)
-  const object = await parsed<KubeObject>(text, reply.seat)
-  noteShaped(target, object)
+  const input = { place: toJobTarget(target), bytes: new Uint8Array(bytes), mediaType, unknown, now }
+  const { text, problems, emptied } = await runOnWorker(reply.seat, 'decode', input)
+  reply.large = reply.many = hasManyMembers(text)
+  const object = await parseLarge<KubeObject>(text, reply.seat)
+  markNormalized(target, object)
   return { object, problems, emptied }
 }
 
@@ -105,20 +105,20 @@ export function patchType(contentType: string | undefined, target: Target): Patc
 
 const MAX_OPERATIONS = 10_000
 
-/** The decoded body of a patch; {@link Unreadable} when it is none. @throws StatusError 400, 413 */
+/** The decoded body of a patch; {@link UnreadablePatch} when it is none. @throws StatusError 400, 413 */
 export async function patchBody(reply: Reply, type: PatchType, write: WriteOptions, limit: number): Promise<unknown> {
   const bytes = await bodyOf(reply, limit)
   try {
     return await patchOf(bytes, reply, type, write)
   } catch (error) {
     // An apply may make the object; the others are read once there is one.
-    if (type !== 'apply' && error instanceof StatusError) return new Unreadable(error)
+    if (type !== 'apply' && error instanceof StatusError) return new UnreadablePatch(error)
     throw error
   }
 }
 
 async function patchOf(bytes: Buffer, reply: Reply, type: PatchType, write: WriteOptions): Promise<unknown> {
-  const { value, problems } = mayHoldMany(bytes, type === 'apply' ? 'application/yaml' : 'application/json')
+  const { value, problems } = mayHaveManyMembers(bytes, type === 'apply' ? 'application/yaml' : 'application/json')
     ? await patchOfMany(reply, bytes, type)
     : decodePatch(bytes, type)
   if (type === 'json') {
@@ -149,9 +149,9 @@ async function patchOf(bytes: Buffer, reply: Reply, type: PatchType, write: Writ
 
 async function patchOfMany(reply: Reply, bytes: Buffer, type: PatchType): Promise<Decoded> {
   const input = { bytes: new Uint8Array(bytes), type }
-  const { text, problems } = await onThread(reply.seat, 'decodePatch', input)
-  reply.large = reply.many = hasMany(text)
-  return { value: await parsed<unknown>(text, reply.seat), problems }
+  const { text, problems } = await runOnWorker(reply.seat, 'decodePatch', input)
+  reply.large = reply.many = hasManyMembers(text)
+  return { value: await parseLarge<unknown>(text, reply.seat), problems }
 }
 
 /** @throws StatusError 400 */

@@ -3,9 +3,9 @@ import { memoryStore } from '../../store/memory.ts'
 import type { Authorizer, UserInfo } from '../contract.ts'
 import { startCustomResources } from '../crd/manager.ts'
 import type { CustomResources } from '../crd/manager.ts'
-import type { Dialler } from '../dial/contract.ts'
+import type { Dialer } from '../dial/contract.ts'
 import { createDiscovery } from '../discovery/discovery.ts'
-import type { AnswerStream, Exchange, Handler } from '../exchange.ts'
+import type { ResponseStream, Exchange, Handler } from '../exchange.ts'
 import { createOpenApi } from '../openapi/documents.ts'
 import { defaultPlugins } from '../admission/plugins.ts'
 import { allowAll, sequence, testCluster } from '../registry/fixture.ts'
@@ -65,7 +65,7 @@ export interface Server extends TestCluster {
 export async function testServer(
   options: Partial<HandlerOptions> = {},
   authorizer: Authorizer = allowAll,
-  dialler?: Dialler,
+  dialler?: Dialer,
 ): Promise<Server> {
   const range = await memoryStore().open('test')
   // With something to call over, webhooks are called.
@@ -132,7 +132,7 @@ function exchange(
     if (state.stalled) state.buffered += bytes.length
     else pieces.push(bytes)
   }
-  const stream: AnswerStream = {
+  const stream: ResponseStream = {
     write: take,
     get buffered() {
       return state.buffered

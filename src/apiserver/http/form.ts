@@ -3,8 +3,8 @@ import { writeYaml } from '../../machinery/codec/yaml/write.ts'
 import { apiVersionOf } from '../../machinery/object.ts'
 import type { Listed, Seat, ServedResource } from '../contract.ts'
 import { objectOf } from '../contract.ts'
-import type { Form } from '../large/contract.ts'
-import { holdsMany } from '../large/many.ts'
+import type { OutputFormat } from '../large/contract.ts'
+import { entryHasManyMembers } from '../large/many.ts'
 import { ManyItem } from './many.ts'
 
 /** An item as it comes: what has many members is waited for. */
@@ -13,7 +13,7 @@ export type Item = object | ManyItem
 /** A piece of an answer, or what becomes one. */
 export type Piece = Buffer | Promise<Buffer>
 
-function pieceOf(item: Item, form: Form, before: string, text: (item: object) => string): Piece {
+function pieceOf(item: Item, form: OutputFormat, before: string, text: (item: object) => string): Piece {
   if (item instanceof ManyItem) return item.render(form).then((bytes) => Buffer.concat([Buffer.from(before), bytes]))
   return Buffer.from(before + text(item))
 }
@@ -53,7 +53,7 @@ export function listForm(resource: ServedResource, listed: Listed, seat: Seat | 
   const { info, custom } = resource
   function* items(): Generator<Item> {
     for (const entry of listed.entries) {
-      if (holdsMany(entry)) {
+      if (entryHasManyMembers(entry)) {
         yield ManyItem.stored(entry, custom !== undefined, seat)
         continue
       }

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { AnswerStream } from '../exchange.ts'
-import { forwardAnswer } from './forward.ts'
+import type { ResponseStream } from '../exchange.ts'
+import { forwardResponse } from './forward.ts'
 import type { Reply } from './reply.ts'
 
 /** A reply whose tenant has to wait when `turn` says so, and whose stream writes down what comes. */
 function replyOf(turn: () => Promise<void> | undefined) {
   const came: string[] = []
-  const stream: AnswerStream = {
+  const stream: ResponseStream = {
     write: (piece) => void came.push(String(piece)),
     buffered: 0,
     drained: () => Promise.resolve(),
@@ -25,7 +25,7 @@ test('each piece of a body waits for the tenant’s turn', async () => {
     turns.push(turn)
     return turn.promise
   })
-  const done = forwardAnswer(200, {}, pieces('a', 'b'), reply)
+  const done = forwardResponse(200, {}, pieces('a', 'b'), reply)
   const later = () => new Promise<void>((resolve) => setImmediate(resolve))
   await later()
   assert.deepEqual([turns.length, came], [1, []])
@@ -39,7 +39,7 @@ test('each piece of a body waits for the tenant’s turn', async () => {
 
 test('a body that breaks off is not ended', async () => {
   const { reply, came } = replyOf(() => undefined)
-  await forwardAnswer(200, {}, pieces('a', new Error('gone')), reply)
+  await forwardResponse(200, {}, pieces('a', new Error('gone')), reply)
   assert.deepEqual(came, ['a', 'abort'])
 })
 

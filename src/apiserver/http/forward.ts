@@ -2,7 +2,7 @@
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { offeredProtocols } from '../authn/websocket-token.ts'
-import type { AnswerStream, Exchange } from '../exchange.ts'
+import type { ResponseStream, Exchange } from '../exchange.ts'
 import type { Reply } from './reply.ts'
 
 /** Belong to one connection, not to the request. */
@@ -28,13 +28,13 @@ export function forwardedHeaders(exchange: Exchange): OutgoingHttpHeaders {
 }
 
 /** As whom the client asked for this server. */
-export const askedHost = ({ headers }: Exchange): string | undefined => headers['host']
+export const requestedHost = ({ headers }: Exchange): string | undefined => headers['host']
 
 const listed = (connection: string | undefined): string[] =>
   connection === undefined ? [] : connection.split(',').map((name) => name.trim().toLowerCase())
 
 /** The headers of an answer that are not of its connection, without those of CORS. */
-export function answeredHeaders(response: IncomingMessage): Record<string, string> {
+export function filterResponseHeaders(response: IncomingMessage): Record<string, string> {
   const headers: Record<string, string> = {}
   const dropped = new Set([...HOP, ...listed(response.headers.connection)])
   for (const [name, values] of Object.entries(response.headersDistinct)) {
@@ -45,7 +45,7 @@ export function answeredHeaders(response: IncomingMessage): Record<string, strin
 }
 
 /** Sends the head at once and the body as it comes. */
-export async function forwardAnswer(
+export async function forwardResponse(
   code: number,
   headers: Record<string, string>,
   body: AsyncIterable<unknown>,
@@ -55,7 +55,7 @@ export async function forwardAnswer(
 }
 
 /** Sends the body as it comes, and as fast as the client takes it. */
-export async function forwardBody(stream: AnswerStream, body: AsyncIterable<unknown>, reply: Reply): Promise<void> {
+export async function forwardBody(stream: ResponseStream, body: AsyncIterable<unknown>, reply: Reply): Promise<void> {
   try {
     for await (const piece of body) {
       // Bodies may come faster than the loop has room for.

@@ -11,20 +11,20 @@ import { SYNCER_USER } from '../authn/engine.ts'
 import { impersonate } from '../authn/impersonation.ts'
 import type { Attributes, UserInfo } from '../contract.ts'
 import type { Exchange, Handler } from '../exchange.ts'
-import type { Held } from '../fairshare/fairshare.ts'
+import type { HeldSeat } from '../fairshare/fairshare.ts'
 import type { ClusterMetrics } from '../metrics/cluster.ts'
-import type { Flowing } from '../metrics/flow.ts'
+import type { FlowSeries } from '../metrics/flow.ts'
 import type { RouteMetrics } from '../metrics/requests.ts'
-import { allow } from './allow.ts'
+import { authorizeRequest } from './allow.ts'
 import type { HandlerOptions } from './contract.ts'
 import { bodyVerb, plainRoute } from './metrics/counting.ts'
-import { answerPath, noSuchPath } from './nonresource.ts'
+import { serveNonResource, noSuchPath } from './nonresource.ts'
 import { Query } from './query.ts'
 import { Reply } from './reply.ts'
 import { decodePath, isClean, isLongRunning, parseRequest } from './request.ts'
 import type { RequestInfo } from './request.ts'
 import { after } from './timers.ts'
-import { answerResource } from './verbs.ts'
+import { serveResource } from './verbs.ts'
 
 const TIMEOUT = 60_000
 
@@ -179,16 +179,16 @@ async function answer(
     try {
       const remote = options.aggregation?.find(info.path)
       if (remote !== undefined) {
-        allow(options, attributesOf(info, user), reply)
+        authorizeRequest(options, attributesOf(info, user), reply)
         await options.aggregation!.proxy(remote, user, reply)
       } else if (options.tunnels?.has(info.path) === true) {
-        allow(options, attributesOf(info, user), reply)
+        authorizeRequest(options, attributesOf(info, user), reply)
         await options.tunnels.answer(info.path, user, reply)
       } else if (options.usage?.has(info) === true) {
-        allow(options, attributesOf(info, user), reply)
+        authorizeRequest(options, attributesOf(info, user), reply)
         await options.usage.answer(info, query, reply)
-      } else if (info.resource === undefined) await answerPath(options, info, query, user, reply)
-      else await answerResource({ options, info, asked: info.resource, query, user, reply, deadline })
+      } else if (info.resource === undefined) await serveNonResource(options, info, query, user, reply)
+      else await serveResource({ options, info, asked: info.resource, query, user, reply, deadline })
     } finally {
       reply.releaseBody()
       if (!long) held?.release()
@@ -221,10 +221,10 @@ async function inTurn(
   options: HandlerOptions,
   info: RequestInfo,
   reply: Reply,
-  asked: Promise<Held>,
+  asked: Promise<HeldSeat>,
   seats: number,
-  flowing: Flowing | undefined,
-): Promise<Held> {
+  flowing: FlowSeries | undefined,
+): Promise<HeldSeat> {
   const requests = options.metrics?.requests
   const mutating = !READS.has(info.verb)
   const since = performance.now()
@@ -259,7 +259,7 @@ function seat(
   exchange: Exchange,
   seats: number,
   urgent: boolean,
-): Held | Promise<Held> | undefined {
+): HeldSeat | Promise<HeldSeat> | undefined {
   if (fairShare === undefined || isProbe(info)) return undefined
   return fairShare.shares.admit(fairShare.cluster, new Cost(seats, urgent && seats === 1, exchange))
 }

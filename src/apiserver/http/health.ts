@@ -6,7 +6,7 @@ import type { Reply } from './reply.ts'
 type Endpoint = 'livez' | 'readyz' | 'healthz'
 
 /** Answers a health path; false when it is none. */
-export function answerHealth(path: string, query: Query, checks: readonly HealthCheck[], reply: Reply): boolean {
+export function serveHealth(path: string, query: Query, checks: readonly HealthCheck[], reply: Reply): boolean {
   const [, endpoint = '', name, ...rest] = path.split('/')
   if (endpoint !== 'livez' && endpoint !== 'readyz' && endpoint !== 'healthz') return false
   if (rest.length > 0) return false

@@ -3,16 +3,16 @@ import type { KubeObject } from '../../machinery/object.ts'
 import type { Entry } from '../../store/contract.ts'
 import type { Seat } from '../contract.ts'
 import { objectOf } from '../contract.ts'
-import type { Form } from '../large/contract.ts'
-import { loaded, textOf } from '../large/many.ts'
-import { onThread } from '../large/thread.ts'
+import type { OutputFormat } from '../large/contract.ts'
+import { loadLarge, stringifyLarge } from '../large/many.ts'
+import { runOnWorker } from '../large/thread.ts'
 
 /** An item of a list that has many members. */
 export class ManyItem {
   /** Its text, or its message, as it stands in a list. */
-  readonly render: (form: Form) => Promise<Buffer>
+  readonly render: (form: OutputFormat) => Promise<Buffer>
 
-  private constructor(render: (form: Form) => Promise<Buffer>) {
+  private constructor(render: (form: OutputFormat) => Promise<Buffer>) {
     this.render = render
   }
 
@@ -24,34 +24,39 @@ export class ManyItem {
   /** One that is made of a stored object: a row, or its metadata alone. */
   static made(entry: Entry, make: (object: KubeObject) => object, seat: Seat | undefined): ManyItem {
     return new ManyItem(async (form) => {
-      await loaded(entry, seat)
+      await loadLarge(entry, seat)
       return renderedObject(make(objectOf(entry)), form, seat, 'typed')
     })
   }
 }
 
 /** A stored object in a form; `item` of a list that says its kind or not. */
-export function rendered(entry: Entry, form: Form, seat: Seat | undefined, item?: 'typed' | 'bare'): Promise<Buffer> {
+export function rendered(
+  entry: Entry,
+  form: OutputFormat,
+  seat: Seat | undefined,
+  item?: 'typed' | 'bare',
+): Promise<Buffer> {
   return renderedText(entry.bytes.toString('utf8'), form, seat, item)
 }
 
 /** An object that is not stored, in a form. */
 export async function renderedObject(
   object: object,
-  form: Form,
+  form: OutputFormat,
   seat: Seat | undefined,
   item?: 'typed',
 ): Promise<Buffer> {
-  const text = await textOf(object, seat)
+  const text = await stringifyLarge(object, seat)
   return form === 'json' ? Buffer.from(text) : renderedText(text, form, seat, item)
 }
 
 async function renderedText(
   text: string,
-  form: Form,
+  form: OutputFormat,
   seat: Seat | undefined,
   item: 'typed' | 'bare' | undefined,
 ): Promise<Buffer> {
-  const made = await onThread(seat, 'render', { text, form, ...(item !== undefined && { item }) })
+  const made = await runOnWorker(seat, 'render', { text, form, ...(item !== undefined && { item }) })
   return Buffer.from(made.buffer, made.byteOffset, made.byteLength)
 }

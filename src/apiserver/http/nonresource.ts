@@ -2,11 +2,11 @@
 import { StatusError, errors } from '../../machinery/status.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import type { UserInfo } from '../contract.ts'
-import { allow } from './allow.ts'
+import { authorizeRequest } from './allow.ts'
 import type { HandlerOptions } from './contract.ts'
 import { pathRoute } from './metrics/counting.ts'
-import { answerHealth } from './health.ts'
-import { answerMetrics } from './metrics/metrics.ts'
+import { serveHealth } from './health.ts'
+import { serveMetrics } from './metrics/metrics.ts'
 import type { Query } from './query.ts'
 import type { Reply } from './reply.ts'
 import type { RequestInfo } from './request.ts'
@@ -27,18 +27,18 @@ const ROOTS = [
 ]
 
 /** Answers a non-resource request. @throws StatusError */
-export async function answerPath(
+export async function serveNonResource(
   options: HandlerOptions,
   info: RequestInfo,
   query: Query,
   user: UserInfo,
   reply: Reply,
 ): Promise<void> {
-  allow(options, { user, verb: info.verb, path: info.path }, reply)
+  authorizeRequest(options, { user, verb: info.verb, path: info.path }, reply)
   const { path } = info
   if (options.metrics !== undefined) reply.route = pathRoute(options.metrics, path)
-  if (answerHealth(path, query, options.checks ?? [], reply)) return
-  if (answerMetrics(options, path, reply)) return
+  if (serveHealth(path, query, options.checks ?? [], reply)) return
+  if (serveMetrics(options, path, reply)) return
   const reads = info.verb === 'get' || info.verb === 'head'
   // Go's router of API paths has no route for HEAD; others take it as GET.
   const routed = info.verb === 'head' && /^\/(?:(?:version|api)(?:\/|$)|apis\/.)/.test(path)

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Seat } from '../contract.ts'
-import type { AnswerStream, Exchange } from '../exchange.ts'
+import type { ResponseStream, Exchange } from '../exchange.ts'
 import { Reply } from './reply.ts'
 
 test('a large answer that cannot go on is cut off: its client does not wait for the rest', async () => {
   const did: string[] = []
-  const stream: AnswerStream = {
+  const stream: ResponseStream = {
     buffered: 0,
     write: (piece) => did.push(`write ${piece.length}`),
     drained: async () => undefined,

@@ -10,9 +10,9 @@ import type { Status } from '../../machinery/status.ts'
 import { memoryPressure } from '../../store/pressure.ts'
 import type { Seat } from '../contract.ts'
 import type { AuditRecord } from '../audit/record.ts'
-import type { Flowing } from '../metrics/flow.ts'
+import type { FlowSeries } from '../metrics/flow.ts'
 import type { RouteMetrics } from '../metrics/requests.ts'
-import type { AnswerStream, Exchange } from '../exchange.ts'
+import type { ResponseStream, Exchange } from '../exchange.ts'
 import { PROTOBUF, acceptsGzip, negotiateError } from './negotiation.ts'
 import type { Encoding } from './negotiation.ts'
 import { CHUNK, Chunks, cut, type Chunk } from './chunks.ts'
@@ -60,7 +60,7 @@ export class Reply {
   /** Where the request is counted, once it is let through to what answers it. */
   route: RouteMetrics | undefined
   /** The flow that it was let in with, until it ends, and its seats. */
-  flow: Flowing | undefined
+  flow: FlowSeries | undefined
   seats = 1
   /** Bytes of the request's body, when it was read. */
   received: number | undefined
@@ -283,7 +283,7 @@ export class Reply {
   }
 
   /** Runs `send` to its end; after a failure the client sees a broken response. `heldBytes`: see slow-clients.ts. */
-  async #sendAll(stream: AnswerStream, heldBytes: number, send: () => Promise<void>): Promise<void> {
+  async #sendAll(stream: ResponseStream, heldBytes: number, send: () => Promise<void>): Promise<void> {
     const caughtUp = this.trackBacklog(
       stream,
       () => heldBytes,
@@ -300,7 +300,7 @@ export class Reply {
   }
 
   /** Lets the response be aborted when memory is short, until the returned function is called: see slow-clients.ts. */
-  trackBacklog(stream: AnswerStream, countBytes: () => number, abort: () => void): (() => void) | undefined {
+  trackBacklog(stream: ResponseStream, countBytes: () => number, abort: () => void): (() => void) | undefined {
     const { cluster } = this
     return cluster === undefined
       ? undefined
@@ -318,12 +318,12 @@ export class Reply {
   }
 
   /** Sends the head at once; the body follows by pieces. */
-  stream(code: number, type: string, extra?: Record<string, string>): AnswerStream {
+  stream(code: number, type: string, extra?: Record<string, string>): ResponseStream {
     return this.exchange.stream(code, this.#head(code, type, extra))
   }
 
   /** Sends another server's head as it is; its body follows by pieces. */
-  forward(code: number, headers: Record<string, string>): AnswerStream {
+  forward(code: number, headers: Record<string, string>): ResponseStream {
     this.code = code
     this.#begun(code)
     return this.exchange.stream(code, { ...this.headers, ...headers })
@@ -388,7 +388,7 @@ interface Sink {
   end(): Promise<void>
 }
 
-function plainSink(stream: AnswerStream, seat: Seat | undefined): Sink {
+function plainSink(stream: ResponseStream, seat: Seat | undefined): Sink {
   return {
     async write(piece, done) {
       stream.write(piece, done)
@@ -402,7 +402,7 @@ function plainSink(stream: AnswerStream, seat: Seat | undefined): Sink {
   }
 }
 
-function gzipSink(stream: AnswerStream, seat: Seat | undefined): Sink {
+function gzipSink(stream: ResponseStream, seat: Seat | undefined): Sink {
   const packer = createGzip({ level: 1 })
   packer.on('data', (piece: Buffer) => {
     stream.write(piece)

@@ -2,7 +2,7 @@
  * What a request is about, by its method, path and query: Kubernetes' RequestInfo.
  * Authorization, fair sharing and routing all go by this one reading.
  */
-import { NODE_TUNNELS } from '../../client/node-tunnel/protocol.ts'
+import { NODE_TUNNELS_PATH } from '../../client/node-tunnel/protocol.ts'
 import { parseFieldSelector } from '../../machinery/selector/fields.ts'
 import { isPathSegmentName } from '../../machinery/names.ts'
 import { errors } from '../../machinery/status.ts'
@@ -130,6 +130,6 @@ const LONG_SUBRESOURCES = new Set(['exec', 'attach', 'portforward', 'proxy', 'lo
 
 /** Requests that no time-out ends and that do not count as short in fair sharing. */
 export function isLongRunning(info: RequestInfo): boolean {
-  if (info.resource === undefined) return info.path.startsWith(NODE_TUNNELS)
+  if (info.resource === undefined) return info.path.startsWith(NODE_TUNNELS_PATH)
   return info.verb === 'watch' || info.verb === 'proxy' || LONG_SUBRESOURCES.has(info.resource.subresource)
 }

@@ -1,25 +1,25 @@
 /** Resource requests: from the path to a verb of the Api, from its result to an answer. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors, success } from '../../machinery/status.ts'
-import { Unreadable } from '../contract.ts'
+import { UnreadablePatch } from '../contract.ts'
 import type {
   Attributes,
   Call,
   Listed,
   PatchType,
   ServedResource,
-  Stored,
+  StoredObject,
   Target,
   UserInfo,
-  Written,
+  WriteResult,
 } from '../contract.ts'
 import { objectBody, optionsBody, patchBody, patchType } from './body.ts'
 import { listPieces, objectBytes } from './bytes.ts'
-import { allow } from './allow.ts'
+import { authorizeRequest } from './allow.ts'
 import { connectOptions } from './connect-options.ts'
 import type { HandlerOptions } from './contract.ts'
 import { resourceRoute, validationOf } from './metrics/counting.ts'
-import { holdsMany, loaded } from '../large/many.ts'
+import { entryHasManyMembers, loadLarge } from '../large/many.ts'
 import { rendered } from './many.ts'
 import { jsonPieces, listForm, prettyPieces, yamlPieces } from './form.ts'
 import { negotiate, negotiateWatch } from './negotiation.ts'
@@ -33,7 +33,7 @@ import type { Reply } from './reply.ts'
 import type { RequestInfo, ResourceRequest } from './request.ts'
 import { hasTable, includeObject, transformed, transformedForm } from './transform.ts'
 import type { TableOptions } from './transform.ts'
-import { answerWatch } from './watch.ts'
+import { serveWatch } from './watch.ts'
 
 /** One resource request on its way. */
 export interface Request {
@@ -47,11 +47,11 @@ export interface Request {
   readonly deadline: number | undefined
 }
 
-export const MAX_BODY = 3 * 1024 * 1024
+export const MAX_BODY_BYTES = 3 * 1024 * 1024
 const WATCH_BUFFER = 8 * 1024 * 1024
 
 /** Answers a resource request. @throws StatusError */
-export async function answerResource(request: Request): Promise<void> {
+export async function serveResource(request: Request): Promise<void> {
   const { asked, options } = request
   const resource = options.api.catalog.find(asked.group, asked.version, asked.resource)
   const known = resource !== undefined && (asked.subresource === '' || served(resource, asked.subresource))
@@ -104,7 +104,7 @@ function authorize({ options, info, asked, user, reply, query }: Request, as = i
     name,
     ...(query.has('fieldSelector') && { fieldSelector: query.get('fieldSelector')! }),
   }
-  allow(options, attributes, reply)
+  authorizeRequest(options, attributes, reply)
 }
 
 /** From here on the request counts as one of its route. */
@@ -268,14 +268,15 @@ async function answer(
   target: Target,
   as: Negotiated,
   code: number,
-  stored: Stored | Written | { object: KubeObject },
+  stored: StoredObject | WriteResult | { object: KubeObject },
 ) {
   const { reply, query, options } = request
   // One commit may have written many large objects: their answers do not go in the same turn.
   const turn = reply.large ? reply.seat?.turn() : undefined
   if (turn !== undefined) await turn
-  const entry = 'entry' in stored && stored.entry !== undefined && holdsMany(stored.entry) ? stored.entry : undefined
-  if (entry !== undefined && as.as !== undefined) await loaded(entry, reply.seat)
+  const entry =
+    'entry' in stored && stored.entry !== undefined && entryHasManyMembers(stored.entry) ? stored.entry : undefined
+  if (entry !== undefined && as.as !== undefined) await loadLarge(entry, reply.seat)
   // What is no object but a Status is shown as it is.
   if (as.as !== undefined && !isStatus(stored.object)) {
     const shown = { version: as.version, include: includeObject(query), now: options.now() }
@@ -334,7 +335,7 @@ async function watch(request: Request, target: Target): Promise<void> {
   // `/watch/…/pods/x` and GET of one object with watch=true watch that object.
   const single = asked.named ? `metadata.name=${asked.name}` : undefined
   const selector = [parameters.fieldSelector, single].filter((s) => s !== undefined).join(',')
-  await answerWatch(
+  await serveWatch(
     {
       api: options.api,
       call: call(request),
@@ -354,7 +355,7 @@ async function watch(request: Request, target: Target): Promise<void> {
   )
 }
 
-const bodyLimit = (request: Request): number => request.options.maxBody ?? MAX_BODY
+const bodyLimit = (request: Request): number => request.options.maxBody ?? MAX_BODY_BYTES
 
 async function create(request: Request, target: Target): Promise<void> {
   const { query, reply, options } = request
@@ -382,13 +383,13 @@ async function patch(request: Request, target: Target): Promise<void> {
   const type: PatchType = patchType(reply.exchange.headers['content-type'], target)
   const write = writeOptions(query, 'PatchOptions', reply.exchange.headers['user-agent'], type === 'apply')
   const body = await patchBody(reply, type, write, bodyLimit(request))
-  if (!(body instanceof Unreadable)) reply.audit?.requestPatch(body)
+  if (!(body instanceof UnreadablePatch)) reply.audit?.requestPatch(body)
   const written = await options.api.patch(call(request, write), target, type, body, write.force)
   await answer(request, target, as, written.created ? 201 : 200, written)
 }
 
 async function deletionBody({ reply, options }: Request): Promise<Record<string, unknown> | undefined> {
-  const body = await optionsBody(reply, options.api.catalog, options.maxBody ?? MAX_BODY)
+  const body = await optionsBody(reply, options.api.catalog, options.maxBody ?? MAX_BODY_BYTES)
   if (body !== undefined && reply.audit !== undefined) {
     const { metadata: _metadata, ...rest } = body
     reply.audit.requestObject({ ...rest, kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal' })

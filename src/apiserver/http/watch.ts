@@ -8,7 +8,7 @@ import { memoryPressure } from '../../store/pressure.ts'
 import { offeredProtocols } from '../authn/websocket-token.ts'
 import type { Api, ApiWatchEvent, Call, Seat, Target, WatchCall } from '../contract.ts'
 import { objectOf } from '../contract.ts'
-import type { AnswerStream } from '../exchange.ts'
+import type { ResponseStream } from '../exchange.ts'
 import { eventLine, plainLine } from './bytes.ts'
 import { PROTOBUF, type Negotiated } from './negotiation.ts'
 import { protobufFrame } from './protobuf.ts'
@@ -44,7 +44,7 @@ const CHUNK = 64 * 1024
 const MIN_SECONDS = 1800
 
 /** Answers a watch until the client, the deadline or the server ends it. @throws StatusError before the head is sent */
-export async function answerWatch(request: WatchRequest, reply: Reply): Promise<void> {
+export async function serveWatch(request: WatchRequest, reply: Reply): Promise<void> {
   const feed = new Feed(request, reply)
   const { signal } = reply.exchange
   const stop = request.api.watch(
@@ -71,7 +71,7 @@ export async function answerWatch(request: WatchRequest, reply: Reply): Promise<
 }
 
 /** Browsers get the events as messages of a WebSocket, which have no other form than JSON. */
-function streamOf({ negotiated }: WatchRequest, reply: Reply): AnswerStream {
+function streamOf({ negotiated }: WatchRequest, reply: Reply): ResponseStream {
   if (negotiated.encoding === 'protobuf') return reply.stream(200, `${PROTOBUF};stream=watch`)
   if (!wantsWebSocket(reply.exchange)) return reply.stream(200, 'application/json')
   // One protocol is agreed on, whatever it is; browsers give up when they hear of none.
@@ -155,7 +155,7 @@ class Feed {
     this.#wake = undefined
   }
 
-  async run(stream: AnswerStream): Promise<void> {
+  async run(stream: ResponseStream): Promise<void> {
     for (;;) {
       if (this.#isCut()) return stream.abort()
       if (this.#queue.length > 0) {
@@ -180,7 +180,7 @@ class Feed {
   }
 
   /** Until the client has taken what is in flight, or nothing is to be sent any more. */
-  async #drained(stream: AnswerStream): Promise<void> {
+  async #drained(stream: ResponseStream): Promise<void> {
     this.#untrack ??= this.#reply.trackBacklog(
       stream,
       () => stream.buffered,
@@ -194,7 +194,7 @@ class Feed {
   }
 
   /** Writes what waits, up to what is in flight. False when the stream must end behind it. */
-  #flush(stream: AnswerStream): boolean {
+  #flush(stream: ResponseStream): boolean {
     const queue = this.#queue
     let taken = 0
     let lines: Buffer[] = []

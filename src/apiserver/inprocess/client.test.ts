@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { pod, refusalOf, testCluster } from '../registry/fixture.ts'
+import { pod, captureStatusError, testCluster } from '../registry/fixture.ts'
 import { InProcessClient } from './client.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -34,7 +34,7 @@ test('objects in are not kept, objects out are the stored ones', async () => {
   assert.equal(list.kind, 'ConfigMapList')
   assert.equal(list.items[0], next)
   assert.equal(await client.delete(resources.configmaps, 'a', { namespace: 'default' }), undefined)
-  assert.match(await refusalOf(client.get(resources.configmaps, 'a', { namespace: 'default' })), /^404/)
+  assert.match(await captureStatusError(client.get(resources.configmaps, 'a', { namespace: 'default' })), /^404/)
 })
 
 test('informers: late handlers, updates, deletions, selectors, indexes, without a cache of their own', async () => {
@@ -117,8 +117,8 @@ test('subresources and values that do not fit', async () => {
   await client.create(resources.pods, binding, { subresource: 'binding' })
   assert.equal((await client.get(resources.pods, 'a', { namespace: 'default' }))['spec'].nodeName, 'n1')
   const wrong = { metadata: { name: 'b', namespace: 'default' }, spec: { containers: 'x' } }
-  assert.match(await refusalOf(client.create(resources.pods, wrong)), /^400 BadRequest/)
-  assert.match(await refusalOf(client.raw('GET', '/version')), /^404/)
+  assert.match(await captureStatusError(client.create(resources.pods, wrong)), /^400 BadRequest/)
+  assert.match(await captureStatusError(client.raw('GET', '/version')), /^404/)
 })
 
 test('a user without RBAC permissions is rejected', async () => {
@@ -129,11 +129,11 @@ test('a user without RBAC permissions is rejected', async () => {
   const { api } = await testCluster({ authorizer })
   const client = new InProcessClient({ api, user: { name: 'u', groups: [] } })
   assert.equal(
-    await refusalOf(client.create(resources.configmaps, map('a'))),
+    await captureStatusError(client.create(resources.configmaps, map('a'))),
     '403 Forbidden: configmaps is forbidden: User "u" cannot create resource "configmaps" in API group "" in the namespace "default"',
   )
   assert.equal(
-    await refusalOf(() => client.informer(resources.nodes)),
+    await captureStatusError(() => client.informer(resources.nodes)),
     '403 Forbidden: nodes is forbidden: User "u" cannot list resource "nodes" in API group "" at the cluster scope',
   )
 })

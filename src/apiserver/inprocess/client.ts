@@ -23,8 +23,8 @@ import { PROCESS_USER } from '../authn/engine.ts'
 import { forbidden } from '../authz/forbidden.ts'
 import { errors } from '../../machinery/status.ts'
 import type { Registry } from '../registry/api.ts'
-import { Hub } from './hub.ts'
-import { own } from './own.ts'
+import { SubscriptionHub } from './hub.ts'
+import { copyInput } from './own.ts'
 import { RangeInformer } from './informer.ts'
 import { watchIterator } from './watch.ts'
 
@@ -71,7 +71,7 @@ export class InProcessClient implements Client {
   readonly #fieldManager: string
   readonly #raw: RawHandler | undefined
   readonly #remote: Remote | undefined
-  readonly #hubs = new Map<string, Hub>()
+  readonly #hubs = new Map<string, SubscriptionHub>()
   readonly #informers = new Map<string, RangeInformer>()
   readonly #watches = new Set<() => void>()
   #closed = false
@@ -131,7 +131,7 @@ export class InProcessClient implements Client {
     const namespace = query.namespace ?? object.metadata.namespace ?? ''
     const name = query.name ?? (query.subresource === undefined ? '' : (object.metadata.name ?? ''))
     const target = this.#target(resource, name, { ...query, namespace })
-    const created = await this.#api.create(this.#call(query), target, own(object, target))
+    const created = await this.#api.create(this.#call(query), target, copyInput(object, target))
     return created.object as T
   }
 
@@ -144,7 +144,7 @@ export class InProcessClient implements Client {
     if (other !== undefined) return other.update<T>(resource, object, query)
     const namespace = query.namespace ?? object.metadata.namespace ?? ''
     const target = this.#target(resource, object.metadata.name ?? '', { ...query, namespace })
-    const written = await this.#api.update(this.#call(query), target, own(object, target))
+    const written = await this.#api.update(this.#call(query), target, copyInput(object, target))
     return written.object as T
   }
 
@@ -204,7 +204,7 @@ export class InProcessClient implements Client {
       for (const verb of ['list', 'watch']) this.#authorize(verb, target)
       let hub = this.#hubs.get(target.resource.prefix)
       if (hub === undefined) {
-        hub = new Hub(this.#api.range, target.resource.prefix)
+        hub = new SubscriptionHub(this.#api.range, target.resource.prefix)
         this.#hubs.set(target.resource.prefix, hub)
       }
       informer = new RangeInformer(this.#api.range, hub, target, options)

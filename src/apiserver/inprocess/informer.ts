@@ -5,10 +5,10 @@
 import type { ServedResource, Target } from '../contract.ts'
 import { objectOf } from '../contract.ts'
 import type { CachedState, Informer, InformerEvent, InformerOptions } from '../../client/contract.ts'
-import { allOf, hasOne, withOne, withoutOne, type Few } from '../../machinery/few.ts'
+import { listMembers, hasMember, withMember, withoutMember, type SmallSet } from '../../machinery/few.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Entry, Range, StoreEvent } from '../../store/contract.ts'
-import { entryAtHand } from '../registry/versions/convert.ts'
+import { getCachedView } from '../registry/versions/convert.ts'
 import { listPrefix } from '../registry/key.ts'
 import type { Selection } from '../registry/read/select.ts'
 import { compileSelection } from '../registry/read/select.ts'
@@ -27,7 +27,7 @@ export class RangeInformer implements Informer {
   readonly #resource: ServedResource
   readonly #prefix: string
   readonly #selection: Selection
-  #handlers: Few<Handler>
+  #handlers: SmallSet<Handler>
   #indexes: Map<string, Index> | undefined
   #stop: (() => void) | undefined
 
@@ -100,15 +100,15 @@ export class RangeInformer implements Informer {
   onEvent(handler: Handler): () => void {
     // A function of its own, so that the same handler can be added twice.
     const own: Handler = (event) => handler(event)
-    this.#handlers = withOne(this.#handlers, own)
+    this.#handlers = withMember(this.#handlers, own)
     this.#listen()
     // One object at a time: all of them decoded at once may not fit into memory.
     for (const entry of this.#range.list(this.#prefix).entries) {
-      const object = hasOne(this.#handlers, own) ? this.#object(entry) : undefined
+      const object = hasMember(this.#handlers, own) ? this.#object(entry) : undefined
       if (object !== undefined) own({ type: 'add', object })
     }
     return () => {
-      this.#handlers = withoutOne(this.#handlers, own)
+      this.#handlers = withoutMember(this.#handlers, own)
       if (this.#handlers !== undefined || this.#indexes !== undefined) return
       this.#stop?.()
       this.#stop = undefined
@@ -127,7 +127,7 @@ export class RangeInformer implements Informer {
 
   #object(entry: Entry | undefined): KubeObject | undefined {
     if (entry === undefined) return undefined
-    const view = entryAtHand(entry, this.#resource)
+    const view = getCachedView(entry, this.#resource)
     return this.#selection.empty || this.#selection.matches(view) ? objectOf(view) : undefined
   }
 
@@ -148,7 +148,7 @@ export class RangeInformer implements Informer {
         : old === undefined
           ? { type: 'add', object }
           : { type: 'update', object, old }
-    for (const handler of allOf(this.#handlers)) if (hasOne(this.#handlers, handler)) handler(change)
+    for (const handler of listMembers(this.#handlers)) if (hasMember(this.#handlers, handler)) handler(change)
   }
 }
 

@@ -9,7 +9,7 @@ import type { TypeInfo } from '../../machinery/types/table.ts'
 import { copyJson } from '../registry/json.ts'
 
 /** @throws StatusError 400 for values that the kind's fields can not have */
-export function own(object: KubeObject, target: Target): KubeObject {
+export function copyInput(object: KubeObject, target: Target): KubeObject {
   const type = typeOf(target)
   if (type === undefined) return copyJson(object)
   try {

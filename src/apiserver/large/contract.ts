@@ -17,10 +17,10 @@ import type { FieldError } from '../../machinery/field.ts'
 import type { Status } from '../../machinery/status.ts'
 import type { Call, PatchType } from '../contract.ts'
 
-export type Form = 'json' | 'yaml' | 'protobuf' | 'pretty'
+export type OutputFormat = 'json' | 'yaml' | 'protobuf' | 'pretty'
 
 /** A {@link Target} in a form that the thread, which has no cluster state, can resolve. */
-export interface Place {
+export interface JobTarget {
   readonly group: string
   readonly version: string
   readonly resource: string
@@ -32,7 +32,7 @@ export interface Place {
 }
 
 /** The field manager and time under which a write is recorded. */
-export interface Recorded {
+export interface ManagerInfo {
   readonly manager: string
   /** Milliseconds since the epoch. */
   readonly now: number
@@ -45,7 +45,7 @@ export interface Jobs {
   /** Decodes, prunes and defaults a request object. */
   decode: {
     input: {
-      readonly place: Place
+      readonly place: JobTarget
       readonly bytes: Uint8Array
       readonly mediaType: string
       /** Milliseconds since the epoch. */
@@ -69,7 +69,7 @@ export interface Jobs {
     input: {
       /** Milliseconds since the epoch. */
       readonly now: number
-      readonly place: Place
+      readonly place: JobTarget
       readonly type: Exclude<PatchType, 'apply'>
       readonly before: string
       readonly body: string
@@ -83,8 +83,8 @@ export interface Jobs {
   }
   /** Runs server-side apply. Returns the pruned and defaulted object and its managed fields. */
   apply: {
-    input: Recorded & {
-      readonly place: Place
+    input: ManagerInfo & {
+      readonly place: JobTarget
       /** Undefined if the apply creates the object. */
       readonly before: string | undefined
       readonly config: string
@@ -95,8 +95,8 @@ export interface Jobs {
   }
   /** Computes the managed fields after a write other than apply. */
   track: {
-    input: Recorded & {
-      readonly place: Place
+    input: ManagerInfo & {
+      readonly place: JobTarget
       readonly text: string
       readonly old: string | undefined
       readonly written: string | undefined
@@ -109,7 +109,7 @@ export interface Jobs {
   check: {
     input: {
       /** The resource through which the object was written. */
-      readonly place: Place
+      readonly place: JobTarget
       readonly text: string
       readonly old: string | undefined
       /** Whether to validate more than the metadata. */
@@ -125,7 +125,7 @@ export interface Jobs {
   render: {
     input: {
       readonly text: string
-      readonly form: Form
+      readonly form: OutputFormat
       /** Renders a list item, with (`typed`) or without (`bare`) its kind. @default a standalone object */
       readonly item?: 'typed' | 'bare'
     }

@@ -15,9 +15,9 @@ import { type LiveCatalog, createCatalog } from '../registry/catalog.ts'
 import { rulesOf } from '../registry/core.ts'
 import { trackWrite } from '../registry/write/managers.ts'
 import { patchedObject } from '../registry/patch/patch.ts'
-import { problemsOf } from '../registry/write/problems.ts'
-import type { JobName, Jobs, Place } from './contract.ts'
-import { wasShaped } from './many.ts'
+import { validateObject } from '../registry/write/problems.ts'
+import type { JobName, Jobs, JobTarget } from './contract.ts'
+import { isNormalized } from './many.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 const builtins = createCatalog(typeTable.resources)
@@ -52,7 +52,7 @@ interface Found {
   readonly target: Target
 }
 
-function find({ group, version, resource, subresource, namespace, name, edition }: Place): Found {
+function find({ group, version, resource, subresource, namespace, name, edition }: JobTarget): Found {
   const catalog = catalogOf(edition)
   const served = catalog.find(group, version, resource)
   if (served === undefined) throw new Error(`${group}/${version} ${resource} is not served`)
@@ -114,7 +114,7 @@ export const jobs: Work = {
       force,
       old,
     )
-    if (!wasShaped(object)) shape(found, object, now)
+    if (!isNormalized(object)) shape(found, object, now)
     return { text: JSON.stringify(object), list: listText(list), warnings: call.warnings }
   },
   async track({ place, text, old, written, stored, emptied, manager, now }) {
@@ -127,7 +127,7 @@ export const jobs: Work = {
   async check({ place, text, old, ...looked }) {
     const { catalog, target } = find(place)
     const call = caller({})
-    const errors = await problemsOf({ catalog }, call, target, objectOf(text), given(old), looked)
+    const errors = await validateObject({ catalog }, call, target, objectOf(text), given(old), looked)
     return { errors, warnings: call.warnings }
   },
   render({ text, form, item }) {

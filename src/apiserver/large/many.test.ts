@@ -9,7 +9,7 @@ import { typeTable } from '../../machinery/types/index.ts'
 import type { Call, PatchType } from '../contract.ts'
 import { type Any, type Server, testServer } from '../http/fixture.ts'
 import { call } from '../registry/fixture.ts'
-import { hasMany } from './many.ts'
+import { hasManyMembers } from './many.ts'
 
 const DEFINITION = {
   apiVersion: 'apiextensions.k8s.io/v1',
@@ -140,10 +140,10 @@ describe('objects of many members', () => {
 
   it('are detected by counting separators', () => {
     const text = JSON.stringify(Array.from({ length: 4001 }, () => 'abcdefgh'))
-    assert.equal(hasMany(text), true)
-    assert.equal(hasMany(Buffer.from(text)), true)
-    assert.equal(hasMany(`${'["'.padEnd(60_000, 'x')}",${'['.repeat(4000)}${']'.repeat(4000)}]`), true)
-    assert.equal(hasMany(JSON.stringify(['x'.repeat(100_000)])), false)
+    assert.equal(hasManyMembers(text), true)
+    assert.equal(hasManyMembers(Buffer.from(text)), true)
+    assert.equal(hasManyMembers(`${'["'.padEnd(60_000, 'x')}",${'['.repeat(4000)}${']'.repeat(4000)}]`), true)
+    assert.equal(hasManyMembers(JSON.stringify(['x'.repeat(100_000)])), false)
   })
 
   it('are read from every format, with strict decoding errors', async () => {

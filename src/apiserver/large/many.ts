@@ -8,8 +8,8 @@ import type { KubeObject } from '../../machinery/object.ts'
 import type { Entry } from '../../store/contract.ts'
 import { keepDecoded } from '../../store/decoded.ts'
 import type { Seat, Target } from '../contract.ts'
-import { driveFor } from '../registry/steps.ts'
-import type { Place } from './contract.ts'
+import { runStepsForTenant } from '../registry/steps.ts'
+import type { JobTarget } from './contract.ts'
 
 /** Bytes below which nothing has many members: an empty one takes two and a comma. */
 const FROM_BYTES = 16 * 1024
@@ -19,7 +19,7 @@ const TEXT_SIGNS: readonly string[] = [',', '{', '[']
 const SIGNS: readonly number[] = [0x2c, 0x7b, 0x5b]
 
 /** Whether the JSON may have that many members. It counts separators, which strings can contain too. */
-export function hasMany(json: Buffer | string): boolean {
+export function hasManyMembers(json: Buffer | string): boolean {
   if (json.length < FROM_BYTES) return false
   let count = 0
   // Long strings between separators are skipped at memory speed.
@@ -35,47 +35,47 @@ const find = (json: Buffer | string, sign: string | number, from: number): numbe
  * Whether to decode a body on the worker thread. YAML anchors can multiply members, and protobuf gives no hint.
  * @param mediaType the Content-Type header's value
  */
-export function mayHoldMany(bytes: Buffer, mediaType: string): boolean {
+export function mayHaveManyMembers(bytes: Buffer, mediaType: string): boolean {
   const format = formatOf(mediaType)
-  if (format === 'json' || format === undefined) return hasMany(bytes)
+  if (format === 'json' || format === undefined) return hasManyMembers(bytes)
   if (bytes.length >= FROM_BYTES) return true
   return format === 'yaml' && bytes.includes('&') && bytes.includes('*')
 }
 
 const known = new WeakMap<Entry, boolean>()
 
-/** {@link hasMany} of a stored object. */
-export function holdsMany(entry: Entry): boolean {
+/** {@link hasManyMembers} of a stored object. */
+export function entryHasManyMembers(entry: Entry): boolean {
   if (entry.bytes.length < FROM_BYTES) return false
   let many = known.get(entry)
-  if (many === undefined) known.set(entry, (many = hasMany(entry.bytes)))
+  if (many === undefined) known.set(entry, (many = hasManyMembers(entry.bytes)))
   return many
 }
 
 /** The value of a text that `JSON.stringify` wrote. */
-export async function parsed<T>(text: string, seat: Seat | undefined): Promise<T> {
-  return (await driveFor(seat, parseInSteps(text))) as T
+export async function parseLarge<T>(text: string, seat: Seat | undefined): Promise<T> {
+  return (await runStepsForTenant(seat, parseInSteps(text))) as T
 }
 
 /** Immutable objects, mapped to the entry that holds their JSON. */
 const stored = new WeakMap<object, Entry>()
 
 /** What `JSON.stringify` writes of a value. */
-export async function textOf(value: unknown, seat: Seat | undefined): Promise<string> {
+export async function stringifyLarge(value: unknown, seat: Seat | undefined): Promise<string> {
   const entry = typeof value === 'object' && value !== null ? stored.get(value) : undefined
-  return entry === undefined ? driveFor(seat, stringifyInSteps(value)) : entry.bytes.toString('utf8')
+  return entry === undefined ? runStepsForTenant(seat, stringifyInSteps(value)) : entry.bytes.toString('utf8')
 }
 
 /** A deep copy that shares nothing that can change. */
-export async function copied<T>(value: T, seat: Seat | undefined): Promise<T> {
-  return parsed<T>(await textOf(value, seat), seat)
+export async function copyLarge<T>(value: T, seat: Seat | undefined): Promise<T> {
+  return parseLarge<T>(await stringifyLarge(value, seat), seat)
 }
 
 /** Makes sure that an entry's object is decoded. */
-export async function loaded(entry: Entry, seat: Seat | undefined): Promise<void> {
+export async function loadLarge(entry: Entry, seat: Seat | undefined): Promise<void> {
   let object = entry.object as KubeObject | undefined
   if (object === undefined) {
-    const made = await parsed<KubeObject>(entry.bytes.toString('utf8'), seat)
+    const made = await parseLarge<KubeObject>(entry.bytes.toString('utf8'), seat)
     object = entry.object as KubeObject | undefined
     if (object === undefined) {
       entry.object = object = made
@@ -90,17 +90,17 @@ const shaped = new WeakSet<object>()
 /**
  * Records that the thread has pruned and defaulted an object. It does not do so for a subresource with its own kind.
  */
-export function noteShaped({ resource, subresource }: Target, object: object): void {
+export function markNormalized({ resource, subresource }: Target, object: object): void {
   if (resource.custom !== undefined || subresource === undefined) shaped.add(object)
 }
 
 /** Whether an object is pruned and defaulted already; once: others may change it then. */
-export function wasShaped(object: object): boolean {
+export function isNormalized(object: object): boolean {
   return shaped.delete(object)
 }
 
 /** A target as the thread understands it. */
-export function placeOf({ resource, namespace, name, subresource }: Target): Place {
+export function toJobTarget({ resource, namespace, name, subresource }: Target): JobTarget {
   const { group, version, resource: plural } = resource.info
   return {
     group,

@@ -58,7 +58,7 @@ let thread: LargeThread | undefined
  * Runs a job on the worker thread, queued fairly among tenants.
  * @throws StatusError from the job; Error if the thread failed, in which case the next job starts a new one
  */
-export function onThread<N extends JobName>(
+export function runOnWorker<N extends JobName>(
   seat: Seat | undefined,
   job: N,
   input: Jobs[N]['input'],

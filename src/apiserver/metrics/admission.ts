@@ -17,7 +17,7 @@ export type HookPass = 'admit' | 'validating'
 export type PolicyError = 'no_error' | 'compile_error' | 'invalid_error' | 'out_of_budget'
 
 /** One call of a webhook. */
-export interface Called {
+export interface WebhookCallResult {
   readonly name: string
   readonly type: HookPass
   readonly operation: string
@@ -181,7 +181,7 @@ export class AdmissionMetrics {
     return this.#controllers.at([name, operation, String(rejected), type])
   }
 
-  called({ name, type, operation, code, rejected, seconds }: Called): void {
+  called({ name, type, operation, code, rejected, seconds }: WebhookCallResult): void {
     this.#webhooks.observe(seconds, [name, operation, String(rejected), type])
     // Upstream's: codes beyond are nonsense of the webhook.
     const shown = String(code > 600 ? 600 : code)
@@ -190,7 +190,7 @@ export class AdmissionMetrics {
 
   /** Records that a webhook denied a request or failed closed. */
   rejected(
-    { name, type, operation, code }: Called,
+    { name, type, operation, code }: WebhookCallResult,
     error: 'no_error' | 'calling_webhook_error' | 'apiserver_internal_error',
   ) {
     this.#rejections.add([error, name, operation, String(code > 600 ? 600 : code), type])

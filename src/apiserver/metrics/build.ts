@@ -1,7 +1,7 @@
 /** Metrics that report the server's version and feature gates. */
 import type { VersionInfo } from '../http/contract.ts'
 import { FEATURES } from './features.ts'
-import { goFloat, head, labelText } from './text.ts'
+import { goFloat, formatHeader, formatLabels } from './text.ts'
 
 type Text = readonly [name: string, text: string]
 
@@ -14,10 +14,10 @@ export function gaugeText(
 ): Text {
   let text = ''
   for (const [values, value] of samples) {
-    const set = labels.length === 0 ? '' : `{${labelText(labels, values)}}`
+    const set = labels.length === 0 ? '' : `{${formatLabels(labels, values)}}`
     text += `${name}${set} ${goFloat(value)}\n`
   }
-  return [name, text === '' ? '' : head(name, help, 'gauge') + text]
+  return [name, text === '' ? '' : formatHeader(name, help, 'gauge') + text]
 }
 
 export function buildMetrics(info: VersionInfo): readonly Text[] {

@@ -1,5 +1,5 @@
 /** Metric families. The number of label sets is bounded; further ones are counted under `other`. */
-import { braced, goFloat, head, labelText } from './text.ts'
+import { wrapLabels, goFloat, formatHeader, formatLabels } from './text.ts'
 
 export type Labels = readonly string[]
 
@@ -64,9 +64,9 @@ abstract class Family<C> {
 
   render(): string {
     const { help, stability, labels = [] } = this.options
-    let text = head(this.name, stability === undefined ? help : `[${stability}] ${help}`, this.type)
+    let text = formatHeader(this.name, stability === undefined ? help : `[${stability}] ${help}`, this.type)
     const sorted = [...this.#cells].toSorted(([a], [b]) => (a < b ? -1 : 1))
-    for (const [, { labels: values, cell }] of sorted) text += this.show(labelText(labels, values), cell)
+    for (const [, { labels: values, cell }] of sorted) text += this.show(formatLabels(labels, values), cell)
     return sorted.length === 0 ? '' : text
   }
 
@@ -101,7 +101,7 @@ abstract class Numbers extends Family<Cell> {
   }
 
   protected override show(labels: string, { value }: Cell): string {
-    return `${this.name}${braced(labels)} ${goFloat(value)}\n`
+    return `${this.name}${wrapLabels(labels)} ${goFloat(value)}\n`
   }
 }
 
@@ -223,6 +223,6 @@ export class Histogram extends Family<Distribution> {
       const bound = i < this.#buckets.length ? goFloat(this.#buckets[i]!) : '+Inf'
       text += `${this.name}_bucket{${start}le="${bound}"} ${total}\n`
     }
-    return `${text}${this.name}_sum${braced(labels)} ${goFloat(sum)}\n${this.name}_count${braced(labels)} ${total}\n`
+    return `${text}${this.name}_sum${wrapLabels(labels)} ${goFloat(sum)}\n${this.name}_count${wrapLabels(labels)} ${total}\n`
   }
 }

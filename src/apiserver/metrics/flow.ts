@@ -23,7 +23,7 @@ export class FlowMetrics {
   readonly executions: Histogram
   readonly queues: Histogram
   readonly seats: Histogram
-  readonly #flows = new Map<string, Flowing>()
+  readonly #flows = new Map<string, FlowSeries>()
 
   constructor(registry: Registry) {
     const name = (rest: string): string => `apiserver_flowcontrol_${rest}`
@@ -85,11 +85,11 @@ export class FlowMetrics {
   }
 
   /** Where requests of one schema are counted. */
-  flow(schema: string, level: string): Flowing {
+  flow(schema: string, level: string): FlowSeries {
     const key = `${schema} ${level}`
     let found = this.#flows.get(key)
     if (found === undefined) {
-      found = new Flowing(this, schema, level)
+      found = new FlowSeries(this, schema, level)
       // What is beyond the bound shares its cells: nothing is to be found again.
       if (this.#flows.size < SERIES) this.#flows.set(key, found)
     }
@@ -98,7 +98,7 @@ export class FlowMetrics {
 }
 
 /** Requests of one schema. */
-export class Flowing {
+export class FlowSeries {
   readonly #metrics: FlowMetrics
   readonly #labels: readonly [schema: string, level: string]
   /** Those of the exempt level never wait. */

@@ -21,19 +21,19 @@ function plain(digits: string, power: number): string {
 }
 
 /** The two lines before a family's samples. */
-export function head(name: string, help: string, type: string): string {
+export function formatHeader(name: string, help: string, type: string): string {
   const text = help.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')
   return `# HELP ${name} ${text}\n# TYPE ${name} ${type}\n`
 }
 
 /** `a="1",b="2"` */
-export function labelText(names: readonly string[], values: readonly string[]): string {
+export function formatLabels(names: readonly string[], values: readonly string[]): string {
   let text = ''
   for (const [i, name] of names.entries()) text += `${i === 0 ? '' : ','}${name}="${escaped(values[i]!)}"`
   return text
 }
 
-export function braced(labels: string): string {
+export function wrapLabels(labels: string): string {
   return labels === '' ? '' : `{${labels}}`
 }
 

@@ -6,7 +6,7 @@ import { groupsOf } from '../discovery/groups.ts'
 import type { Document, Documents } from '../http/contract.ts'
 import { negotiate } from '../http/negotiation.ts'
 import type { Query } from '../http/query.ts'
-import type { MoreV2, Rendered } from './rendered.ts'
+import type { AdditionalV2, RenderedDocument } from './rendered.ts'
 import { DocumentV2, renderV3 } from './rendered.ts'
 
 type Headers = Readonly<Record<string, string>>
@@ -92,7 +92,7 @@ function typeOf(headers: Headers, version: 2 | 3): string {
 const FOREVER = 'public, immutable, max-age=31536000'
 
 /** Serves the version 3 document of `path`, `apis/G/V`. @throws StatusError 406 */
-export function answerV3(path: string, query: Query, headers: Headers, document: Rendered): Document {
+export function serveV3(path: string, query: Query, headers: Headers, document: RenderedDocument): Document {
   const type = typeOf(headers, 3)
   const { hash } = document
   const forms = { hash, json: () => document.body(), protobuf: () => document.protobuf() }
@@ -105,7 +105,7 @@ export function answerV3(path: string, query: Query, headers: Headers, document:
 /** The OpenAPI paths of a cluster, and its version 2 document for those who add to it. */
 export interface OpenApiDocuments extends Documents {
   hasDefinition(name: string): boolean
-  specV2(more: MoreV2): Iterable<Buffer>
+  specV2(more: AdditionalV2): Iterable<Buffer>
 }
 
 /** The OpenAPI paths of a cluster. */
@@ -114,7 +114,7 @@ export function createOpenApi(catalog: Catalog): OpenApiDocuments {
   const groupVersion = (path: string, query: Query, headers: Headers): Document | undefined => {
     const resources = stateOf(catalog).groupVersions.get(path)
     if (resources === undefined) return undefined
-    return answerV3(path, query, headers, renderV3(resources))
+    return serveV3(path, query, headers, renderV3(resources))
   }
   return {
     find(path, query, headers) {

@@ -19,7 +19,7 @@ import { typeTable } from '../../machinery/types/index.ts'
 import type { ServedResource } from '../contract.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
-export interface Rendered {
+export interface RenderedDocument {
   /** Upper-case hex. */
   readonly hash: string
   body(): Buffer | Iterable<Buffer>
@@ -41,10 +41,10 @@ function published(resource: ServedResource): Published {
 }
 
 /** Documents by the first resource of their group version: shared where the resources are. */
-const rendered = new WeakMap<ServedResource, { resources: readonly ServedResource[]; document: Rendered }>()
+const rendered = new WeakMap<ServedResource, { resources: readonly ServedResource[]; document: RenderedDocument }>()
 
 /** The version 3 document of one group version. */
-export function renderV3(resources: readonly ServedResource[]): Rendered {
+export function renderV3(resources: readonly ServedResource[]): RenderedDocument {
   const first = resources[0]!
   const known = rendered.get(first)
   if (known !== undefined && sameList(known.resources, resources)) return known.document
@@ -53,7 +53,7 @@ export function renderV3(resources: readonly ServedResource[]): Rendered {
   return document
 }
 
-function builtinV3(resources: readonly ServedResource[]): Rendered {
+function builtinV3(resources: readonly ServedResource[]): RenderedDocument {
   const body = Buffer.from(JSON.stringify(documentV3(typeTable, resources.map(published))))
   let protobuf: Buffer | undefined
   return {
@@ -63,7 +63,7 @@ function builtinV3(resources: readonly ServedResource[]): Rendered {
   }
 }
 
-function customV3(resources: readonly ServedResource[]): Rendered {
+function customV3(resources: readonly ServedResource[]): RenderedDocument {
   const hash = hashOf('3', ...resources.map((resource) => resource.custom!.fingerprint))
   return { hash, body: () => piecesV3(resources), protobuf: () => encodedV3(resources) }
 }
@@ -168,12 +168,12 @@ function builtinPieces(resources: readonly ServedResource[]): PiecesV2 {
 }
 
 /** Members of `paths` and `definitions` from extension API servers, without braces. */
-export interface MoreV2 {
+export interface AdditionalV2 {
   readonly paths: string
   readonly definitions: string
 }
 
-const NOTHING: MoreV2 = { paths: '', definitions: '' }
+const NOTHING: AdditionalV2 = { paths: '', definitions: '' }
 
 /** The version 2 document of a cluster: built-ins are rendered once for all clusters, custom resources are spliced in. */
 export class DocumentV2 {
@@ -198,7 +198,7 @@ export class DocumentV2 {
   }
 
   /** The whole document, generated while it is read, because it is too large to keep per cluster. */
-  *body(more: MoreV2 = NOTHING): Generator<Buffer> {
+  *body(more: AdditionalV2 = NOTHING): Generator<Buffer> {
     const all = this.#custom.map(published)
     const parts: CustomParts | undefined = all.length === 0 ? undefined : customParts(typeTable, all, 2)
     const separated = (text: string): Buffer => Buffer.from(text === '' ? '' : `,${text}`)

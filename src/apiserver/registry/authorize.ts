@@ -1,6 +1,6 @@
 /** The authorization check that every verb runs first. */
 import type { Attributes, Authorizer, Call, ServedResource, Target } from '../contract.ts'
-import { noteDecision } from '../audit/decision.ts'
+import { annotateDecision } from '../audit/decision.ts'
 import { forbidden } from '../authz/forbidden.ts'
 import { errors } from '../../machinery/status.ts'
 import { groupResource } from './core.ts'
@@ -34,7 +34,7 @@ export function authorize(
     ...(fieldSelector !== '' && { fieldSelector }),
   }
   const decision = authorizer.authorize(attributes)
-  if (call.audit !== undefined) noteDecision(call.audit, decision)
+  if (call.audit !== undefined) annotateDecision(call.audit, decision)
   if (!decision.allowed) throw forbidden(attributes, decision.reason)
 }
 

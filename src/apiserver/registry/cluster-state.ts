@@ -46,7 +46,7 @@ export function stateOf(core: Core): ClusterState {
       random: core.random,
       metrics: core.metrics,
       now: () => timestamp(core.now()),
-      any: (group) => {
+      hasGroupObjects: (group) => {
         const prefix = `${group === '' ? 'core' : group}/`
         return lists.get(prefix, prefix, () => (core.range.count(prefix) > 0 ? SOME : NOTHING)).length > 0
       },

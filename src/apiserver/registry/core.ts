@@ -90,7 +90,7 @@ export function warn(call: Call, text: string): void {
 const LARGE = 64 * 1024
 
 /** Between two steps of a write: waits while others come first, if the object is so large that its steps are long. */
-export function breathe(call: Call, entry?: Entry): Promise<void> | undefined {
+export function yieldIfLarge(call: Call, entry?: Entry): Promise<void> | undefined {
   if (call.large !== true && (entry === undefined || entry.bytes.length < LARGE)) return undefined
   return call.seat?.turn()
 }

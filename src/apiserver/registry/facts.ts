@@ -113,7 +113,7 @@ export function allowsUnconditionalUpdate(served: ServedResource): boolean {
 }
 
 /** Whether a completed delete returns the object. */
-export function answersDeleted(served: ServedResource): boolean {
+export function returnsDeletedObject(served: ServedResource): boolean {
   return served.custom === undefined && ANSWERED.has(nameOf(served))
 }
 

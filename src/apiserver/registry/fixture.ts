@@ -60,7 +60,7 @@ export async function testCluster(options: Partial<ApiOptions> = {}): Promise<Te
 }
 
 /** `404 NotFound: pods "x" not found` of a rejected or thrown API error. */
-export async function refusalOf(what: Promise<unknown> | (() => unknown)): Promise<string> {
+export async function captureStatusError(what: Promise<unknown> | (() => unknown)): Promise<string> {
   try {
     await (typeof what === 'function' ? what() : what)
   } catch (error) {

@@ -23,12 +23,12 @@ const SHORT = 2
  * Returns the result synchronously if the work is short, and otherwise a promise, yielding in between. With a seat, the
  * steps are charged to the tenant, and only one of its in-flight requests runs at a time.
  */
-export function drive<T>(steps: Steps<T>, seat?: Pick<Seat, 'turn'>): T | Promise<T> {
+export function runSteps<T>(steps: Steps<T>, seat?: Pick<Seat, 'turn'>): T | Promise<T> {
   const end = performance.now() + SHORT
   for (;;) {
     const step = steps.next()
     if (step.done === true) return step.value
-    if (performance.now() > end) return seat === undefined ? goOn(steps) : driveFor(seat, steps)
+    if (performance.now() > end) return seat === undefined ? goOn(steps) : runStepsForTenant(seat, steps)
   }
 }
 
@@ -36,8 +36,8 @@ export function drive<T>(steps: Steps<T>, seat?: Pick<Seat, 'turn'>): T | Promis
 const PIECE = 0.4
 
 /** Like {@link runSteps}, within the tenant's time slices. */
-export async function driveFor<T>(seat: Pick<Seat, 'turn'> | undefined, steps: Steps<T>): Promise<T> {
-  if (seat === undefined) return drive(steps)
+export async function runStepsForTenant<T>(seat: Pick<Seat, 'turn'> | undefined, steps: Steps<T>): Promise<T> {
+  if (seat === undefined) return runSteps(steps)
   for (;;) {
     const end = performance.now() + PIECE
     do {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SYNCER_USER } from '../authn/engine.ts'
 import { objectOf, type Call } from '../contract.ts'
-import { call, pod, refusalOf, testCluster } from './fixture.ts'
+import { call, pod, captureStatusError, testCluster } from './fixture.ts'
 import { formatBytes } from './store-limit.ts'
 
 const MIB = 1 << 20
@@ -22,27 +22,27 @@ async function limitedCluster(limitBytes: number) {
 
 test('StoreLimiter is exact under concurrent creates, and reports the usage, the limit and the remedy', async () => {
   const { create, api } = await limitedCluster(MIB)
-  const results = await Promise.all(Array.from({ length: 40 }, (_, i) => refusalOf(create(MAPS, buildMap(`m${i}`, 100_000))))) // prettier-ignore
+  const results = await Promise.all(Array.from({ length: 40 }, (_, i) => captureStatusError(create(MAPS, buildMap(`m${i}`, 100_000))))) // prettier-ignore
   assert.equal(results.filter((result) => result === 'no error').length, 10)
   assert.ok(api.range.usage.storedBytes <= MIB)
   assert.match(
     results.at(-1)!,
     /^403 Forbidden: configmaps "m39" is forbidden: exceeded store limit: this virtual cluster stores 9\d\d(\.\d)?Ki of its limit of 1Mi, and the write adds 98\.\dKi\. Delete objects .* raise spec\.storeLimit/,
   )
-  assert.match(await refusalOf(create(MAPS, buildMap('dry', 100_000), { ...call, dryRun: true })), /^403/)
+  assert.match(await captureStatusError(create(MAPS, buildMap('dry', 100_000), { ...call, dryRun: true })), /^403/)
 })
 
 test('StoreLimiter counts each object, so that tiny ones are not free', async () => {
   const { create } = await limitedCluster(64 << 10)
   let count = 0
-  while ((await refusalOf(create(MAPS, buildMap(`m${count}`, 0)))) === 'no error') assert.ok(++count < 100)
+  while ((await captureStatusError(create(MAPS, buildMap(`m${count}`, 0)))) === 'no error') assert.ok(++count < 100)
 })
 
 test('StoreLimiter names the budget when the cluster is within its own limit', async () => {
   const { create, limits } = await limitedCluster(256 * MIB)
   limits.maxMemoryBytes = 0
   assert.match(
-    await refusalOf(create(MAPS, buildMap('m', 1))),
+    await captureStatusError(create(MAPS, buildMap('m', 1))),
     /memory budget of 300Mi.* of its limit of 256Mi.*memory limit$/,
   )
 })
@@ -55,7 +55,7 @@ test('StoreLimiter lets a cluster far above its limit shrink, renew and delete, 
   limits.limitBytes = 1024
   const other = { ...call, fieldManager: 'another-manager' }
 
-  assert.match(await refusalOf(patch(MAPS, 'm0', { data: { more: 'x'.repeat(100) } })), /^403/)
+  assert.match(await captureStatusError(patch(MAPS, 'm0', { data: { more: 'x'.repeat(100) } })), /^403/)
   await patch(MAPS, 'held', { data: { text: 'y'.repeat(10) } }, '', other)
   await patch(MAPS, 'm1', { data: { text: '' } })
   await patch('v1/pods', 'web', { status: { message: 'x'.repeat(5000) } }, 'status')
@@ -72,7 +72,7 @@ test('StoreLimiter bounds the headroom of statuses, and keeps more for the synce
   limits.limitBytes = 1024
   const status = { status: { message: 'x'.repeat(700_000) } }
   await patch('v1/pods', 'a', status, 'status')
-  assert.match(await refusalOf(patch('v1/pods', 'b', status, 'status')), /^403/)
+  assert.match(await captureStatusError(patch('v1/pods', 'b', status, 'status')), /^403/)
   await patch('v1/pods', 'b', status, 'status', { user: SYNCER_USER })
 })
 
@@ -87,7 +87,7 @@ test('StoreLimiter evicts the oldest events at their own bound, also in a full c
   assert.deepEqual([names.includes('e0'), names.includes('e150'), names.includes('e199')], [false, true, true])
   assert.ok(api.range.usage.eventBytes < MIB + 20_000)
   assert.equal(api.range.usage.storedBytes, storedBytes)
-  assert.match(await refusalOf(createEvent('huge', 1_000_000)), /^403 .*exceeded the limit for events/)
+  assert.match(await captureStatusError(createEvent('huge', 1_000_000)), /^403 .*exceeded the limit for events/)
 })
 
 test('formatBytes rounds up to a tenth of the unit', () => {

@@ -12,7 +12,7 @@ import { EVENTS_PREFIX, UsageCounter, type Usage } from '../../store/usage.ts'
 import { PROCESS_USER, SYNCER_USER } from '../authn/engine.ts'
 import { objectOf, type Call, type Target } from '../contract.ts'
 import { groupResource, type WriteLimiter } from './core.ts'
-import { reencoder } from './stored.ts'
+import { createReencoder } from './stored.ts'
 
 /** The limits of one cluster. The values may change between two writes. */
 export interface StoreLimits {
@@ -117,7 +117,7 @@ export class StoreLimiter implements WriteLimiter {
     for (const entry of this.#range.list(EVENTS_PREFIX).entries.toSorted((a, b) => a.revision - b.revision)) {
       if (freed >= eventBytes / 10 || writes.length >= MAX_EVICTIONS) break
       if (entry.key === keep || this.#range.latest(entry.key) !== entry) continue
-      writes.push({ type: 'delete', key: entry.key, expect: entry.revision, encode: reencoder(objectOf(entry)) })
+      writes.push({ type: 'delete', key: entry.key, expect: entry.revision, encode: createReencoder(objectOf(entry)) })
       freed += entry.bytes.length
     }
     // The write that follows goes into the same commit and reports a failure of the store.

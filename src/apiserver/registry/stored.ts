@@ -2,18 +2,18 @@
  * The form of stored bytes: canonical JSON that starts with `{"kind":K,"apiVersion":V,"metadata":{`, so that a list can
  * strip the type without parsing, and whose metadata.resourceVersion is the revision that wrote it.
  */
-import type { Seat, Stored } from '../contract.ts'
+import type { Seat, StoredObject } from '../contract.ts'
 import { ownBytes } from '../../store/bytes.ts'
 import type { Encoded, Entry, Write } from '../../store/contract.ts'
 import type { KubeObject, ObjectMeta } from '../../machinery/object.ts'
 import type { SideWrite } from '../admission/contract.ts'
 import { managersText } from '../../machinery/apply/index.ts'
 import { takeText } from '../../machinery/text.ts'
-import { textOf as stepwise } from '../large/many.ts'
+import { stringifyLarge as stepwise } from '../large/many.ts'
 import { prefixOf } from './key.ts'
 
 /** The same object with the members in stored order. Shallow. */
-export function ordered(object: KubeObject, kind: string, apiVersion: string): KubeObject {
+export function orderFields(object: KubeObject, kind: string, apiVersion: string): KubeObject {
   const out: KubeObject = { kind, apiVersion, metadata: object.metadata }
   for (const key of Object.keys(object)) {
     if (key === 'kind' || key === 'apiVersion' || key === 'metadata') continue
@@ -34,7 +34,7 @@ const made = new WeakMap<KubeObject, Texts>()
 /**
  * The text of an object of many members. Its parts are kept for the write: what a member holds must not change any more.
  */
-export async function makeTexts(object: KubeObject, seat: Seat | undefined): Promise<string> {
+export async function prepareJson(object: KubeObject, seat: Seat | undefined): Promise<string> {
   let texts = made.get(object)
   if (texts === undefined) made.set(object, (texts = new Map() as Texts))
   const make = async (name: string, of: unknown): Promise<void> => {
@@ -89,7 +89,7 @@ function joined(object: KubeObject, texts: Texts): string {
  * An encoder for a write. `object` must be in stored order and not shared: the encoder sets its revision, and from then
  * on it is shared.
  */
-export function encoder(object: KubeObject): (revision: number) => Encoded {
+export function createEncoder(object: KubeObject): (revision: number) => Encoded {
   return (revision) => {
     object.metadata.resourceVersion = String(revision)
     const bytes = ownBytes(textOf(object))
@@ -99,7 +99,7 @@ export function encoder(object: KubeObject): (revision: number) => Encoded {
 }
 
 /** An encoder for the same object at a later revision; `object` is left alone. For deletions. */
-export function reencoder(object: KubeObject): (revision: number) => Encoded {
+export function createReencoder(object: KubeObject): (revision: number) => Encoded {
   return (revision) => {
     const again = { ...object, metadata: { ...object.metadata, resourceVersion: String(revision) } }
     const texts = made.get(object)
@@ -114,12 +114,12 @@ export function sideWrites(writes: readonly SideWrite[]): Write[] {
     const { namespace = '', name, resourceVersion } = object.metadata
     const key = `${prefixOf(group, resource)}${namespace}/${name}`
     const own = { ...object, metadata: { ...object.metadata } }
-    return { type: 'put', key, expect: Number(resourceVersion), encode: encoder(own) }
+    return { type: 'put', key, expect: Number(resourceVersion), encode: createEncoder(own) }
   })
 }
 
 /** A result that is not in the store: a dry run, a Scale, a view in another version. */
-export function synthetic(object: KubeObject, key: string, revision: number, created: number): Stored {
+export function synthetic(object: KubeObject, key: string, revision: number, created: number): StoredObject {
   const bytes = ownBytes(made.has(object) ? textOf(object) : JSON.stringify(object))
   made.delete(object)
   const entry: Entry = { key, bytes, revision, created, object }

@@ -1,5 +1,5 @@
 /** The interface of a subresource: a view of its parent object with its own verbs. */
-import type { Api, Call, Stored, Target } from '../contract.ts'
+import type { Api, Call, StoredObject, Target } from '../contract.ts'
 import type { FieldError } from '../../machinery/field.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Core } from './core.ts'
@@ -23,7 +23,7 @@ export interface Subresource {
   validate?(object: KubeObject, old: KubeObject, target: Target, now: () => string): FieldError[]
   create?(core: Core, call: Call, target: Target, object: KubeObject): Promise<Created>
   /** When get is more than a view. */
-  get?(core: Core, call: Call, target: Target): Stored
+  get?(core: Core, call: Call, target: Target): StoredObject
 }
 
 /** Finds the subresource of a target; undefined for the object itself. @throws StatusError 404 */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { call, pod, refusalOf, testCluster } from '../registry/fixture.ts'
+import { call, pod, captureStatusError, testCluster } from '../registry/fixture.ts'
 import type { TestCluster } from '../registry/fixture.ts'
 import { StatusError } from '../../machinery/status.ts'
 import { requestOf } from '../../machinery/pki/new-request.ts'
@@ -25,13 +25,16 @@ test('binding succeeds once, copies its annotations and sets the condition', asy
   const condition = bound['status'].conditions.find((c: { type: string }) => c.type === 'PodScheduled')
   assert.equal(condition.status, 'True')
   assert.equal(
-    await refusalOf(bind(cluster, 'a', 'n2')),
+    await captureStatusError(bind(cluster, 'a', 'n2')),
     '409 Conflict: Operation cannot be fulfilled on pods/binding "a": pod a is already assigned to node "n1"',
   )
-  assert.equal(await refusalOf(bind(cluster, 'a', '')), '500 : target.name: Required value')
-  assert.equal(await refusalOf(bind(cluster, 'zz')), '404 NotFound: pods "zz" not found')
+  assert.equal(await captureStatusError(bind(cluster, 'a', '')), '500 : target.name: Required value')
+  assert.equal(await captureStatusError(bind(cluster, 'zz')), '404 NotFound: pods "zz" not found')
   await cluster.create('v1/pods', pod('b'))
-  assert.match(await refusalOf(bind(cluster, 'b', 'n1', { uid: 'other' })), /^409 Conflict: .*Precondition failed: UID/)
+  assert.match(
+    await captureStatusError(bind(cluster, 'b', 'n1', { uid: 'other' })),
+    /^409 Conflict: .*Precondition failed: UID/,
+  )
   const posted = { metadata: { name: 'b' }, target: { name: 'n9' } }
   await cluster.api.create(call, cluster.target('v1/bindings', 'default'), posted)
   assert.equal((await get(cluster, 'v1/pods', 'b'))['spec'].nodeName, 'n9')
@@ -40,7 +43,7 @@ test('binding succeeds once, copies its annotations and sets the condition', asy
 test('two schedulers at once: one binds', async () => {
   const cluster = await testCluster()
   await cluster.create('v1/pods', pod('a'))
-  const results = await Promise.all(['n1', 'n2'].map((node) => refusalOf(bind(cluster, 'a', node))))
+  const results = await Promise.all(['n1', 'n2'].map((node) => captureStatusError(bind(cluster, 'a', node))))
   assert.equal(results[0], 'no error')
   assert.match(results[1]!, /^409 Conflict/)
 })
@@ -62,18 +65,18 @@ test('scale shows and sets replicas', async () => {
   assert.equal(deployment['spec'].replicas, 5)
   assert.equal(deployment.metadata.generation, 2)
   assert.match(
-    await refusalOf(cluster.api.update(call, target, structuredClone(shown))),
+    await captureStatusError(cluster.api.update(call, target, structuredClone(shown))),
     /^409 Conflict: .*the object has been modified/,
   )
   const negative = cluster.api.patch(call, target, 'merge', { spec: { replicas: -1 } })
   assert.match(
-    await refusalOf(negative),
+    await captureStatusError(negative),
     /^422 Invalid: Scale.autoscaling "d" is invalid: spec.replicas: Invalid value: -1: must be greater than or equal to 0/,
   )
   // Responses of a real kube-apiserver 1.37.
   const elsewhere = { ...structuredClone(shown), metadata: { name: 'd', namespace: 'other' } }
   assert.equal(
-    await refusalOf(cluster.api.update(call, target, elsewhere)),
+    await captureStatusError(cluster.api.update(call, target, elsewhere)),
     '400 BadRequest: the namespace of the provided object does not match the namespace sent on the request',
   )
   await cluster.api.patch(call, target, 'merge', { spec: { replicas: 0 } })
@@ -145,7 +148,7 @@ test('ephemeral containers are added, never taken away', async () => {
   assert.equal(object['spec'].ephemeralContainers[0].name, 'debug')
   assert.equal(object['spec'].activeDeadlineSeconds, undefined)
   const removal = cluster.api.patch(call, target, 'merge', { spec: { ephemeralContainers: null } })
-  assert.match(await refusalOf(removal), /existing ephemeral containers "debug" may not be removed/)
+  assert.match(await captureStatusError(removal), /existing ephemeral containers "debug" may not be removed/)
 })
 
 test('who resizes a pod manages also what that cannot change', async () => {
@@ -193,12 +196,12 @@ test('a certificate request records the requester, and approval is a condition',
   const denied = structuredClone(object)
   denied['status'].conditions[0].type = 'Denied'
   assert.match(
-    await refusalOf(cluster.api.update(call, target, denied)),
+    await captureStatusError(cluster.api.update(call, target, denied)),
     /updates may not remove a condition of type "Approved"/,
   )
   const both = structuredClone(object)
   both['status'].conditions.push({ type: 'Denied', status: 'True' })
-  assert.match(await refusalOf(cluster.api.update(call, target, both)), /mutually exclusive/)
+  assert.match(await captureStatusError(cluster.api.update(call, target, both)), /mutually exclusive/)
   const status = { ...target, subresource: 'status' }
   both['status'].conditions.pop()
   both['status'].conditions[0].message = 'changed'
@@ -209,9 +212,12 @@ test('a certificate request records the requester, and approval is a condition',
 test('a subresource that is not there is a 404', async () => {
   const cluster = await testCluster()
   await cluster.create('v1/pods', pod('a'))
-  assert.match(await refusalOf(cluster.api.get(call, cluster.target('v1/pods', 'default', 'a', 'nope'))), /^404/)
   assert.match(
-    await refusalOf(cluster.api.delete(call, cluster.target('v1/pods', 'default', 'a', 'status'), {})),
+    await captureStatusError(cluster.api.get(call, cluster.target('v1/pods', 'default', 'a', 'nope'))),
+    /^404/,
+  )
+  assert.match(
+    await captureStatusError(cluster.api.delete(call, cluster.target('v1/pods', 'default', 'a', 'status'), {})),
     /^405/,
   )
 })

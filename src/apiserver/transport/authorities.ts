@@ -1,7 +1,7 @@
 /** Finds the CA that signed a client certificate, for listeners that trust more than one. */
 import { X509Certificate } from 'node:crypto'
 
-export interface Authorities {
+export interface ClientCas {
   readonly client: readonly X509Certificate[]
   readonly proxy: readonly X509Certificate[]
 }

@@ -1,7 +1,7 @@
 /** Reads a whole request body within a size limit and a timeout. */
 import type { Readable } from 'node:stream'
 import { errors, type StatusError } from '../../machinery/status.ts'
-import { forget, isTooMuch, resumeLater } from './pace.ts'
+import { cancelResume, exceedsTickBudget, resumeLater } from './pace.ts'
 
 /** A body that is being read. */
 export interface BodyRead {
@@ -32,7 +32,7 @@ export function readBody(source: Readable, limit: number, isWhole: () => boolean
   let size = 0
   const done = (): void => {
     source.off('data', onData).off('end', onEnd).off('close', onClose)
-    forget(source)
+    cancelResume(source)
   }
   const fail = (error: StatusError): void => {
     done()
@@ -43,7 +43,7 @@ export function readBody(source: Readable, limit: number, isWhole: () => boolean
     size += piece.length
     if (size > limit) return fail(tooLarge(limit))
     pieces.push(piece)
-    if (!isTooMuch(piece.length)) return
+    if (!exceedsTickBudget(piece.length)) return
     source.pause()
     resumeLater(source)
   }

@@ -1,10 +1,10 @@
 /** One client connection, independent of the HTTP version. */
-import type { Authorities } from './authorities.ts'
+import type { ClientCas } from './authorities.ts'
 import type { Limits } from './limits.ts'
 import type { OpenExchange } from './request.ts'
-import type { Swept } from './sweep.ts'
+import type { Sweepable } from './sweep.ts'
 
-export interface Connection extends Swept {
+export interface Connection extends Sweepable {
   /** Takes no new requests; running ones end in their own time. */
   leave(): void
   /** Like `leave`, and also signals streams to end. */
@@ -13,10 +13,10 @@ export interface Connection extends Swept {
 }
 
 /** What a connection needs from its listener. */
-export interface Surroundings {
+export interface ConnectionContext {
   readonly limits: Limits
   /** What signs certificates of clients, and of front proxies; absent where proxies are not known. */
-  readonly authorities?: Authorities | undefined
+  readonly authorities?: ClientCas | undefined
   run(exchange: OpenExchange): void
   closed(connection: Connection): void
 }

@@ -2,14 +2,14 @@
 import type { IncomingMessage, Server as HttpServer, ServerResponse } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
-import { TUNNEL } from '../../client/node-tunnel/protocol.ts'
-import type { AnswerStream } from '../exchange.ts'
+import { TUNNEL_PROTOCOL } from '../../client/node-tunnel/protocol.ts'
+import type { ResponseStream } from '../exchange.ts'
 import { readBody, type BodyRead } from './body.ts'
-import type { Connection, Surroundings } from './connection.ts'
+import type { Connection, ConnectionContext } from './connection.ts'
 import type { Limits } from './limits.ts'
-import { PieceStream } from './pieces.ts'
+import { NodeResponseStream } from './pieces.ts'
 import { OpenExchange, bodiless, peerOf, sizeOf, type Peer, type RequestHead } from './request.ts'
-import { keepSwept, monotonic } from './sweep.ts'
+import { registerForSweep, monotonic } from './sweep.ts'
 
 const connections = new WeakMap<Duplex, Http1Connection>()
 /** Not imported: Node reads every export of an imported module, and one of this one's loads 24 ms of what is not used. */
@@ -40,12 +40,12 @@ function serverFor(limits: Limits): HttpServer {
 /** Other protocols on offer (h2c) are ignored, as HTTP has it. */
 function wantsUpgrade(request: IncomingMessage): boolean {
   const wanted = request.headers.upgrade?.toLowerCase() ?? ''
-  return wanted === 'websocket' || wanted === TUNNEL || wanted.startsWith('spdy/')
+  return wanted === 'websocket' || wanted === TUNNEL_PROTOCOL || wanted.startsWith('spdy/')
 }
 
 export class Http1Connection implements Connection {
   readonly #socket: TLSSocket
-  readonly #around: Surroundings
+  readonly #around: ConnectionContext
   readonly #peer: Peer
   readonly #exchanges = new Set<OpenExchange>()
   readonly #born = monotonic()
@@ -55,12 +55,12 @@ export class Http1Connection implements Connection {
   #leaving = false
   #upgraded = false
 
-  constructor(socket: TLSSocket, around: Surroundings) {
+  constructor(socket: TLSSocket, around: ConnectionContext) {
     this.#socket = socket
     this.#around = around
     this.#peer = peerOf(socket, around.authorities)
     connections.set(socket, this)
-    const stop = keepSwept(this)
+    const stop = registerForSweep(this)
     socket.on('close', () => {
       stop()
       for (const exchange of this.#exchanges) exchange.leave()
@@ -151,13 +151,13 @@ class Http1Exchange extends OpenExchange {
     this.finished()
   }
 
-  stream(status: number, headers: Record<string, string>): AnswerStream {
+  stream(status: number, headers: Record<string, string>): ResponseStream {
     const response = this.#response
     if (this.#begin(true)) {
       response.writeHead(status, headers)
       response.flushHeaders()
     }
-    return new PieceStream(
+    return new NodeResponseStream(
       response,
       () => this.destroy(),
       () => this.finished(),
@@ -205,9 +205,9 @@ class UpgradeExchange extends OpenExchange {
     this.finished()
   }
 
-  stream(status: number, headers: Record<string, string>): AnswerStream {
+  stream(status: number, headers: Record<string, string>): ResponseStream {
     if (this.#begin(true)) this.#socket.write(head(status, headers))
-    return new PieceStream(
+    return new NodeResponseStream(
       this.#socket,
       () => this.destroy(),
       () => this.finished(),

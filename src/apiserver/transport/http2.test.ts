@@ -6,7 +6,7 @@ import { connect } from 'node:tls'
 import { createCa, issueCertificate } from '../../machinery/pki/certificate.ts'
 import { CODE } from './http2/error.ts'
 import { FLAG, SETTING, TYPE, WINDOW, readNumber, writeFrame, writeNumber } from './http2/frame.ts'
-import { headSize, writeFields } from './http2/hpack.ts'
+import { headerBlockSize, writeFields } from './http2/hpack.ts'
 import { defaultLimits } from './limits.ts'
 import { listen } from './listen.ts'
 
@@ -42,7 +42,7 @@ const setting = (id: number, value: number): Buffer => Buffer.concat([Buffer.fro
 
 function head(more: readonly string[] = [], path = '/'): Buffer {
   const list = [':method', 'POST', ':scheme', 'https', ':path', path, ...more]
-  const bytes = Buffer.alloc(headSize(list))
+  const bytes = Buffer.alloc(headerBlockSize(list))
   return bytes.subarray(0, writeFields(bytes, 0, list))
 }
 

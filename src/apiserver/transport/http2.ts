@@ -4,16 +4,16 @@
  * event-loop tick go to TLS in one write.
  */
 import type { TLSSocket } from 'node:tls'
-import type { Connection, Surroundings } from './connection.ts'
+import type { Connection, ConnectionContext } from './connection.ts'
 import { CODE, ConnectionError } from './http2/error.ts'
-import { Http2Exchange, type Line } from './http2/exchange.ts'
+import { Http2Exchange, type StreamConnection } from './http2/exchange.ts'
 import { FLAG, FRAME, HEADER, MAX_WINDOW, SETTING, TYPE, WINDOW, readNumber, writeNumber } from './http2/frame.ts'
-import { requestOf } from './http2/head.ts'
-import { HeadReader } from './http2/hpack.ts'
-import { Outbox } from './http2/outbox.ts'
-import { isTooMuch, resumeLater } from './pace.ts'
+import { parseRequestHeaders } from './http2/head.ts'
+import { HpackDecoder } from './http2/hpack.ts'
+import { SendQueue } from './http2/outbox.ts'
+import { exceedsTickBudget, resumeLater } from './pace.ts'
 import { peerOf, type Peer } from './request.ts'
-import { keepSwept, monotonic } from './sweep.ts'
+import { registerForSweep, monotonic } from './sweep.ts'
 
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
 /** Bytes of a body that a client may send before the handler reads them. */
@@ -33,12 +33,12 @@ interface Head {
   size: number
 }
 
-export class Http2Connection implements Connection, Line {
-  readonly outbox: Outbox
+export class Http2Connection implements Connection, StreamConnection {
+  readonly outbox: SendQueue
   readonly #socket: TLSSocket
-  readonly #around: Surroundings
+  readonly #around: ConnectionContext
   readonly #peer: Peer
-  readonly #reader: HeadReader
+  readonly #reader: HpackDecoder
   readonly #exchanges = new Map<number, Http2Exchange>()
   readonly #born = monotonic()
   #idleSince = this.#born
@@ -59,14 +59,14 @@ export class Http2Connection implements Connection, Line {
   #resets: number
   #resetsAt = this.#born
 
-  constructor(socket: TLSSocket, around: Surroundings) {
+  constructor(socket: TLSSocket, around: ConnectionContext) {
     this.#socket = socket
     this.#around = around
     this.#peer = peerOf(socket, around.authorities)
-    this.#reader = new HeadReader(around.limits)
+    this.#reader = new HpackDecoder(around.limits)
     this.#resets = around.limits.resetBurst
-    this.outbox = new Outbox(socket, () => this.destroy())
-    const stop = keepSwept(this)
+    this.outbox = new SendQueue(socket, () => this.destroy())
+    const stop = registerForSweep(this)
     socket.on('data', (bytes: Buffer) => this.#receive(bytes))
     socket.on('close', () => {
       stop()
@@ -255,7 +255,7 @@ export class Http2Connection implements Connection, Line {
     if (payload.length > body.length) this.read(exchange, payload.length - body.length)
     if (body.length > 0) exchange.receive(body)
     if ((flags & FLAG.endStream) !== 0) this.#received(exchange)
-    if (!isTooMuch(payload.length)) return
+    if (!exceedsTickBudget(payload.length)) return
     this.#socket.pause()
     resumeLater(this.#socket)
   }
@@ -305,7 +305,7 @@ export class Http2Connection implements Connection, Line {
     this.#last = id
     const { limits } = this.#around
     if (this.#exchanges.size >= limits.streams || this.#isFull()) return this.#refuse(id, CODE.refused)
-    const head = list && requestOf(list)
+    const head = list && parseRequestHeaders(list)
     if (list !== undefined && head === undefined) return this.#refuse(id, CODE.protocol)
     const asked = head ?? { method: 'GET', target: '/', headers: {} }
     const exchange = new Http2Exchange(this, id, asked, whole, this.#window, this.#peer, limits)

@@ -10,7 +10,7 @@ import { eventually } from '../../../test/support/eventually.ts'
 import { createCa, issueCertificate, type Ca } from '../../machinery/pki/certificate.ts'
 import { derOf } from '../../machinery/pki/pem.ts'
 import { StatusError } from '../../machinery/status.ts'
-import type { AnswerStream, Exchange } from '../exchange.ts'
+import type { ResponseStream, Exchange } from '../exchange.ts'
 import type { Http2Implementation } from './http2-implementation.ts'
 import { defaultLimits, type Limits } from './limits.ts'
 import { listen, type Credentials, type Listener } from './listen.ts'
@@ -310,7 +310,7 @@ function testListener(implementation: Http2Implementation): void {
   describe('streams', () => {
     test('the head comes before any piece, and a slow reader is seen', async () => {
       for (const protocol of [1, 2]) {
-        const started = Promise.withResolvers<AnswerStream>()
+        const started = Promise.withResolvers<ResponseStream>()
         const listener = await serve((exchange) =>
           started.resolve(exchange.stream(200, { 'content-type': 'application/json' })),
         )
@@ -489,7 +489,7 @@ function testListener(implementation: Http2Implementation): void {
     })
 
     test('old connections accept no more requests, and running requests continue', async () => {
-      const answers: AnswerStream[] = []
+      const answers: ResponseStream[] = []
       const listener = await serve((exchange) => void answers.push(exchange.stream(200, {})), { age: 500 })
       // One that is old before its first request comes is left for another, as by every client.
       for (let body: string | undefined; body !== 'more';) {

@@ -12,8 +12,8 @@ import { createServer, type AddressInfo, type Server, type Socket } from 'node:n
 import { createServer as createTlsServer, type Server as TlsServer, type TLSSocket } from 'node:tls'
 import { KEY_GROUPS } from '../../machinery/pki/groups.ts'
 import type { Handler } from '../exchange.ts'
-import { certificatesOf, type Authorities } from './authorities.ts'
-import type { Connection, Surroundings } from './connection.ts'
+import { certificatesOf, type ClientCas } from './authorities.ts'
+import type { Connection, ConnectionContext } from './connection.ts'
 import { Http1Connection } from './http1.ts'
 import { getHttp2Implementation, type Http2Implementation } from './http2-implementation.ts'
 import { Http2Connection } from './http2.ts'
@@ -73,7 +73,7 @@ export async function listen(options: ListenOptions): Promise<Listener> {
   return listener
 }
 
-class ClusterListener implements Listener, Surroundings {
+class ClusterListener implements Listener, ConnectionContext {
   readonly limits: Limits
   readonly #handler: Handler
   readonly #onError: ((error: unknown) => void) | undefined
@@ -82,7 +82,7 @@ class ClusterListener implements Listener, Surroundings {
   readonly #sockets = new Set<Socket>()
   readonly #connections = new Set<Connection>()
   #given: Credentials | (() => Credentials)
-  #authorities: Authorities | undefined
+  #authorities: ClientCas | undefined
   #tls: TlsServer | undefined
   #address: AddressInfo | undefined
   #closing: Promise<void> | undefined
@@ -117,10 +117,10 @@ class ClusterListener implements Listener, Surroundings {
   }
 
   /** Read when the first client has come. */
-  get authorities(): Authorities | undefined {
+  get authorities(): ClientCas | undefined {
     const { clientCa, proxyCa } = this.#credentials
     if (proxyCa === undefined) return undefined
-    let client: Authorities['client'] | undefined
+    let client: ClientCas['client'] | undefined
     return (this.#authorities ??= {
       // Read only when a front proxy connects.
       get client() {

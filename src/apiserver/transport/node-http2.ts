@@ -5,13 +5,13 @@
 import type { IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream, ServerOptions } from 'node:http2'
 import type { Readable } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
-import type { AnswerStream } from '../exchange.ts'
+import type { ResponseStream } from '../exchange.ts'
 import { readBody, type BodyRead } from './body.ts'
-import type { Connection, Surroundings } from './connection.ts'
+import type { Connection, ConnectionContext } from './connection.ts'
 import type { Limits } from './limits.ts'
-import { PieceStream } from './pieces.ts'
+import { NodeResponseStream } from './pieces.ts'
 import { OpenExchange, bodiless, peerOf, sizeOf, type Peer } from './request.ts'
-import { keepSwept, monotonic } from './sweep.ts'
+import { registerForSweep, monotonic } from './sweep.ts'
 
 /** Loaded at the first connection, because most processes never use it. */
 const loadHttp2 = (): typeof import('node:http2') => process.getBuiltinModule('node:http2')
@@ -51,19 +51,19 @@ function getServerOptions(limits: Limits): ServerOptions {
 
 export class NodeHttp2Connection implements Connection {
   readonly #session: ServerHttp2Session
-  readonly #listener: Surroundings
+  readonly #listener: ConnectionContext
   readonly #peer: Peer
   readonly #exchanges = new Set<NodeHttp2Exchange>()
   readonly #openedAt = monotonic()
   #idleSince = this.#openedAt
   #leaving = false
 
-  constructor(socket: TLSSocket, listener: Surroundings) {
+  constructor(socket: TLSSocket, listener: ConnectionContext) {
     this.#listener = listener
     this.#peer = peerOf(socket, listener.authorities)
     this.#session = loadHttp2().performServerHandshake(socket, getServerOptions(listener.limits))
     this.#session.setLocalWindowSize(SESSION_WINDOW_BYTES)
-    const stop = keepSwept(this)
+    const stop = registerForSweep(this)
     this.#session.on('stream', (stream, headers, flags) => this.#open(stream, headers, flags))
     // A session that fails also emits 'close'.
     this.#session.on('error', () => undefined)
@@ -148,10 +148,10 @@ class NodeHttp2Exchange extends OpenExchange {
     this.#discardBody()
   }
 
-  stream(status: number, headers: Record<string, string>): AnswerStream {
+  stream(status: number, headers: Record<string, string>): ResponseStream {
     const stream = this.#stream
     if (this.#begin(true)) stream.respond({ ...headers, ':status': status }, { endStream: this.method === 'HEAD' })
-    return new PieceStream(
+    return new NodeResponseStream(
       stream,
       () => this.destroy(),
       () => {

@@ -20,7 +20,7 @@ let passed = 0
 let looking = false
 
 /** Counts bytes of a body, and returns whether they exceed the budget of this event-loop tick. */
-export function isTooMuch(size: number): boolean {
+export function exceedsTickBudget(size: number): boolean {
   if (size < LEAST) return false
   passed += size
   if (!looking) look()
@@ -34,7 +34,7 @@ export function resumeLater(one: Waiting): void {
 }
 
 /** It is not to be resumed. */
-export function forget(one: Waiting): void {
+export function cancelResume(one: Waiting): void {
   waiting.delete(one)
 }
 

@@ -2,9 +2,9 @@
  * A response stream over a Node stream. Both protocols use it, because both count bytes until the kernel accepts them.
  */
 import type { Writable } from 'node:stream'
-import type { AnswerStream } from '../exchange.ts'
+import type { ResponseStream } from '../exchange.ts'
 
-export class PieceStream implements AnswerStream {
+export class NodeResponseStream implements ResponseStream {
   readonly #target: Writable
   readonly #abort: () => void
   readonly #ended: () => void

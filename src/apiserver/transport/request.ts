@@ -1,8 +1,8 @@
 /** The base of HTTP/1.1 and HTTP/2 exchanges: peer, abort signal, body and timeouts. */
 import type { Readable } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
-import type { AnswerStream, Exchange } from '../exchange.ts'
-import { signedBy, type Authorities } from './authorities.ts'
+import type { ResponseStream, Exchange } from '../exchange.ts'
+import { signedBy, type ClientCas } from './authorities.ts'
 import { bodyTimeout, tooLarge, type BodyRead } from './body.ts'
 import type { Limits } from './limits.ts'
 import { monotonic } from './sweep.ts'
@@ -15,7 +15,7 @@ export interface Peer {
   readonly address: string
 }
 
-export function peerOf(socket: TLSSocket, authorities: Authorities | undefined): Peer {
+export function peerOf(socket: TLSSocket, authorities: ClientCas | undefined): Peer {
   const shown = socket.getPeerX509Certificate()
   const verified = socket.authorized ? shown : undefined
   const isProxy = verified !== undefined && authorities !== undefined && signedBy(verified, authorities.proxy)
@@ -86,7 +86,7 @@ export abstract class OpenExchange implements Exchange {
   }
 
   abstract respond(status: number, headers: Record<string, string>, body: Buffer | string): void
-  abstract stream(status: number, headers: Record<string, string>): AnswerStream
+  abstract stream(status: number, headers: Record<string, string>): ResponseStream
   /** The body's stream, undefined if there is none. */
   abstract incoming(): Readable | undefined
   /** Reads all of the body, undefined if there is none. */

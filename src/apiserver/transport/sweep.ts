@@ -4,20 +4,20 @@
  */
 
 /** Something with time-outs. `now` is monotonic, in milliseconds. */
-export interface Swept {
+export interface Sweepable {
   sweep(now: number): void
 }
 
 /** Milliseconds between sweeps: how late a time-out may come. */
-export const SWEEP_EVERY = 2_000
+export const SWEEP_INTERVAL_MS = 2_000
 
-const all = new Set<Swept>()
+const all = new Set<Sweepable>()
 let timer: NodeJS.Timeout | undefined
 
 /** Calls `sweep` from now on until the returned function is called. */
-export function keepSwept(swept: Swept): () => void {
+export function registerForSweep(swept: Sweepable): () => void {
   all.add(swept)
-  timer ??= setInterval(sweepAll, SWEEP_EVERY).unref()
+  timer ??= setInterval(sweepAll, SWEEP_INTERVAL_MS).unref()
   return () => {
     all.delete(swept)
     if (all.size > 0 || timer === undefined) return

@@ -6,7 +6,7 @@
  * callers. A metrics server that the tenant registers takes precedence.
  */
 
-export interface Named {
+export interface ObjectName {
   /** '' for nodes. */
   readonly namespace: string
   readonly name: string
@@ -15,7 +15,7 @@ export interface Named {
 type Amounts = Readonly<Record<string, string>>
 
 /** The metrics.k8s.io fields of one pod or node, other than its name. */
-export interface Used {
+export interface ResourceUsage {
   readonly timestamp: string
   /** As Go writes durations. */
   readonly window: string
@@ -25,5 +25,5 @@ export interface Used {
 
 export interface UsageSource {
   /** Returns one entry per name, null where there is no data. Returns undefined if the host has no metrics API. */
-  used(kind: 'pods' | 'nodes', names: readonly Named[]): Promise<readonly (Used | null)[] | undefined>
+  used(kind: 'pods' | 'nodes', names: readonly ObjectName[]): Promise<readonly (ResourceUsage | null)[] | undefined>
 }

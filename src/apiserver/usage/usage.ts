@@ -8,7 +8,7 @@ import type { Query } from '../http/query.ts'
 import type { Reply } from '../http/reply.ts'
 import type { RequestInfo } from '../http/request.ts'
 import { compileSelection } from '../registry/read/select.ts'
-import type { Named, Used, UsageSource } from './contract.ts'
+import type { ObjectName, ResourceUsage, UsageSource } from './contract.ts'
 
 const GROUP = 'metrics.k8s.io'
 const VERSION = 'v1beta1'
@@ -84,7 +84,7 @@ export class UsageApi {
       labelSelector: query.get('labelSelector') ?? '',
       fieldSelector: query.get('fieldSelector') ?? '',
     })
-    const about: (Named & { readonly labels?: StringMap | undefined })[] = []
+    const about: (ObjectName & { readonly labels?: StringMap | undefined })[] = []
     for (const [i, entry] of this.#range
       .list(`core/${resource}/${namespace === '' ? '' : `${namespace}/`}`)
       .entries.entries()) {
@@ -111,7 +111,7 @@ function itemOf({
   name,
   labels,
   used,
-}: Named & { readonly labels?: StringMap | undefined; readonly used: Used }): object {
+}: ObjectName & { readonly labels?: StringMap | undefined; readonly used: ResourceUsage }): object {
   const about = { name, ...(namespace !== '' && { namespace }), ...(labels !== undefined && { labels }) }
   return { metadata: { ...about, creationTimestamp: used.timestamp }, ...used }
 }

@@ -3,7 +3,7 @@ import { open, rename, rm, stat } from 'node:fs/promises'
 import type { Writable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { CliError, exitCodes } from '../errors.ts'
-import { say } from '../output.ts'
+import { printMessage } from '../output.ts'
 
 /** Disposing of an output that was not committed leaves the destination file as it was. */
 export interface BackupOutput extends AsyncDisposable {
@@ -35,7 +35,7 @@ export async function openOutput(
       if (partial === undefined) return
       await rename(partial, file)
       if (existing !== undefined && existing.size > 0)
-        say(`warning: replaced the existing file ${file}; --no-clobber prevents this`)
+        printMessage(`warning: replaced the existing file ${file}; --no-clobber prevents this`)
     },
     async [Symbol.asyncDispose]() {
       stream.destroy()

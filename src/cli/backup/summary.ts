@@ -1,20 +1,20 @@
 /** Summarizes the backups in a file. */
-import { partsOf } from '../../cluster/backup/file.ts'
-import type { Head } from '../../cluster/backup/format.ts'
+import { readBackup } from '../../cluster/backup/file.ts'
+import type { BackupHeader } from '../../cluster/backup/format.ts'
 
 export interface Summary {
-  readonly head: Head
+  readonly head: BackupHeader
   readonly objects: number
   /** The number of PersistentVolumeClaims among the objects. */
   readonly claims: number
 }
 
 /** Reads the whole file, which also verifies it. @throws BackupError */
-export async function summaries(file: AsyncIterable<Uint8Array>): Promise<Summary[]> {
+export async function readSummaries(file: AsyncIterable<Uint8Array>): Promise<Summary[]> {
   const found: Summary[] = []
-  let head: Head | undefined
+  let head: BackupHeader | undefined
   let claims = 0
-  for await (const part of partsOf(file)) {
+  for await (const part of readBackup(file)) {
     if ('item' in part && part.item.key.startsWith('core/persistentvolumeclaims/')) claims++
     if ('head' in part) head = part.head
     if (!('end' in part)) continue

@@ -8,17 +8,17 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { json } from 'node:stream/consumers'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
-import { hashOf, sealOf, type Announcement } from '../../manager/backup/server.ts'
+import { sha256Hex, computeSeal, type BackupEndpoint } from '../../manager/backup/server.ts'
 import {
-  DOOR,
+  BACKUP_ENDPOINT_ANNOTATION,
   KUBECONFIG_KEY,
   kubeconfigSecretName,
-  TRANSFER,
+  TRANSFER_ANNOTATION,
   type VirtualCluster,
 } from '../../manager/api/virtual-cluster.ts'
 import { CliError, exitCodes } from '../errors.ts'
 import type { OpenHost } from '../host.ts'
-import { say } from '../output.ts'
+import { printMessage } from '../output.ts'
 import { waitFor } from '../virtual-clusters.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
@@ -29,18 +29,18 @@ export interface Ticket {
   readonly annotations: Readonly<Record<string, string>>
 }
 
-export function ticket(verb: 'backup' | 'restore'): Ticket {
+export function createTicket(verb: 'backup' | 'restore'): Ticket {
   const token = randomBytes(32).toString('base64url')
-  const hash = hashOf(token)
-  return { token, hash, annotations: { [TRANSFER]: `${verb}:${hash}` } }
+  const hash = sha256Hex(token)
+  return { token, hash, annotations: { [TRANSFER_ANNOTATION]: `${verb}:${hash}` } }
 }
 
 /** Removes the transfer request from the VirtualCluster, unless another request has replaced it. */
-export async function takeBack(host: OpenHost, object: VirtualCluster, { annotations }: Ticket): Promise<void> {
+export async function cancelTransfer(host: OpenHost, object: VirtualCluster, { annotations }: Ticket): Promise<void> {
   const { name, namespace } = object.metadata
   const now = await host.client.get(resources.virtualclusters, name!, { namespace: namespace! })
-  if (now.metadata.annotations?.[TRANSFER] === annotations[TRANSFER])
-    await annotate(host, object, { [TRANSFER]: null, [DOOR]: null })
+  if (now.metadata.annotations?.[TRANSFER_ANNOTATION] === annotations[TRANSFER_ANNOTATION])
+    await annotate(host, object, { [TRANSFER_ANNOTATION]: null, [BACKUP_ENDPOINT_ANNOTATION]: null })
 }
 
 async function annotate(
@@ -52,31 +52,37 @@ async function annotate(
   await client.patch(resources.virtualclusters, name!, { type: 'merge', body }, { namespace: namespace! })
 }
 
-export interface Way extends AsyncDisposable {
+export interface BackupConnection extends AsyncDisposable {
   /** Downloads a backup. */
   get(): Promise<IncomingMessage>
   put(file: Readable, newVolumes: boolean): Promise<void>
 }
 
 /** Requests a transfer with an annotation, and waits until the manager announces its endpoint. @throws CliError */
-export async function openWay(host: OpenHost, object: VirtualCluster, own: Ticket, seconds: number): Promise<Way> {
+export async function connectToBackupServer(
+  host: OpenHost,
+  object: VirtualCluster,
+  own: Ticket,
+  seconds: number,
+): Promise<BackupConnection> {
   const { namespace, name } = object.metadata as { namespace: string; name: string }
-  const asked = own.annotations[TRANSFER]
-  let door: Announcement | 'taken' = 'taken'
+  const asked = own.annotations[TRANSFER_ANNOTATION]
+  let door: BackupEndpoint | 'taken' = 'taken'
   for (
     let now = object;
     door === 'taken';
     now = await host.client.get(resources.virtualclusters, name, { namespace })
   ) {
-    if (now.metadata.annotations?.[TRANSFER] !== asked) await annotate(host, object, own.annotations)
+    if (now.metadata.annotations?.[TRANSFER_ANNOTATION] !== asked) await annotate(host, object, own.annotations)
     door = await waitFor(host, {
       namespace,
       name,
       seconds,
-      doing: `the manager of virtual cluster "${name}"`,
+      subject: `the manager of virtual cluster "${name}"`,
       done(seen) {
-        const { [DOOR]: announced, [TRANSFER]: requested } = seen?.metadata.annotations ?? {}
-        const announcement = announced === undefined ? undefined : (parseJson(announced) as Announcement)
+        const { [BACKUP_ENDPOINT_ANNOTATION]: announced, [TRANSFER_ANNOTATION]: requested } =
+          seen?.metadata.annotations ?? {}
+        const announcement = announced === undefined ? undefined : (parseJson(announced) as BackupEndpoint)
         if (announcement?.for === own.hash) return announcement
         // A concurrent request has overwritten the annotation, so the loop writes it again.
         return requested === asked ? undefined : 'taken'
@@ -84,40 +90,40 @@ export async function openWay(host: OpenHost, object: VirtualCluster, own: Ticke
     })
     if (door === 'taken') await delay(Math.random() * 500)
   }
-  const known = await kubeconfigHash(host, object)
-  if (door.seal !== sealOf(door, known))
-    throw new CliError(`cannot verify the backup endpoint of virtual cluster "${name}": the annotation ${DOOR} failed its integrity check`, exitCodes.failed, 'Try again. If the error persists, something else is editing the VirtualCluster object.') // prettier-ignore
+  const known = await hashKubeconfigSecret(host, object)
+  if (door.seal !== computeSeal(door, known))
+    throw new CliError(`cannot verify the backup endpoint of virtual cluster "${name}": the annotation ${BACKUP_ENDPOINT_ANNOTATION} failed its integrity check`, exitCodes.failed, 'Try again. If the error persists, something else is editing the VirtualCluster object.') // prettier-ignore
   const headers = { authorization: `Bearer ${own.token}`, 'x-kubeconfig-hash': known }
-  const [port, close] = await portTo(host, door)
+  const [port, close] = await openLocalPort(host, door)
   // A pooled connection would keep this process alive.
   const at = { host: '127.0.0.1', port, headers, agent: false } as const
   return {
     async get() {
       const outgoing = request({ ...at, method: 'GET' }).end()
-      return answered(await answerOf(outgoing))
+      return checkResponse(await awaitResponse(outgoing))
     },
     async put(file, newVolumes) {
       const outgoing = request({ ...at, method: 'PUT', headers: { ...headers, 'x-new-volumes': String(newVolumes) } })
-      const answer = answerOf(outgoing)
+      const answer = awaitResponse(outgoing)
       // The server may reject the request before the upload has finished.
       const sent = pipeline(file, outgoing).catch((error: unknown) => error)
       const first = await Promise.race([
         answer,
-        sent.then((error) => (error === undefined ? answer : Promise.race([answer, late(error)]))),
+        sent.then((error) => (error === undefined ? answer : Promise.race([answer, rejectAfterDelay(error)]))),
       ])
-      ;(await answered(first)).resume()
+      ;(await checkResponse(first)).resume()
     },
     [Symbol.asyncDispose]: close,
   }
 }
 
 /** Delays an upload error, because a response that explains the broken connection may still arrive. */
-async function late(error: unknown): Promise<never> {
+async function rejectAfterDelay(error: unknown): Promise<never> {
   await delay(1000)
   throw error
 }
 
-function answerOf(outgoing: ReturnType<typeof request>): Promise<IncomingMessage> {
+function awaitResponse(outgoing: ReturnType<typeof request>): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     outgoing.once('response', resolve)
     outgoing.once('error', reject)
@@ -125,18 +131,18 @@ function answerOf(outgoing: ReturnType<typeof request>): Promise<IncomingMessage
 }
 
 /** @throws CliError with the manager's message unless the status is 200 */
-async function answered(answer: IncomingMessage): Promise<IncomingMessage> {
+async function checkResponse(answer: IncomingMessage): Promise<IncomingMessage> {
   if (answer.statusCode === 200) return answer
   const { message, hint } = (await json(answer)) as { message: string; hint?: string }
   throw new CliError(message, exitCodes.failed, hint)
 }
 
 /** Returns a hash that proves that this user may read the kubeconfig Secret, or '' if the Secret does not exist yet. */
-async function kubeconfigHash({ client }: OpenHost, { metadata }: VirtualCluster): Promise<string> {
+async function hashKubeconfigSecret({ client }: OpenHost, { metadata }: VirtualCluster): Promise<string> {
   const name = kubeconfigSecretName(metadata)
   try {
     const secret = await client.get(resources.secrets, name, { namespace: metadata.namespace! })
-    return hashOf((secret['data']?.[KUBECONFIG_KEY] as string | undefined) ?? '')
+    return sha256Hex((secret['data']?.[KUBECONFIG_KEY] as string | undefined) ?? '')
   } catch (error) {
     if (isReason(error, 'NotFound')) return ''
     throw error
@@ -144,9 +150,9 @@ async function kubeconfigHash({ client }: OpenHost, { metadata }: VirtualCluster
 }
 
 /** Returns a local port that reaches the backup server, and a function that closes it. */
-async function portTo(
+async function openLocalPort(
   host: OpenHost,
-  { pod, port, machine }: Announcement,
+  { pod, port, machine }: BackupEndpoint,
 ): Promise<[number, () => PromiseLike<void>]> {
   if (pod === undefined) {
     if (machine === hostname()) return [port, async () => undefined]
@@ -157,7 +163,7 @@ async function portTo(
   const listener = await listenForward({
     connection: host.connection,
     resolve: async () => ({ namespace, pod: name, port }),
-    say,
+    say: printMessage,
   })
   return [listener.port, () => listener[Symbol.asyncDispose]()]
 }

@@ -2,15 +2,15 @@ import { PassThrough, type Writable } from 'node:stream'
 import { resources } from '../../client/resources.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { openOutput, writeChunk } from '../backup/output-file.ts'
-import { summaries, type Summary } from '../backup/summary.ts'
-import { openWay, takeBack, ticket } from '../backup/way.ts'
-import { hostOptions, seconds, text, type Command, type Input } from '../command.ts'
-import { CliError, exitCodes, explain } from '../errors.ts'
+import { readSummaries, type Summary } from '../backup/summary.ts'
+import { connectToBackupServer, cancelTransfer, createTicket } from '../backup/way.ts'
+import { hostOptions, readSeconds, readString, type Command, type Input } from '../command.ts'
+import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
-import { say } from '../output.ts'
+import { printMessage } from '../output.ts'
 import { formatCount } from '../plural.ts'
-import { silenceOn } from '../silence.ts'
+import { checkManagerLease } from '../silence.ts'
 import { getVirtualCluster } from '../virtual-clusters.ts'
 
 export const command: Command = {
@@ -23,7 +23,7 @@ export const command: Command = {
       type: 'string',
       short: 'o',
       value: 'FILE',
-      also: ['file'],
+      aliases: ['file'],
       description: 'file to write; an existing file is replaced',
       default: 'standard output',
     },
@@ -32,7 +32,7 @@ export const command: Command = {
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait for the manager', default: '60' },
   },
   words: [0, Infinity],
-  names: true,
+  completesClusterNames: true,
   examples: [
     'tenantry backup team-a -o team-a.backup',
     'tenantry backup --all | aws s3 cp - s3://backups/tenantry',
@@ -51,16 +51,16 @@ export const command: Command = {
     if (url !== undefined)
       throw new CliError(`"${url}" is not the name of a virtual cluster`, exitCodes.usage, 'Write the backup to a file with -o FILE, or pipe it to a program that uploads it.') // prettier-ignore
     const file = getOutputFile(input)
-    const timeout = seconds(input, 'timeout') ?? 60
+    const timeout = readSeconds(input, 'timeout') ?? 60
     await using host = await openHost(input)
-    const objects = await chosen(host, input)
-    const silence = await silenceOn(host.client)
-    if (silence !== undefined) say(silence)
+    const objects = await selectClusters(host, input)
+    const silence = await checkManagerLease(host.client)
+    if (silence !== undefined) printMessage(silence)
     await using output = await openOutput(file, { overwrite: input.options['no-clobber'] !== true })
     const failed = await saveAll(host, objects, output.stream, timeout)
     if (failed.length < objects.length) await output.commit()
     if (failed.length > 0) throw failed.pop()!
-    say(`${file ?? 'the backup'} contains private keys and Secrets; treat it as a secret`)
+    printMessage(`${file ?? 'the backup'} contains private keys and Secrets; treat it as a secret`)
     return exitCodes.ok
   },
 }
@@ -70,7 +70,7 @@ const FORMATS: ReadonlySet<string> = new Set(['json', 'yaml', 'table', 'wide', '
 
 /** Returns undefined for standard output. @throws CliError */
 function getOutputFile(input: Input): string | undefined {
-  const file = text(input, 'output')
+  const file = readString(input, 'output')
   if (file !== undefined && FORMATS.has(file))
     throw new CliError(
       `-o names the backup file, not an output format such as "${file}"`,
@@ -86,19 +86,19 @@ function getOutputFile(input: Input): string | undefined {
   )
 }
 
-async function chosen(host: OpenHost, input: Input): Promise<readonly VirtualCluster[]> {
+async function selectClusters(host: OpenHost, input: Input): Promise<readonly VirtualCluster[]> {
   if (input.options['all'] !== true) {
     const namespace = await resolveNamespace(host, input)
     return Promise.all([...new Set(input.words)].map((name) => getVirtualCluster(host, namespace, name))).catch(
       (error: unknown) => {
-        throw explain(error, 'cannot read the virtual cluster')
+        throw toCliError(error, 'cannot read the virtual cluster')
       },
     )
   }
-  const namespace = text(input, 'namespace')
+  const namespace = readString(input, 'namespace')
   const where = namespace === undefined ? {} : { namespace }
   const { items } = await host.client.list<VirtualCluster>(resources.virtualclusters, where).catch((error: unknown) => {
-    throw explain(error, 'cannot list virtual clusters')
+    throw toCliError(error, 'cannot list virtual clusters')
   })
   if (items.length === 0) throw new CliError('there are no virtual clusters', exitCodes.notFound)
   return items
@@ -112,10 +112,10 @@ async function saveAll(host: OpenHost, objects: readonly VirtualCluster[], out: 
     try {
       await save(host, object, out, timeoutSeconds, progress)
     } catch (error) {
-      const failure = explain(error, `cannot save virtual cluster "${object.metadata.name!}"`)
+      const failure = toCliError(error, `cannot save virtual cluster "${object.metadata.name!}"`)
       // A partial backup makes the whole file unreadable.
       if (progress.begun) throw failure
-      for (const before of failed.slice(-1)) say(`tenantry: ${before.message}`)
+      for (const before of failed.slice(-1)) printMessage(`tenantry: ${before.message}`)
       failed.push(failure)
     }
   }
@@ -135,13 +135,13 @@ async function save(
   progress: Progress,
 ): Promise<void> {
   const { name, namespace } = object.metadata
-  const own = ticket('backup')
+  const own = createTicket('backup')
   try {
-    await using way = await openWay(host, object, own, timeoutSeconds)
+    await using way = await connectToBackupServer(host, object, own, timeoutSeconds)
     const { objects, bytes } = await copy(await way.get(), out, progress)
-    say(`virtual cluster "${name!}" in namespace "${namespace!}" saved: ${formatCount(objects, 'object')}, ${Math.ceil(bytes / 1000)} kB`) // prettier-ignore
+    printMessage(`virtual cluster "${name!}" in namespace "${namespace!}" saved: ${formatCount(objects, 'object')}, ${Math.ceil(bytes / 1000)} kB`) // prettier-ignore
   } finally {
-    await takeBack(host, object, own).catch(() => undefined)
+    await cancelTransfer(host, object, own).catch(() => undefined)
   }
 }
 
@@ -152,7 +152,7 @@ async function copy(
   progress: Progress,
 ): Promise<Summary & { readonly bytes: number }> {
   const verifier = new PassThrough()
-  const summary = summaries(verifier)
+  const summary = readSummaries(verifier)
   summary.catch(() => verifier.destroy())
   let bytes = 0
   try {

@@ -5,21 +5,21 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
-import type { HostLoops } from '../../controllers/sets.ts'
+import type { HostControllerSet } from '../../controllers/sets.ts'
 import { isCidr, parsePrefix } from '../../machinery/ip.ts'
 import type { PodGuard } from '../../apiserver/admission/pod-guard.ts'
 import type { ClusterFacts } from '../../cluster/contract.ts'
-import { OutdatedError } from '../../cluster/storage/revision-check.ts'
+import { StaleStateError } from '../../cluster/storage/revision-check.ts'
 import { ONLY_CLUSTER, openStore } from '../../cluster/storage/store.ts'
-import { integer, text, type Command } from '../command.ts'
-import { authenticationOf, authenticationOptions } from '../serving/authentication.ts'
-import { auditOf, auditOptions } from '../serving/audit.ts'
+import { readInteger, readString, type Command } from '../command.ts'
+import { readAuthenticationFlags, authenticationOptions } from '../serving/authentication.ts'
+import { readAuditFlags, auditOptions } from '../serving/audit.ts'
 import { CliError, exitCodes } from '../errors.ts'
 import { createStderrLog } from '../output.ts'
 import { makeDataDir } from '../paths.ts'
 import { grantedMemory } from '../serving/granted-memory.ts'
-import { reachOf, reachOptions } from '../serving/reach.ts'
-import { interrupted, parentEnded } from '../signals.ts'
+import { readEgressFlags, egressOptions } from '../serving/reach.ts'
+import { waitForSignal, waitForParentExit } from '../signals.ts'
 import { applyHttp2Option, runOptions } from '../serving/run-options.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import type { PodRules } from '../../syncer/resources/pod/guard.ts'
@@ -127,13 +127,13 @@ export const command: Command = {
       description: 'resume from a pause that began at this Unix time',
       hidden: true,
     },
-    ...reachOptions,
+    ...egressOptions,
     ...authenticationOptions,
     ...auditOptions,
     'write-kubeconfig': {
       type: 'string',
       value: 'FILE',
-      also: ['kubeconfig'],
+      aliases: ['kubeconfig'],
       description: 'add the cluster to this kubeconfig file as the current context',
     },
   },
@@ -147,34 +147,34 @@ export const command: Command = {
   ],
 
   async run(input) {
-    const ended = Promise.race([interrupted(), parentEnded()])
-    const given = text(input, 'data-dir')
+    const ended = Promise.race([waitForSignal(), waitForParentExit()])
+    const given = readString(input, 'data-dir')
     const dataDir = given === undefined ? mkdtempSync(join(tmpdir(), 'tenantry-')) : resolve(given)
     makeDataDir(dataDir)
     applyHttp2Option(input)
-    const nodes = integer(input, 'nodes', 0, 10_000) ?? 3
-    const loops = (text(input, 'controllers') ?? 'all') as HostLoops
-    const port = integer(input, 'port', 0, 65_535)
-    const address = text(input, 'address')
-    const advertiseAddress = text(input, 'advertise-address')
-    const names = (text(input, 'tls-san') ?? '').split(',').filter((name) => name !== '')
-    const serviceIp = text(input, 'kubernetes-service-ip')
-    const seen = integer(input, 'seen-revision', 0, Number.MAX_SAFE_INTEGER)
-    const pausedAt = integer(input, 'paused-at', 0, Number.MAX_SAFE_INTEGER)
+    const nodes = readInteger(input, 'nodes', 0, 10_000) ?? 3
+    const loops = (readString(input, 'controllers') ?? 'all') as HostControllerSet
+    const port = readInteger(input, 'port', 0, 65_535)
+    const address = readString(input, 'address')
+    const advertiseAddress = readString(input, 'advertise-address')
+    const names = (readString(input, 'tls-san') ?? '').split(',').filter((name) => name !== '')
+    const serviceIp = readString(input, 'kubernetes-service-ip')
+    const seen = readInteger(input, 'seen-revision', 0, Number.MAX_SAFE_INTEGER)
+    const pausedAt = readInteger(input, 'paused-at', 0, Number.MAX_SAFE_INTEGER)
     const older = input.options['accept-older'] === true ? 'accept' : 'refuse'
-    const backup = text(input, 'from-backup')
-    const role = text(input, 'role') ?? 'host'
+    const backup = readString(input, 'from-backup')
+    const role = readString(input, 'role') ?? 'host'
     const mixed = role === 'mixed'
     const [virtual, tenants] = [role === 'virtual' || mixed, role !== 'host']
-    const advertisePort = integer(input, 'advertise-port', 1, 65_535)
-    const name = text(input, 'name') ?? 'tenantry'
+    const advertisePort = readInteger(input, 'advertise-port', 1, 65_535)
+    const name = readString(input, 'name') ?? 'tenantry'
     // Open the store first, so that its thread, if any, starts while this thread loads the remaining modules.
-    const store = (text(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
+    const store = (readString(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
     const opening = openStore({ store, dataDir, loopCommits: tenants ? LOOP_COMMITS : 0 })
     await Promise.race([opening, nextTurn()])
     const [
       { startCluster },
-      { ISSUER },
+      { SERVICE_ACCOUNT_ISSUER },
       { Runtime },
       { hostControllers, mixedControllers, virtualControllers },
       { simulatedNodes },
@@ -187,16 +187,16 @@ export const command: Command = {
     ])
     const child = process.send === undefined ? undefined : await import('../serving/child.ts')
     const runtime = new Runtime({ log: createStderrLog('warn'), store: await opening })
-    const manager = tenants ? child?.parent() : undefined
+    const manager = tenants ? child?.connectToManager() : undefined
     let optimizes = manager === undefined
     if (manager !== undefined) {
-      optimize(false)
-      runtime.rest.onLoad = () => optimize((optimizes = true))
+      setOptimizing(false)
+      runtime.idleGc.onLoad = () => setOptimizing((optimizes = true))
     }
-    const engineKey = manager && child?.engineKey()
-    const range = serviceRange(text(input, 'service-cluster-ip-range'), virtual && manager !== undefined)
-    const audit = await auditOf(input, runtime.log)
-    const rulesFile = text(input, 'pod-rules')
+    const engineKey = manager && child?.takeEngineKey()
+    const range = parseServiceRange(readString(input, 'service-cluster-ip-range'), virtual && manager !== undefined)
+    const audit = await readAuditFlags(input, runtime.log)
+    const rulesFile = readString(input, 'pod-rules')
     const podRules = rulesFile === undefined ? undefined : (parseJson(readFileSync(rulesFile, 'utf8')) as PodRules)
     const signs = role === 'own-nodes' || input.options['bootstrap-signer'] === true
     const asked = (found: ClusterFacts) => ({ ...found, bootstrapSigner: signs })
@@ -215,10 +215,10 @@ export const command: Command = {
         },
       }),
       ...(audit !== undefined && { audit }),
-      ...(await authenticationOf(input)),
+      ...(await readAuthenticationFlags(input)),
       ...(engineKey !== undefined && { engineKey }),
       ...(manager !== undefined && { storeLimits: grantedMemory }),
-      ...(podRules !== undefined && { podGuard: await podGuardOf(podRules) }),
+      ...(podRules !== undefined && { podGuard: await loadPodGuard(podRules) }),
       id: ONLY_CLUSTER,
       name,
       ...(port !== undefined && { port }),
@@ -228,7 +228,7 @@ export const command: Command = {
       ...(advertisePort !== undefined && { advertisePort }),
       ...(serviceIp !== undefined && { serviceIp }),
       names,
-      ...(tenants && { reach: reachOf(input) }),
+      ...(tenants && { reach: readEgressFlags(input) }),
       ...(virtual
         ? {
             mixed,
@@ -251,26 +251,26 @@ export const command: Command = {
         }),
     })
     const cluster = await starting.catch(async (error: unknown) => {
-      if (!(error instanceof OutdatedError)) throw error
+      if (!(error instanceof StaleStateError)) throw error
       await runtime.close()
-      child?.letGo()
+      child?.disconnectFromManager()
       throw new CliError(error.message, exitCodes.outdated, 'Restore the newer data, or continue with --accept-older.')
     })
     if (manager !== undefined) grantedMemory.follow(runtime, cluster, manager.reportUsage)
     manager?.onSave((about) => cluster.backup(about))
     manager?.onChange(({ pods, names: more, authentication }) => {
       void import('../../apiserver/authn/oidc/config.ts').then(({ checkAuthentication }) =>
-        cluster.setAuthentication(authentication && checkAuthentication(authentication, [ISSUER])),
+        cluster.setAuthentication(authentication && checkAuthentication(authentication, [SERVICE_ACCOUNT_ISSUER])),
       )
-      if (virtual) void podGuardOf(pods).then((guard) => cluster.setPodGuard(guard))
+      if (virtual) void loadPodGuard(pods).then((guard) => cluster.setPodGuard(guard))
       cluster
         .setNames(more)
         .catch((error: unknown) => runtime.log.warn('cannot update the serving certificate', { error: String(error) }))
     })
-    const file = text(input, 'write-kubeconfig')
+    const file = readString(input, 'write-kubeconfig')
     try {
-      cluster.begin()
-      await cluster.kept
+      cluster.start()
+      await cluster.persisted
       const write = async () => file !== undefined && writeKubeconfig(file, name, cluster.kubeconfig, tenants)
       await write()
       cluster.onRenewal(() => {
@@ -282,21 +282,21 @@ export const command: Command = {
       if (tenants)
         setTimeout(() => {
           // Flush now, so that other processes can use the compile cache. Node itself writes it only on exit.
-          optimize(true)
+          setOptimizing(true)
           flushCompileCache()
-          optimize(optimizes)
+          setOptimizing(optimizes)
           // Collect the garbage from startup.
-          if (manager !== undefined) runtime.rest.collect()
+          if (manager !== undefined) runtime.idleGc.collect()
         }, 500).unref()
       await ended
     } finally {
       await cluster.stop()
       await runtime.close()
       await audit?.output.close()
-      child?.letGo()
+      child?.disconnectFromManager()
       if (given === undefined) {
         rmSync(dataDir, { recursive: true, force: true })
-        if (file !== undefined && !tenants) await goBack(file, name, cluster.url)
+        if (file !== undefined && !tenants) await restorePreviousContext(file, name, cluster.url)
       }
     }
     return exitCodes.ok
@@ -308,7 +308,7 @@ export const command: Command = {
  * Node's own, only under the flags that it was compiled with. A process therefore starts with them on, and turns them
  * on again while it writes its compile cache.
  */
-export function optimize(yes: boolean): void {
+export function setOptimizing(yes: boolean): void {
   for (const flag of yes ? ['--opt', '--maglev'] : ['--no-opt', '--no-maglev']) setFlagsFromString(flag)
 }
 
@@ -321,15 +321,15 @@ async function writeKubeconfig(file: string, name: string, kubeconfig: string, v
 }
 
 /** Removes this cluster's context and switches back to the previous one. Does nothing if there was none. */
-async function goBack(file: string, name: string, server: string): Promise<void> {
+async function restorePreviousContext(file: string, name: string, server: string): Promise<void> {
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) return
-  const { contextIn, removeContext } = await import('../connect/contexts.ts')
-  const found = await contextIn(file, name)
+  const { readOwnContext, removeContext } = await import('../connect/contexts.ts')
+  const found = await readOwnContext(file, name)
   if (found?.mark?.previous !== undefined) await removeContext(file, name, server)
 }
 
 /** A standalone cluster allocates only IPv4 addresses. A manager's host may use any range. @throws CliError */
-function serviceRange(range: string | undefined, hosted: boolean): string | undefined {
+function parseServiceRange(range: string | undefined, hosted: boolean): string | undefined {
   if (range === undefined || hosted) return range
   const prefix = parsePrefix(range)
   if (prefix?.address.bytes.length === 4 && prefix.bits >= 8 && prefix.bits <= 30 && isCidr(range).length === 0)
@@ -341,7 +341,7 @@ function serviceRange(range: string | undefined, hosted: boolean): string | unde
 }
 
 /** Imports the isolation policy lazily, because only virtual clusters need it. */
-async function podGuardOf(rules: PodRules): Promise<PodGuard> {
-  const { guardOf } = await import('../../syncer/resources/pod/guard.ts')
-  return guardOf(rules)
+async function loadPodGuard(rules: PodRules): Promise<PodGuard> {
+  const { createPodGuard } = await import('../../syncer/resources/pod/guard.ts')
+  return createPodGuard(rules)
 }

@@ -1,5 +1,5 @@
 import type { Command } from '../command.ts'
-import { completionOf, SHELLS, type Shell } from '../completion.ts'
+import { buildCompletionScript, SHELLS, type Shell } from '../completion.ts'
 import { CliError, exitCodes } from '../errors.ts'
 
 const USAGE = `completion ${SHELLS.join('|')}`
@@ -20,7 +20,7 @@ export const createCommand = (loadCommands: () => Promise<readonly Command[]>): 
     const shell = input.words[0]!
     if (!SHELLS.includes(shell as Shell))
       throw new CliError(`usage: tenantry ${USAGE}`, exitCodes.usage, 'See "tenantry help completion".')
-    process.stdout.write(completionOf(shell as Shell, await loadCommands()))
+    process.stdout.write(buildCompletionScript(shell as Shell, await loadCommands()))
     return exitCodes.ok
   },
 })

@@ -5,18 +5,18 @@ import { join } from 'node:path'
 import type { Connection } from '../../client/connection.ts'
 import { formatKubeconfig, kubeconfigPaths, parseKubeconfig } from '../../client/kubeconfig.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
-import { goOnBehind } from '../background.ts'
-import { hostOptions, integer, text, wordsOf, type Command, type Input } from '../command.ts'
-import { addContext, ContextTaken, type Leads } from '../connect/contexts.ts'
-import { keep, openPort } from '../connect/over-host.ts'
-import { look, reach, type Service } from '../connect/way.ts'
-import { CliError, exitCodes, explain } from '../errors.ts'
+import { runInBackground } from '../background.ts'
+import { hostOptions, readInteger, readString, formatArguments, type Command, type Input } from '../command.ts'
+import { addContext, ContextTakenError, type ContextTarget } from '../connect/contexts.ts'
+import { keepContext, openPortForward } from '../connect/over-host.ts'
+import { probeEndpoint, resolveConnection, type Service } from '../connect/way.ts'
+import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
-import { say } from '../output.ts'
+import { printMessage } from '../output.ts'
 import { logFile } from '../paths.ts'
 import { runProgram } from '../program.ts'
-import { getVirtualCluster, kubeconfigOf, waitFor } from '../virtual-clusters.ts'
+import { getVirtualCluster, readAdminKubeconfig, waitFor } from '../virtual-clusters.ts'
 import { hostOf } from '../../client/url-host.ts'
 
 export const command: Command = {
@@ -29,14 +29,14 @@ export const command: Command = {
     context: {
       type: 'string',
       value: 'NAME',
-      also: ['kube-config-context-name'],
+      aliases: ['kube-config-context-name'],
       description: 'name of the context',
       default: 'tenantry-NAME',
     },
     'write-kubeconfig': {
       type: 'string',
       value: 'FILE',
-      also: ['kube-config'],
+      aliases: ['kube-config'],
       description: 'kubeconfig file to add the context to',
       default: 'the first file of KUBECONFIG, else ~/.kube/config',
     },
@@ -49,7 +49,7 @@ export const command: Command = {
     'no-forward': { type: 'boolean', description: "use the virtual cluster's endpoint even if it is unreachable" },
     background: {
       type: 'boolean',
-      also: ['background-proxy'],
+      aliases: ['background-proxy'],
       description: 'run the port-forward in the background',
     },
     'local-port': {
@@ -60,8 +60,8 @@ export const command: Command = {
     },
   },
   words: [1, 1],
-  names: true,
-  passes: true,
+  completesClusterNames: true,
+  acceptsTrailingArgs: true,
   examples: [
     'tenantry connect team-a',
     'tenantry connect team-a -- kubectl get namespaces',
@@ -78,18 +78,18 @@ export const command: Command = {
 /** Runs the command on a host that is already open. */
 export async function connect(host: OpenHost, input: Input): Promise<number> {
   const name = input.words[0]!
-  const port = integer(input, 'local-port', 1, 65_535)
-  const server = serverIn(input)
-  const { cluster, own } = await read(host, await resolveNamespace(host, input), name)
+  const port = readInteger(input, 'local-port', 1, 65_535)
+  const server = readServerOption(input)
+  const { cluster, own } = await readCluster(host, await resolveNamespace(host, input), name)
   const { way, connection } =
     server !== undefined || input.options['no-forward'] === true
-      ? ({ way: 'straight', connection: server === undefined ? own : await reachedAt(own, server) } as const)
-      : await reach(host.client, cluster, own)
+      ? ({ way: 'straight', connection: server === undefined ? own : await overrideServer(own, server) } as const)
+      : await resolveConnection(host.client, cluster, own)
   if (way === 'nowhere')
-    say(`virtual cluster "${name}" is unreachable at ${own.server}, and no pod on the host serves it`)
+    printMessage(`virtual cluster "${name}" is unreachable at ${own.server}, and no pod on the host serves it`)
   if (input.options['print'] === true && input.rest.length === 0) {
     if (typeof way === 'object')
-      say(
+      printMessage(
         `${own.server} is reachable only inside the host cluster; run "${host.again(`connect ${name}`)}" for a port-forward`,
       )
     process.stdout.write(formatKubeconfig(name, connection))
@@ -98,20 +98,21 @@ export async function connect(host: OpenHost, input: Input): Promise<number> {
   const { namespace, uid } = cluster.metadata
   const target: Target = {
     name,
-    context: text(input, 'context') ?? `tenantry-${name}`,
-    file: text(input, 'write-kubeconfig') ?? kubeconfigPaths()[0],
+    context: readString(input, 'context') ?? `tenantry-${name}`,
+    file: readString(input, 'write-kubeconfig') ?? kubeconfigPaths()[0],
     leads: { cluster: `${namespace!}/${name}`, uid: uid!, host: host.way },
   }
   try {
-    if (typeof way === 'object') return await overHost(input, { host, cluster, own, port, service: way, target })
-    if (input.rest.length > 0) return await runIn(connection, target, input.rest)
+    if (typeof way === 'object')
+      return await connectThroughHost(input, { host, cluster, own, port, service: way, target })
+    if (input.rest.length > 0) return await runWithKubeconfig(connection, target, input.rest)
     const { context, file, leads } = target
     const before = (await addContext(file, context, formatKubeconfig(name, connection), leads))?.mark?.cluster
     const other = before === undefined || before === leads.cluster ? '' : `; it previously belonged to ${before}`
-    say(`context "${context}" added to ${file} and set as current${other}`)
+    printMessage(`context "${context}" added to ${file} and set as current${other}`)
     return exitCodes.ok
   } catch (error) {
-    if (!(error instanceof ContextTaken)) throw error
+    if (!(error instanceof ContextTakenError)) throw error
     const hint = 'The file is unchanged. Choose another name with --context. To select the host, use --host-context.'
     throw new CliError(error.message, exitCodes.failed, hint)
   }
@@ -123,17 +124,17 @@ interface Target {
   readonly name: string
   readonly context: string
   readonly file: string
-  readonly leads: Leads
+  readonly leads: ContextTarget
 }
 
-interface Read {
+interface ClusterAccess {
   readonly cluster: VirtualCluster
   /** The connection from the virtual cluster's kubeconfig. */
   readonly own: Connection
 }
 
 /** Reads a virtual cluster and its kubeconfig, waiting while it is Pending. @throws CliError */
-async function read(host: OpenHost, namespace: string, name: string): Promise<Read> {
+async function readCluster(host: OpenHost, namespace: string, name: string): Promise<ClusterAccess> {
   try {
     let cluster = await getVirtualCluster(host, namespace, name)
     if ((cluster.status?.phase ?? 'Pending') === 'Pending')
@@ -141,32 +142,32 @@ async function read(host: OpenHost, namespace: string, name: string): Promise<Re
         namespace,
         name,
         seconds: 60,
-        doing: `virtual cluster "${name}"`,
+        subject: `virtual cluster "${name}"`,
         done: (now) => ((now?.status?.phase ?? 'Pending') === 'Pending' ? undefined : now),
       })
-    return { cluster, own: parseKubeconfig(await kubeconfigOf(host, cluster)) }
+    return { cluster, own: parseKubeconfig(await readAdminKubeconfig(host, cluster)) }
   } catch (error) {
-    throw explain(error, `cannot connect to virtual cluster "${name}"`)
+    throw toCliError(error, `cannot connect to virtual cluster "${name}"`)
   }
 }
 
-function serverIn(input: Input): string | undefined {
-  const server = text(input, 'server')
+function readServerOption(input: Input): string | undefined {
+  const server = readString(input, 'server')
   if (server === undefined || (URL.canParse(server) && new URL(server).protocol === 'https:')) return server
   throw new CliError(`--server is "${server}", it must be a URL such as https://team-a.example.com`, exitCodes.usage)
 }
 
 /** Returns a connection to the same cluster at another address, which its certificate may not cover. */
-async function reachedAt(own: Connection, server: string): Promise<Connection> {
+async function overrideServer(own: Connection, server: string): Promise<Connection> {
   const there = { ...own, server }
-  const found = await look(there)
+  const found = await probeEndpoint(there)
   // If an IP address does not respond yet, assume that the certificate does not cover it, unless it is 127.0.0.1.
   const host = hostOf(new URL(server))
   const unnamed = found === 'no' && isIP(host) !== 0 && host !== '127.0.0.1'
   return found === 'other name' || unnamed ? { ...there, tlsServerName: own.tlsServerName ?? 'kubernetes' } : there
 }
 
-interface Forwarding extends Read {
+interface Forwarding extends ClusterAccess {
   readonly host: OpenHost
   readonly port: number | undefined
   readonly service: Service
@@ -174,25 +175,32 @@ interface Forwarding extends Read {
 }
 
 /** Connects through a port-forward, which lasts until the user's command exits or this process is stopped. */
-async function overHost(input: Input, { host, cluster, own, port, service, target }: Forwarding): Promise<number> {
+async function connectThroughHost(
+  input: Input,
+  { host, cluster, own, port, service, target }: Forwarding,
+): Promise<number> {
   const { name, context, file, leads } = target
   if (input.options['background'] === true && input.rest.length === 0) {
-    const words = wordsOf(command, { ...input, options: { ...input.options, background: undefined } })
-    await goOnBehind(words, logFile(`connect-${context}`))
-    say(
+    const words = formatArguments(command, { ...input, options: { ...input.options, background: undefined } })
+    await runInBackground(words, logFile(`connect-${context}`))
+    printMessage(
       `context "${context}" added to ${file} and set as current; stop the port-forward with "tenantry disconnect ${name}"`,
     )
     return exitCodes.ok
   }
-  await using local = await openPort(host, service, own, port)
-  if (input.rest.length > 0) return await runIn(local.connection, target, input.rest)
+  await using local = await openPortForward(host, service, own, port)
+  if (input.rest.length > 0) return await runWithKubeconfig(local.connection, target, input.rest)
   const kubeconfig = formatKubeconfig(name, local.connection)
-  await keep(host, cluster, { file, context, kubeconfig, server: local.connection.server, leads })
+  await keepContext(host, cluster, { file, context, kubeconfig, server: local.connection.server, leads })
   return exitCodes.ok
 }
 
 /** Runs a command whose KUBECONFIG is the virtual cluster's. Returns its exit code. */
-async function runIn(connection: Connection, { name, leads }: Target, words: readonly string[]): Promise<number> {
+async function runWithKubeconfig(
+  connection: Connection,
+  { name, leads }: Target,
+  words: readonly string[],
+): Promise<number> {
   const dir = mkdtempSync(join(tmpdir(), 'tenantry-connect-'))
   try {
     const file = join(dir, 'kubeconfig')

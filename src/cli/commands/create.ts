@@ -1,17 +1,17 @@
 import { isReason } from '../../machinery/status.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { readManifest } from '../cluster-manifest.ts'
-import { hostOptions, outputOption, seconds, text, type Command } from '../command.ts'
+import { hostOptions, outputOption, readSeconds, readString, type Command } from '../command.ts'
 import { runClientDryRun, runServerDryRun } from '../dry-run.ts'
-import { CliError, exitCodes, explain } from '../errors.ts'
+import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { openHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
-import { putOnHost } from '../new-cluster.ts'
-import { print, say } from '../output.ts'
-import { lastWords } from '../signals.ts'
-import { silenceOn } from '../silence.ts'
+import { createOnHost } from '../new-cluster.ts'
+import { print, printMessage } from '../output.ts'
+import { printOnSignal } from '../signals.ts'
+import { checkManagerLease } from '../silence.ts'
 import { createUnknownFieldsError, parseUnknownFields } from '../unknown-fields.ts'
-import { summary, waitFor, type Host } from '../virtual-clusters.ts'
+import { summarizeCluster, waitFor, type Host } from '../virtual-clusters.ts'
 
 export const command: Command = {
   name: 'create',
@@ -67,7 +67,7 @@ export const command: Command = {
       value: '[MODE]',
       description: 'print the VirtualCluster without creating it: client, or server to have the host validate it',
       choices: ['none', 'client', 'server'],
-      bare: 'client',
+      implicitValue: 'client',
     },
     connect: { type: 'boolean', description: 'make it the current context, like "tenantry connect NAME --background"' },
     ...outputOption,
@@ -83,14 +83,14 @@ export const command: Command = {
 
   async run(given) {
     const { manifest, input } = readManifest(given)
-    const timeout = seconds(input, 'timeout') ?? 60
-    const dryRun = text(input, 'dry-run') ?? 'none'
+    const timeout = readSeconds(input, 'timeout') ?? 60
+    const dryRun = readString(input, 'dry-run') ?? 'none'
     const wait = input.options['no-wait'] !== true
     if (input.options['connect'] === true && (dryRun !== 'none' || !wait))
-      say(`warning: --connect has no effect with ${wait ? '--dry-run' : '--no-wait'}`)
+      printMessage(`warning: --connect has no effect with ${wait ? '--dry-run' : '--no-wait'}`)
     const name = manifest.metadata.name!
     if (dryRun === 'client') {
-      runClientDryRun(manifest, text(input, 'output'))
+      runClientDryRun(manifest, readString(input, 'output'))
       return exitCodes.ok
     }
     const started = performance.now()
@@ -99,21 +99,21 @@ export const command: Command = {
     const object = { ...manifest, metadata: { ...manifest.metadata, namespace } }
     try {
       if (dryRun === 'server') {
-        await runServerDryRun(host, object, text(input, 'output'))
+        await runServerDryRun(host, object, readString(input, 'output'))
         return exitCodes.ok
       }
-      await putOnHost(host, object, timeout)
+      await createOnHost(host, object, timeout)
     } catch (error) {
       throw explainRejection(error, host, object)
     }
     const elapsed = (): string => `(${Math.round(performance.now() - started)} ms)`
-    say(`virtual cluster "${name}" created ${elapsed()}`)
+    printMessage(`virtual cluster "${name}" created ${elapsed()}`)
     if (!wait) return exitCodes.ok
-    const silence = await silenceOn(host.client)
-    if (silence !== undefined) say(silence)
-    const running = await answering(host, { namespace, name, seconds: timeout })
-    say(`virtual cluster "${name}" is ready at ${running.status!.endpoint!} ${elapsed()}`)
-    print(text(input, 'output'), summary(running), () => `${name}\n`)
+    const silence = await checkManagerLease(host.client)
+    if (silence !== undefined) printMessage(silence)
+    const running = await waitUntilRunning(host, { namespace, name, seconds: timeout })
+    printMessage(`virtual cluster "${name}" is ready at ${running.status!.endpoint!} ${elapsed()}`)
+    print(readString(input, 'output'), summarizeCluster(running), () => `${name}\n`)
     if (input.options['connect'] === true) {
       const { connect } = await import('./connect.ts')
       return await connect(host, {
@@ -122,7 +122,7 @@ export const command: Command = {
         options: { ...input.options, namespace, background: true },
       })
     }
-    say(`next: ${host.again(`connect ${name}`)} -- kubectl get namespaces`)
+    printMessage(`next: ${host.again(`connect ${name}`)} -- kubectl get namespaces`)
     return exitCodes.ok
   },
 }
@@ -131,7 +131,7 @@ function explainRejection(error: unknown, host: Host, { metadata }: VirtualClust
   const { name = '', namespace = '' } = metadata
   const unknown = parseUnknownFields(error)
   if (unknown.length > 0) return createUnknownFieldsError(name, unknown)
-  if (!isReason(error, 'AlreadyExists')) return explain(error, `cannot create virtual cluster "${name}"`)
+  if (!isReason(error, 'AlreadyExists')) return toCliError(error, `cannot create virtual cluster "${name}"`)
   return new CliError(
     `virtual cluster "${name}" already exists in namespace "${namespace}"`,
     exitCodes.failed,
@@ -139,21 +139,21 @@ function explainRejection(error: unknown, host: Host, { metadata }: VirtualClust
   )
 }
 
-interface Which {
+interface WaitTarget {
   readonly namespace: string
   readonly name: string
   readonly seconds: number
 }
 
-async function answering(host: Host, which: Which): Promise<VirtualCluster> {
+async function waitUntilRunning(host: Host, which: WaitTarget): Promise<VirtualCluster> {
   const { name } = which
-  const takeBack = lastWords(
+  const takeBack = printOnSignal(
     () =>
       `virtual cluster "${name}" was created and is still starting; to remove it, run "${host.again(`delete ${name}`)}"`,
   )
   const running = waitFor(host, {
     ...which,
-    doing: `virtual cluster "${name}"`,
+    subject: `virtual cluster "${name}"`,
     done(now) {
       const ready = now?.status?.conditions?.find((condition) => condition.type === 'Ready')
       // The manager retries every other failure.

@@ -1,14 +1,14 @@
 import { kubeconfigPaths } from '../../client/kubeconfig.ts'
 import { resources } from '../../client/resources.ts'
 import { runForEach } from '../batch.ts'
-import { hostOptions, seconds, type Command } from '../command.ts'
+import { hostOptions, readSeconds, type Command } from '../command.ts'
 import { removeContextsOf } from '../connect/contexts.ts'
-import { CliError, exitCodes, explain } from '../errors.ts'
+import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
-import { say } from '../output.ts'
-import { lastWords } from '../signals.ts'
-import { silenceOn } from '../silence.ts'
+import { printMessage } from '../output.ts'
+import { printOnSignal } from '../signals.ts'
+import { checkManagerLease } from '../silence.ts'
 import { getVirtualCluster, waitFor } from '../virtual-clusters.ts'
 
 export const command: Command = {
@@ -23,11 +23,11 @@ export const command: Command = {
     'no-wait': { type: 'boolean', description: 'return once deletion has started' },
   },
   words: [0, Infinity],
-  names: true,
+  completesClusterNames: true,
   examples: ['tenantry delete team-a', 'tenantry delete team-a team-b --ignore-not-found --no-wait'],
 
   async run(input) {
-    const timeout = seconds(input, 'timeout') ?? 120
+    const timeout = readSeconds(input, 'timeout') ?? 120
     const all = input.options['all'] === true
     // With --all, a virtual cluster that someone else has deleted meanwhile is no failure.
     const ignoreNotFound = all || input.options['ignore-not-found'] === true
@@ -39,15 +39,15 @@ export const command: Command = {
       )
     await using host = await openHost(input)
     const namespace = await resolveNamespace(host, input)
-    const names = all ? await everyName(host, namespace) : [...new Set(input.words)]
-    if (names.length === 0) say(`there are no virtual clusters in namespace "${namespace}"`)
+    const names = all ? await listNames(host, namespace) : [...new Set(input.words)]
+    if (names.length === 0) printMessage(`there are no virtual clusters in namespace "${namespace}"`)
     const wait = input.options['no-wait'] !== true
-    const silence = wait && names.length > 0 ? await silenceOn(host.client) : undefined
-    if (silence !== undefined) say(silence)
-    const takeBack = lastWords(() => `${names.join(', ')}: deletion continues in the background`)
+    const silence = wait && names.length > 0 ? await checkManagerLease(host.client) : undefined
+    if (silence !== undefined) printMessage(silence)
+    const takeBack = printOnSignal(() => `${names.join(', ')}: deletion continues in the background`)
     await runForEach(names, (name) =>
       deleteOne(host, { namespace, name, seconds: timeout, wait }).catch((error: unknown) => {
-        const failure = explain(error, `cannot delete virtual cluster "${name}"`)
+        const failure = toCliError(error, `cannot delete virtual cluster "${name}"`)
         if (!ignoreNotFound || failure.code !== exitCodes.notFound) throw failure
       }),
     ).finally(takeBack)
@@ -55,36 +55,36 @@ export const command: Command = {
   },
 }
 
-async function everyName({ client }: OpenHost, namespace: string): Promise<string[]> {
+async function listNames({ client }: OpenHost, namespace: string): Promise<string[]> {
   try {
     return (await client.list(resources.virtualclusters, { namespace })).items.map(({ metadata }) => metadata.name!)
   } catch (error) {
-    throw explain(error, 'cannot list virtual clusters')
+    throw toCliError(error, 'cannot list virtual clusters')
   }
 }
 
-interface Doomed {
+interface DeleteRequest {
   readonly namespace: string
   readonly name: string
   readonly seconds: number
   readonly wait: boolean
 }
 
-async function deleteOne(host: OpenHost, { namespace, name, seconds, wait }: Doomed): Promise<void> {
+async function deleteOne(host: OpenHost, { namespace, name, seconds, wait }: DeleteRequest): Promise<void> {
   const started = performance.now()
   const { uid } = (await getVirtualCluster(host, namespace, name)).metadata
   await host.client.delete(resources.virtualclusters, name, { namespace, preconditions: { uid: uid! } })
-  for (const context of await removeContextsOf(kubeconfigPaths()[0], uid!)) say(`context "${context}" removed`)
+  for (const context of await removeContextsOf(kubeconfigPaths()[0], uid!)) printMessage(`context "${context}" removed`)
   if (!wait) {
-    say(`virtual cluster "${name}" is being deleted`)
+    printMessage(`virtual cluster "${name}" is being deleted`)
     return
   }
   await waitFor(host, {
     namespace,
     name,
     seconds,
-    doing: `deletion of virtual cluster "${name}"`,
+    subject: `deletion of virtual cluster "${name}"`,
     done: (now) => (now === undefined || now.metadata.uid !== uid ? true : undefined),
   })
-  say(`virtual cluster "${name}" deleted (${Math.round(performance.now() - started)} ms)`)
+  printMessage(`virtual cluster "${name}" deleted (${Math.round(performance.now() - started)} ms)`)
 }

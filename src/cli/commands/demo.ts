@@ -9,17 +9,17 @@ import { isReason } from '../../machinery/status.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { application, demoNamespace } from '../demo-application.ts'
-import { text, type Command } from '../command.ts'
+import { readString, type Command } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
-import { table } from '../output.ts'
-import { interrupted } from '../signals.ts'
-import { DEFAULT_NAMESPACE, kubeconfigOf, waitFor } from '../virtual-clusters.ts'
+import { formatTable } from '../output.ts'
+import { waitForSignal } from '../signals.ts'
+import { DEFAULT_NAMESPACE, readAdminKubeconfig, waitFor } from '../virtual-clusters.ts'
 import { runOptions } from '../serving/run-options.ts'
 import { startUp, type Up } from './up.ts'
 
 const NAMES = ['red', 'blue'] as const
 const PODS_EACH = 4
-const LIMIT = 60
+const TIMEOUT_SECONDS = 60
 
 /** Hints need no host options, because other commands find the demo's host by default. */
 const again = (words: string): string => `tenantry ${words}`
@@ -43,21 +43,21 @@ export const command: Command = {
   examples: ['tenantry demo', 'tenantry demo --once --nodes 5'],
 
   async run(input) {
-    const given = text(input, 'data-dir')
+    const given = readString(input, 'data-dir')
     const dataDir = given === undefined ? mkdtempSync(join(tmpdir(), 'tenantry-demo-')) : resolve(given)
     const started = performance.now()
     const step = (line: string) =>
       process.stdout.write(`${((performance.now() - started) / 1000).toFixed(2).padStart(6)} s  ${line}\n`)
-    const ended = interrupted()
+    const ended = waitForSignal()
     const up = await startUp(input, dataDir)
     try {
       const nodes = await up.local.cluster.client.list(resources.nodes)
       step(`host cluster ${up.local.cluster.url} is up, ${nodes.items.length} simulated nodes`)
-      await show(up, step)
+      await runDemo(up, step)
       step('ready')
-      process.stdout.write(await picture(up))
+      process.stdout.write(await formatPodTables(up))
       if (input.options['once'] === true) return exitCodes.ok
-      process.stdout.write(hints(up, dataDir, given !== undefined))
+      process.stdout.write(formatHints(up, dataDir, given !== undefined))
       await ended
       process.stdout.write('stopping …\n')
       return exitCodes.ok
@@ -69,7 +69,7 @@ export const command: Command = {
 }
 
 /** Creates both virtual clusters, deploys into each through its own API, and follows the pods on both sides. */
-async function show(up: Up, step: (line: string) => void): Promise<void> {
+async function runDemo(up: Up, step: (line: string) => void): Promise<void> {
   const host = up.local.cluster.client
   await create(host, resources.namespaces, {
     apiVersion: 'v1',
@@ -89,8 +89,8 @@ async function show(up: Up, step: (line: string) => void): Promise<void> {
         {
           namespace: DEFAULT_NAMESPACE,
           name,
-          seconds: LIMIT,
-          doing: `virtual cluster "${name}"`,
+          seconds: TIMEOUT_SECONDS,
+          subject: `virtual cluster "${name}"`,
           done: (vc) => (vc?.status?.phase === 'Running' ? vc : undefined),
         },
       )
@@ -102,7 +102,7 @@ async function show(up: Up, step: (line: string) => void): Promise<void> {
 
 async function deploy(up: Up, object: VirtualCluster, step: (line: string) => void): Promise<void> {
   const name = object.metadata.name!
-  const kubeconfig = await kubeconfigOf({ client: up.local.cluster.client, again }, object)
+  const kubeconfig = await readAdminKubeconfig({ client: up.local.cluster.client, again }, object)
   writeFileSync(join(up.dataDir, `${name}.kubeconfig`), kubeconfig, { mode: 0o600 })
   const tenant = new HttpsClient(parseKubeconfig(kubeconfig))
   try {
@@ -139,11 +139,11 @@ async function running(tenant: Client, name: string, step: (line: string) => voi
         const states = pods.list().map((p) => `${p.metadata.name!}=${p['status']?.phase}`)
         fail(
           new CliError(
-            `"${name}": pods are not running after ${LIMIT} s: ${states.join(', ') || 'there are none'}`,
+            `"${name}": pods are not running after ${TIMEOUT_SECONDS} s: ${states.join(', ') || 'there are none'}`,
             exitCodes.timeout,
           ),
         )
-      }, LIMIT * 1000)
+      }, TIMEOUT_SECONDS * 1000)
       stop = pods.onEvent(() => {
         const count = pods.list().filter((p) => p['status']?.phase === 'Running').length
         if (count > reported) step(`"${name}": ${count} of ${PODS_EACH} pods running`)
@@ -158,12 +158,12 @@ async function running(tenant: Client, name: string, step: (line: string) => voi
 }
 
 /** Formats the pods as each tenant and the host see them. */
-async function picture(up: Up): Promise<string> {
+async function formatPodTables(up: Up): Promise<string> {
   const host = up.local.cluster.client
   const parts: string[] = []
   for (const name of NAMES) {
     const vc = await host.get<VirtualCluster>(resources.virtualclusters, name, { namespace: DEFAULT_NAMESPACE })
-    const tenant = new HttpsClient(parseKubeconfig(await kubeconfigOf({ client: host, again }, vc)))
+    const tenant = new HttpsClient(parseKubeconfig(await readAdminKubeconfig({ client: host, again }, vc)))
     try {
       const pods = await tenant.list(resources.pods, { namespace: demoNamespace })
       const rows = pods.items.map((p) => [
@@ -173,7 +173,7 @@ async function picture(up: Up): Promise<string> {
         String(p['spec'].nodeName),
       ])
       parts.push(
-        `\nAs "${name}" sees it (namespace ${demoNamespace}):\n${table(['POD', 'STATUS', 'IP', 'NODE'], rows)}`,
+        `\nAs "${name}" sees it (namespace ${demoNamespace}):\n${formatTable(['POD', 'STATUS', 'IP', 'NODE'], rows)}`,
       )
     } finally {
       await tenant.close()
@@ -187,11 +187,11 @@ async function picture(up: Up): Promise<string> {
     String(p['spec'].nodeName),
     p.metadata.annotations!['tenantry.dev/cluster']!.split('/')[1]!,
   ])
-  parts.push(`\nAs the host sees it:\n${table(['NAMESPACE', 'POD', 'STATUS', 'NODE', 'TENANT'], rows)}`)
+  parts.push(`\nAs the host sees it:\n${formatTable(['NAMESPACE', 'POD', 'STATUS', 'NODE', 'TENANT'], rows)}`)
   return parts.join('')
 }
 
-function hints(up: Up, dataDir: string, kept: boolean): string {
+function formatHints(up: Up, dataDir: string, kept: boolean): string {
   return `
 Continue in another terminal:
   npx tenantry list

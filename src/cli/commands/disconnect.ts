@@ -1,8 +1,8 @@
 import { kubeconfigPaths } from '../../client/kubeconfig.ts'
-import { text, type Command } from '../command.ts'
+import { readString, type Command } from '../command.ts'
 import { readCurrentContext, removeContext } from '../connect/contexts.ts'
 import { CliError, exitCodes } from '../errors.ts'
-import { say } from '../output.ts'
+import { printMessage } from '../output.ts'
 
 export const command: Command = {
   name: 'disconnect',
@@ -18,23 +18,24 @@ export const command: Command = {
     'write-kubeconfig': {
       type: 'string',
       value: 'FILE',
-      also: ['kubeconfig', 'kube-config'],
+      aliases: ['kubeconfig', 'kube-config'],
       description: 'kubeconfig file that has the context',
       default: 'the first file of KUBECONFIG, else ~/.kube/config',
     },
   },
   words: [0, 1],
-  names: true,
+  completesClusterNames: true,
   examples: ['tenantry disconnect', 'tenantry disconnect team-a'],
 
   async run(input) {
     const [name] = input.words
-    const file = text(input, 'write-kubeconfig') ?? kubeconfigPaths()[0]
-    const context = text(input, 'context') ?? (name === undefined ? await getCurrentContext(file) : `tenantry-${name}`)
+    const file = readString(input, 'write-kubeconfig') ?? kubeconfigPaths()[0]
+    const context =
+      readString(input, 'context') ?? (name === undefined ? await getCurrentContext(file) : `tenantry-${name}`)
     // A background "connect" notices that its context is gone, and exits.
     if (!(await removeContext(file, context)))
       throw new CliError(`there is no context "${context}" of a virtual cluster in ${file}`, exitCodes.notFound)
-    say(`context "${context}" removed from ${file}`)
+    printMessage(`context "${context}" removed from ${file}`)
     return exitCodes.ok
   },
 }

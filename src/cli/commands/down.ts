@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { seconds, text, type Command } from '../command.ts'
+import { readSeconds, readString, type Command } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
-import { say } from '../output.ts'
-import { readState, runs } from '../state.ts'
+import { printMessage } from '../output.ts'
+import { readState, isRunning } from '../state.ts'
 
 /** The polling interval in milliseconds. The process is not a child, so there is no exit event. */
-const LOOK = 50
+const POLL_INTERVAL_MS = 50
 
 export const command: Command = {
   name: 'down',
@@ -24,19 +24,19 @@ export const command: Command = {
   examples: ['tenantry down', 'tenantry down --data-dir ./data'],
 
   async run(input) {
-    const timeout = seconds(input, 'timeout') ?? 60
-    const state = readState(text(input, 'data-dir'))
+    const timeout = readSeconds(input, 'timeout') ?? 60
+    const state = readState(readString(input, 'data-dir'))
     if (state === undefined) {
-      say('"tenantry up" is not running')
+      printMessage('"tenantry up" is not running')
       return exitCodes.ok
     }
     const { pid, dataDir } = state
     process.kill(pid, 'SIGTERM')
-    say(`stopping "tenantry up" in ${dataDir} …`)
-    for (const until = performance.now() + timeout * 1000; runs(state); await delay(LOOK))
+    printMessage(`stopping "tenantry up" in ${dataDir} …`)
+    for (const until = performance.now() + timeout * 1000; isRunning(state); await delay(POLL_INTERVAL_MS))
       if (performance.now() > until)
         throw new CliError(`process ${pid} has not exited after ${timeout} s`, exitCodes.timeout)
-    say(`stopped; start it again with "tenantry up --data-dir ${dataDir}"`)
+    printMessage(`stopped; start it again with "tenantry up --data-dir ${dataDir}"`)
     return exitCodes.ok
   },
 }

@@ -1,19 +1,19 @@
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
-import { STATE, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import { STATE_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { addAliases } from '../../syncer/explain/explanation.ts'
-import { explainAtHome } from '../../syncer/explain/private-nodes.ts'
-import { explainObject, type LookOptions } from '../../syncer/explain/inspect.ts'
+import { explainOnPrivateNodes } from '../../syncer/explain/private-nodes.ts'
+import { explainObject, type InspectOptions } from '../../syncer/explain/inspect.ts'
 import { kindsOf, type Kinds, type SyncedKind } from '../../syncer/resources/registry.ts'
 import { defaultRules } from '../../syncer/policy/host-rules.ts'
 import { placement } from '../../syncer/translate/placement.ts'
-import { hostOptions, text, type Command, type Input } from '../command.ts'
+import { hostOptions, readString, type Command, type Input } from '../command.ts'
 import { openTenant } from '../connect/tenant.ts'
-import { CliError, exitCodes, explain } from '../errors.ts'
-import { explanationText } from '../explain/text.ts'
-import { podOf, wordsFor, workloadOf } from '../explain/workload.ts'
+import { CliError, exitCodes, toCliError } from '../errors.ts'
+import { formatExplanation } from '../explain/text.ts'
+import { selectPod, listKindNames, findWorkload } from '../explain/workload.ts'
 import { openHost, type OpenHost } from '../host.ts'
-import { print, say } from '../output.ts'
+import { print, printMessage } from '../output.ts'
 import { DEFAULT_NAMESPACE, getVirtualCluster } from '../virtual-clusters.ts'
 
 export const command: Command = {
@@ -52,48 +52,48 @@ export const command: Command = {
   ],
 
   async run(input) {
-    const [word, name] = wordsIn(input)
+    const [word, name] = parseObjectArgument(input)
     // --namespace refers to the virtual cluster here, not to the host.
     await using host = await openHost({ ...input, options: { ...input.options, namespace: undefined } })
-    const cluster = await clusterIn(host, text(input, 'cluster'))
+    const cluster = await resolveCluster(host, readString(input, 'cluster'))
     const kinds = kindsOf({ ...defaultRules, ...cluster.status?.rules })
-    const workload = workloadOf(word)
-    const synced = kindOf(workload === undefined ? word : 'pod', kinds, cluster.spec.nodes === 'own')
+    const workload = findWorkload(word)
+    const synced = resolveKind(workload === undefined ? word : 'pod', kinds, cluster.spec.nodes === 'own')
     const { kind, resource } = kinds.of(synced)
-    const namespace = resource.namespaced ? (text(input, 'namespace') ?? 'default') : ''
+    const namespace = resource.namespaced ? (readString(input, 'namespace') ?? 'default') : ''
     await using cleanup = new AsyncDisposableStack()
     try {
       const tenant = await openTenant(host, cluster, cleanup)
       cleanup.defer(() => tenant.close())
       const named = { kind: synced, name, namespace }
-      const pod = workload && (await podOf(tenant, workload, { namespace, name }))
+      const pod = workload && (await selectPod(tenant, workload, { namespace, name }))
       if (workload !== undefined && pod !== undefined) {
         named.name = pod.name
-        say(`pods of ${workload.kind} "${name}": ${pod.count}; showing "${pod.name}"`)
+        printMessage(`pods of ${workload.kind} "${name}": ${pod.count}; showing "${pod.name}"`)
       }
       const at = `${cluster.metadata.namespace!}/${cluster.metadata.name!}`
       const explanation =
         cluster.spec.nodes === 'own'
-          ? await explainAtHome(tenant, at, kinds, named)
-          : ((await explainObject(await lookOptions(host.client, tenant, cluster), named)) ??
+          ? await explainOnPrivateNodes(tenant, at, kinds, named)
+          : ((await explainObject(await buildExplainOptions(host.client, tenant, cluster), named)) ??
             // The pod may run on one of the tenant's own nodes.
-            (cluster.spec.nodes === 'mixed' ? await explainAtHome(tenant, at, kinds, named) : undefined))
+            (cluster.spec.nodes === 'mixed' ? await explainOnPrivateNodes(tenant, at, kinds, named) : undefined))
       if (explanation === undefined) {
         const place = resource.namespaced ? ` in its namespace "${named.namespace}"` : ''
         const what = `${kind} "${named.name}"${place}`
         throw new CliError(`the virtual cluster "${cluster.metadata.name!}" has no ${what}`, exitCodes.notFound)
       }
       const whole = { ...explanation, holds: [...(pod?.holds ?? []), ...explanation.holds] }
-      print(text(input, 'output'), addAliases(whole), () => explanationText(whole, Date.now()))
+      print(readString(input, 'output'), addAliases(whole), () => formatExplanation(whole, Date.now()))
     } catch (error) {
-      throw explain(error, `cannot explain ${workload?.kind ?? kind} "${name}"`)
+      throw toCliError(error, `cannot explain ${workload?.kind ?? kind} "${name}"`)
     }
     return exitCodes.ok
   },
 }
 
 /** @throws CliError */
-function wordsIn(input: Input): readonly [word: string, name: string] {
+function parseObjectArgument(input: Input): readonly [word: string, name: string] {
   const words = input.words.length === 1 ? input.words[0]!.split('/') : input.words
   const [word = '', name = ''] = words
   if (words.length !== 2 || word === '' || name === '')
@@ -102,8 +102,8 @@ function wordsIn(input: Input): readonly [word: string, name: string] {
 }
 
 /** @throws CliError */
-function kindOf(word: string, kinds: Kinds, own: boolean): SyncedKind {
-  const kind = kinds.all.find((one) => wordsFor(kinds.of(one).resource).includes(word.toLowerCase()))
+function resolveKind(word: string, kinds: Kinds, own: boolean): SyncedKind {
+  const kind = kinds.all.find((one) => listKindNames(kinds.of(one).resource).includes(word.toLowerCase()))
   if (kind === undefined)
     throw new CliError(
       own ? `kind "${word}" cannot be explained` : `kind "${word}" is not synced to the host`,
@@ -113,7 +113,7 @@ function kindOf(word: string, kinds: Kinds, own: boolean): SyncedKind {
   return kind
 }
 
-async function clusterIn(host: OpenHost, given = host.cluster): Promise<VirtualCluster> {
+async function resolveCluster(host: OpenHost, given = host.cluster): Promise<VirtualCluster> {
   try {
     if (given !== undefined) {
       const [name = '', namespace = DEFAULT_NAMESPACE] = given.split('/').reverse()
@@ -126,22 +126,22 @@ async function clusterIn(host: OpenHost, given = host.cluster): Promise<VirtualC
       items.length === 0 ? 'there is no virtual cluster on this host' : `there are several virtual clusters: ${names}`
     throw new CliError(what, exitCodes.usage, 'Select one with --cluster.')
   } catch (error) {
-    throw explain(error, 'cannot find the virtual cluster')
+    throw toCliError(error, 'cannot find the virtual cluster')
   }
 }
 
 /** Rebuilds the tenant's settings as the manager passes them to the syncer. */
-async function lookOptions(
+async function buildExplainOptions(
   host: Client,
   client: Client,
   { metadata, spec, status }: VirtualCluster,
-): Promise<LookOptions> {
+): Promise<InspectOptions> {
   const { namespace, name, annotations } = metadata as {
     namespace: string
     name: string
-    annotations?: { [STATE]?: string }
+    annotations?: { [STATE_ANNOTATION]?: string }
   }
-  const uid = annotations?.[STATE] ?? metadata.uid!
+  const uid = annotations?.[STATE_ANNOTATION] ?? metadata.uid!
   const api = await client.get(resources.services, 'kubernetes', { namespace: 'default' })
   const tenant = {
     uid,

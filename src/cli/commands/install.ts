@@ -3,24 +3,24 @@ import { dirname, join, resolve } from 'node:path'
 import { dump } from 'js-yaml'
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
-import { applyAll, Foreign, leftovers, present, remove } from '../../install/apply.ts'
-import { clusterctlConfig, clusterctlFiles } from '../../install/clusterctl.ts'
-import { isEscalationPolicy, titleOf } from '../../install/kinds.ts'
+import { applyAll, ForeignObjectError, listLeftovers, findExisting, deleteObject } from '../../install/apply.ts'
+import { buildClusterctlConfig, buildClusterctlFiles } from '../../install/clusterctl.ts'
+import { isEscalationPolicy, formatObjectRef } from '../../install/kinds.ts'
 import { readManagerDefaults } from '../../install/manager-defaults.ts'
-import { objectsOf, type Place } from '../../install/objects.ts'
-import { readMinorVersion, servedApis } from '../../install/served.ts'
+import { renderObjects, type InstallTarget } from '../../install/objects.ts'
+import { readMinorVersion, listServedApis } from '../../install/served.ts'
 import type { Options } from '../../install/values.ts'
 import { waitForManager } from '../../install/wait.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
 import { inspectPolicy, POLICY_WARNINGS, removeUnownedPolicy } from '../../manager/escalation/host.ts'
-import { seconds, text, type Command } from '../command.ts'
-import { CliError, exitCodes, explain } from '../errors.ts'
+import { readSeconds, readString, type Command } from '../command.ts'
+import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { openCluster } from '../host.ts'
-import { clusterOptions, optionsOf, valueHelp, valueOptions } from '../installation.ts'
-import { say } from '../output.ts'
+import { clusterOptions, readInstallOptions, valueHelp, valueOptions } from '../installation.ts'
+import { printMessage } from '../output.ts'
 import { DEFAULT_NAMESPACE } from '../virtual-clusters.ts'
-import { ownVersion } from '../version.ts'
+import { readOwnVersion } from '../version.ts'
 
 export const command: Command = {
   name: 'install',
@@ -34,7 +34,7 @@ export const command: Command = {
       value: '[client|server]',
       description: 'change nothing: print the objects (client), or have the cluster validate them (server)',
       choices: ['client', 'server'],
-      bare: 'client',
+      implicitValue: 'client',
     },
     output: {
       type: 'string',
@@ -57,7 +57,7 @@ export const command: Command = {
     'no-wait': { type: 'boolean', description: 'return once the objects are applied' },
   },
   words: [0, 0],
-  more: valueHelp,
+  extraHelp: valueHelp,
   examples: [
     'tenantry install --image registry.example/tenantry:0.1.0',
     'tenantry install --context production --set persistence.size=50Gi,persistence.storageClass=fast',
@@ -66,36 +66,39 @@ export const command: Command = {
   ],
 
   async run(input) {
-    const namespace = text(input, 'namespace') ?? DEFAULT_NAMESPACE
-    const timeout = seconds(input, 'timeout') ?? 300
-    const format = text(input, 'output')
-    const options = optionsOf(input)
-    const version = ownVersion()
+    const namespace = readString(input, 'namespace') ?? DEFAULT_NAMESPACE
+    const timeout = readSeconds(input, 'timeout') ?? 300
+    const format = readString(input, 'output')
+    const options = readInstallOptions(input)
+    const version = readOwnVersion()
     const createsRbac = options.get('rbac.create') === true && options.get('rights.install') === true
     const hasPolicy = options.get('escalationPolicy.enabled') === true
     if (hasPolicy && readManagerDefaults(options).isolation === undefined)
-      say(
+      printMessage(
         'warning: --isolation in extraArgs is neither a profile nor inline YAML, so the escalation policy does not know the defaults and requires the verb "escalate" for any spec.isolation',
       )
-    const directory = text(input, 'clusterctl')
+    const directory = readString(input, 'clusterctl')
     if (directory !== undefined) {
-      writeProviders(resolve(directory), clusterctlFiles(options, { namespace, version }), version)
+      writeProviders(resolve(directory), buildClusterctlFiles(options, { namespace, version }), version)
       return exitCodes.ok
     }
     if (options.get('persistence.enabled') === false)
-      say("warning: without persistence every virtual cluster is lost when the manager's pod is deleted")
+      printMessage("warning: without persistence every virtual cluster is lost when the manager's pod is deleted")
     const namespaceObject: KubeObject = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }
-    if (text(input, 'dry-run') === 'client') {
-      show([namespaceObject, ...objectsOf(options, { namespace, version, serves: () => false })], format ?? 'yaml')
+    if (readString(input, 'dry-run') === 'client') {
+      printObjects(
+        [namespaceObject, ...renderObjects(options, { namespace, version, serves: () => false })],
+        format ?? 'yaml',
+      )
       return exitCodes.ok
     }
-    const dryRun = text(input, 'dry-run') === 'server'
+    const dryRun = readString(input, 'dry-run') === 'server'
     await using host = await openCluster(input)
     try {
-      const apis = await servedApis(host.client)
+      const apis = await listServedApis(host.client)
       const minor = await readMinorVersion(host.client)
-      const place: Place = { namespace, version, minor, serves: (api) => apis.has(api) }
-      const objects = objectsOf(options, place)
+      const place: InstallTarget = { namespace, version, minor, serves: (api) => apis.has(api) }
+      const objects = renderObjects(options, place)
       for (const { apiVersion, kind } of objects)
         if (apiVersion!.includes('/') && !apis.has(apiVersion!))
           throw new CliError(
@@ -103,36 +106,37 @@ export const command: Command = {
             exitCodes.failed,
             'Install its CRD first, or turn off the option that creates it.',
           )
-      const existing = await present(host.client, objects, namespace)
+      const existing = await findExisting(host.client, objects, namespace)
       await ensureNamespace(host.client, namespaceObject, dryRun)
       const applied = await applyAll(host.client, objects, existing, {
         dryRun,
         force: input.options['force-conflicts'] === true,
-        onDone: (object, what) => say(`${titleOf(object)} ${what}${dryRun ? ' (dry run)' : ''}`),
+        onDone: (object, what) => printMessage(`${formatObjectRef(object)} ${what}${dryRun ? ' (dry run)' : ''}`),
       })
-      for (const { object, holds } of await leftovers(host.client, namespace, objects)) {
+      for (const { object, holds } of await listLeftovers(host.client, namespace, objects)) {
         // The host administrator manages the RBAC objects.
         if (!createsRbac && object.apiVersion?.startsWith('rbac.') === true) continue
         // The CRD stays when it is managed separately, and so does its policy.
         if (hasPolicy && isEscalationPolicy(object)) continue
-        if (holds !== undefined) say(`${titleOf(object)} is no longer used; it is kept, because it holds ${holds}`)
-        else if (!dryRun) await remove(host.client, object)
-        if (holds === undefined) say(`${titleOf(object)} removed${dryRun ? ' (dry run)' : ''}`)
+        if (holds !== undefined)
+          printMessage(`${formatObjectRef(object)} is no longer used; it is kept, because it holds ${holds}`)
+        else if (!dryRun) await deleteObject(host.client, object)
+        if (holds === undefined) printMessage(`${formatObjectRef(object)} removed${dryRun ? ' (dry run)' : ''}`)
       }
       if (!hasPolicy && !dryRun) await removeUnownedPolicy(host.client)
       if (hasPolicy && !objects.some(isEscalationPolicy)) await warnAboutPolicy(host.client, options)
-      if (format !== undefined) show(applied, format)
+      if (format !== undefined) printObjects(applied, format)
     } catch (error) {
-      throw explained(error, `cannot install into ${host.label}`)
+      throw toInstallError(error, `cannot install into ${host.label}`)
     }
     if (dryRun || input.options['no-wait'] === true) return exitCodes.ok
     const claim = options.get('persistence.enabled') === true ? options.get('persistence.existingClaim') : undefined
-    await wait(host.client, {
+    await waitForRollout(host.client, {
       namespace,
       timeout,
       claim: claim === '' ? 'tenantry-data' : (claim as string | undefined),
     })
-    say(`tenantry ${version} is ready; next: tenantry create NAME`)
+    printMessage(`tenantry ${version} is ready; next: tenantry create NAME`)
     return exitCodes.ok
   },
 }
@@ -141,7 +145,7 @@ export const command: Command = {
 async function warnAboutPolicy(client: Client, options: Options): Promise<void> {
   const state =
     options.get('crd.install') === true ? 'unsupported' : await inspectPolicy(client, readManagerDefaults(options))
-  if (state !== 'current') say(`warning: ${POLICY_WARNINGS[state]}`)
+  if (state !== 'current') printMessage(`warning: ${POLICY_WARNINGS[state]}`)
 }
 
 function writeProviders(directory: string, files: Readonly<Record<string, string>>, version: string): void {
@@ -151,27 +155,27 @@ function writeProviders(directory: string, files: Readonly<Record<string, string
       mkdirSync(dirname(join(directory, path)), { recursive: true })
       writeFileSync(join(directory, path), content)
     }
-    writeFileSync(config, clusterctlConfig(directory, version))
+    writeFileSync(config, buildClusterctlConfig(directory, version))
   } catch (error) {
-    throw explain(error, `cannot write to ${directory}`)
+    throw toCliError(error, `cannot write to ${directory}`)
   }
-  say(`next: clusterctl init --config ${config} --control-plane tenantry --infrastructure tenantry`)
+  printMessage(`next: clusterctl init --config ${config} --control-plane tenantry --infrastructure tenantry`)
 }
 
-async function wait(
+async function waitForRollout(
   client: Client,
   { namespace, timeout, claim }: { namespace: string; timeout: number; claim: string | undefined },
 ): Promise<void> {
   let last = ''
   const onWait = (reason: string): void => {
     last = reason
-    say(`waiting: ${reason}`)
+    printMessage(`waiting: ${reason}`)
   }
   const signal = AbortSignal.timeout(timeout * 1000)
   try {
     await waitForManager(client, { namespace, claim, signal, onWait })
   } catch (error) {
-    if (!signal.aborted) throw explain(error, 'cannot watch the rollout')
+    if (!signal.aborted) throw toCliError(error, 'cannot watch the rollout')
     throw new CliError(
       `the manager is not ready after ${timeout} s: ${last}`,
       exitCodes.timeout,
@@ -193,11 +197,11 @@ async function ensureNamespace(client: Client, object: KubeObject, dryRun: boole
         'Create it first, or use --dry-run=client.',
       )
     await client.create(resources.namespaces, object)
-    say(`Namespace ${name} created`)
+    printMessage(`Namespace ${name} created`)
   }
 }
 
-function show(objects: readonly KubeObject[], format: string): void {
+function printObjects(objects: readonly KubeObject[], format: string): void {
   const list = { apiVersion: 'v1', kind: 'List', items: objects }
   const text =
     format === 'json'
@@ -206,8 +210,9 @@ function show(objects: readonly KubeObject[], format: string): void {
   process.stdout.write(text)
 }
 
-function explained(error: unknown, doing: string): CliError {
-  if (error instanceof Foreign) return new CliError(`${doing}: ${error.message}`, exitCodes.failed, error.hint)
+function toInstallError(error: unknown, doing: string): CliError {
+  if (error instanceof ForeignObjectError)
+    return new CliError(`${doing}: ${error.message}`, exitCodes.failed, error.hint)
   const conflicts = error instanceof StatusError && error.reason === 'Conflict'
   if (conflicts)
     return new CliError(
@@ -215,5 +220,5 @@ function explained(error: unknown, doing: string): CliError {
       exitCodes.failed,
       'Set the field with --set, so that upgrades keep it, or overwrite it with --force-conflicts.',
     )
-  return explain(error, doing)
+  return toCliError(error, doing)
 }

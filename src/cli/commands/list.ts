@@ -3,13 +3,13 @@ import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { annotations, labels } from '../../syncer/identity.ts'
-import { hostOptions, outputOption, text, type Command } from '../command.ts'
-import { exitCodes, explain } from '../errors.ts'
+import { hostOptions, outputOption, readString, type Command } from '../command.ts'
+import { exitCodes, toCliError } from '../errors.ts'
 import { openHost } from '../host.ts'
 import { listVirtualClusters } from '../namespace.ts'
-import { print, say, table } from '../output.ts'
-import { silenceOn } from '../silence.ts'
-import { age, summary } from '../virtual-clusters.ts'
+import { print, printMessage, formatTable } from '../output.ts'
+import { checkManagerLease } from '../silence.ts'
+import { age, summarizeCluster } from '../virtual-clusters.ts'
 
 const FORMATS = ['table', 'wide', 'name', 'json', 'yaml']
 
@@ -34,13 +34,13 @@ export const command: Command = {
 
   async run(input) {
     await using host = await openHost(input)
-    const format = text(input, 'output')
+    const format = readString(input, 'output')
     try {
       const items = await listVirtualClusters(host, input)
-      const selector = text(input, 'selector')
+      const selector = readString(input, 'selector')
       const tabular = format === undefined || format === 'table' || format === 'wide'
       if (items.length === 0 && tabular)
-        say(
+        printMessage(
           selector === undefined
             ? `no virtual clusters; create one with "${host.again('create NAME')}"`
             : `no virtual clusters match the selector "${selector}"`,
@@ -48,13 +48,13 @@ export const command: Command = {
       else if (format === 'name')
         print(format, items, () => items.map(({ metadata }) => `${metadata.name!}\n`).join(''))
       else {
-        const pods = format === 'wide' ? await podCounts(host.client) : undefined
-        print(format, items.map(summary), () => tableOf(items, pods))
+        const pods = format === 'wide' ? await countPods(host.client) : undefined
+        print(format, items.map(summarizeCluster), () => formatClusterTable(items, pods))
       }
-      const silence = items.length === 0 ? undefined : await silenceOn(host.client)
-      if (silence !== undefined) say(silence)
+      const silence = items.length === 0 ? undefined : await checkManagerLease(host.client)
+      if (silence !== undefined) printMessage(silence)
     } catch (error) {
-      throw explain(error, 'cannot list virtual clusters')
+      throw toCliError(error, 'cannot list virtual clusters')
     }
     return exitCodes.ok
   },
@@ -64,8 +64,8 @@ export const command: Command = {
 type PodCounter = (cluster: VirtualCluster) => string
 
 /** The table is wide when `pods` is given. */
-function tableOf(items: readonly VirtualCluster[], pods: PodCounter | undefined): string {
-  const reasons = items.map(reasonOf)
+function formatClusterTable(items: readonly VirtualCluster[], pods: PodCounter | undefined): string {
+  const reasons = items.map(describeReason)
   const troubled = reasons.some((reason) => reason !== '')
   const wide = pods === undefined ? [] : ['NODE VIEW', 'WEIGHT', 'PODS']
   const header = ['NAME', 'NAMESPACE', 'PHASE', 'ENDPOINT', 'ENGINE', 'PLACEMENT', 'AGE', ...wide]
@@ -80,17 +80,17 @@ function tableOf(items: readonly VirtualCluster[], pods: PodCounter | undefined)
     ...(pods === undefined ? [] : [vc.spec.nodeView, `${vc.spec.weight}`, pods(vc)]),
     ...(troubled ? [reasons[i]!] : []),
   ])
-  return table(troubled ? [...header, 'REASON'] : header, rows)
+  return formatTable(troubled ? [...header, 'REASON'] : header, rows)
 }
 
 /** Returns why a virtual cluster is not running, or an empty string. */
-function reasonOf({ status }: VirtualCluster): string {
+function describeReason({ status }: VirtualCluster): string {
   if (status === undefined) return 'no manager has reconciled it yet'
   const ready = status.conditions?.find(({ type }) => type === 'Ready')
   return status.phase === 'Running' || ready === undefined ? '' : ready.message
 }
 
-async function podCounts(host: Client): Promise<PodCounter> {
+async function countPods(host: Client): Promise<PodCounter> {
   try {
     const { items } = await host.list(resources.pods, { labelSelector: labels.cluster })
     const pods = Map.groupBy(items, ({ metadata }) => metadata.annotations?.[annotations.cluster])

@@ -2,24 +2,24 @@ import { systemClock } from '../../client/clock.ts'
 import type { Server } from 'node:http'
 import { resolve } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { ConfinedClient } from '../../client/middleware/multi-namespace.ts'
+import { MultiNamespaceClient } from '../../client/middleware/multi-namespace.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { Store } from '../../store/contract.ts'
-import { hostCheck, storeCheck } from '../serving/checks.ts'
-import { integer, text, texts, type Command } from '../command.ts'
-import { CliError, exitCodes, explain } from '../errors.ts'
+import { createHostCheck, createStoreCheck } from '../serving/checks.ts'
+import { readInteger, readString, readStrings, type Command } from '../command.ts'
+import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import type { ManagerSetup } from '../../manager/setup.ts'
-import { createStderrLog, say } from '../output.ts'
+import { createStderrLog, printMessage } from '../output.ts'
 import { defaultDataDir, makeDataDir } from '../paths.ts'
 import { dnsOptions, readDnsPortRange } from '../serving/dns.ts'
 import { memoryOptions, readMemoryFlags } from '../serving/memory.ts'
 import { serveGuardedMetrics, serveLocalMetrics } from '../serving/metrics.ts'
-import { ownPod, POD_DATA_DIR, POD_LOCAL_METRICS_PORT, POD_METRICS_PORT, POD_PROBE_PORT } from '../serving/pod.ts'
+import { readOwnPod, POD_DATA_DIR, POD_LOCAL_METRICS_PORT, POD_METRICS_PORT, POD_PROBE_PORT } from '../serving/pod.ts'
 import { serveProbes, type Check } from '../serving/probes.ts'
-import { reachOf, reachOptions } from '../serving/reach.ts'
-import { rulesOf, rulesOptions } from '../serving/rules.ts'
-import { interrupted } from '../signals.ts'
+import { readEgressFlags, egressOptions } from '../serving/reach.ts'
+import { readPolicyFlags, rulesOptions } from '../serving/rules.ts'
+import { waitForSignal } from '../signals.ts'
 import { applyHttp2Option, runOptions } from '../serving/run-options.ts'
 
 export const command: Command = {
@@ -61,7 +61,7 @@ export const command: Command = {
       multiple: true,
     },
     ...dnsOptions,
-    ...reachOptions,
+    ...egressOptions,
     ...rulesOptions,
     ...memoryOptions,
     'no-escalation-policy': {
@@ -89,27 +89,27 @@ export const command: Command = {
   ],
 
   async run(input) {
-    const ended = interrupted()
+    const ended = waitForSignal()
     applyHttp2Option(input)
-    const pod = ownPod()
-    const dataDir = resolve(text(input, 'data-dir') ?? (pod === undefined ? defaultDataDir() : POD_DATA_DIR))
-    const probePort = integer(input, 'probe-port', 1, 65_535) ?? (pod === undefined ? undefined : POD_PROBE_PORT)
+    const pod = readOwnPod()
+    const dataDir = resolve(readString(input, 'data-dir') ?? (pod === undefined ? defaultDataDir() : POD_DATA_DIR))
+    const probePort = readInteger(input, 'probe-port', 1, 65_535) ?? (pod === undefined ? undefined : POD_PROBE_PORT)
     const dnsPortRange = readDnsPortRange(input)
-    const rules = await rulesOf(input)
+    const rules = await readPolicyFlags(input)
     const memory = readMemoryFlags(input)
-    const store = (text(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
+    const store = (readString(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
     await using host = await openHost({ ...input, options: { kubeconfig: input.options['kubeconfig'] } })
     let ready = false
     const started: Check = { name: 'started', problem: () => (ready ? undefined : 'the manager is starting') }
     let openedStore: Store | undefined
-    const stored = storeCheck(() => openedStore)
+    const stored = createStoreCheck(() => openedStore)
     const probes =
       probePort === undefined
         ? undefined
         : await serveProbes(
             probePort,
             pod === undefined ? '127.0.0.1' : '::',
-            { '/startupz': [started], '/livez': [stored], '/readyz': [started, hostCheck(host), stored] },
+            { '/startupz': [started], '/livez': [stored], '/readyz': [started, createHostCheck(host), stored] },
             systemClock.steady,
           )
     const [{ Runtime }, { openStore }, { createManager }] = await Promise.all([
@@ -121,11 +121,11 @@ export const command: Command = {
     makeDataDir(dataDir)
     openedStore = await openStore({ store, dataDir })
     const runtime = new Runtime({ log, store: openedStore })
-    const [first, ...others] = texts(input, 'namespace')
+    const [first, ...others] = readStrings(input, 'namespace')
     const lost = Promise.withResolvers<string>()
     const home = first ?? pod?.namespace
     const manager = createManager({
-      host: first === undefined ? host.client : new ConfinedClient(host.client, [first, ...others]),
+      host: first === undefined ? host.client : new MultiNamespaceClient(host.client, [first, ...others]),
       ...(home !== undefined && { namespace: home }),
       onLost: lost.resolve,
       ...(pod !== undefined && { pod }),
@@ -135,23 +135,23 @@ export const command: Command = {
       dataDir,
       store,
       dnsPortRange,
-      reach: reachOf(input),
+      reach: readEgressFlags(input),
       escalationPolicy: input.options['no-escalation-policy'] !== true,
       ...rules,
       ...memory,
-      ...addresses(text(input, 'address'), text(input, 'advertise-address')?.split(',') ?? pod?.ips),
+      ...resolveAddresses(readString(input, 'address'), readString(input, 'advertise-address')?.split(',') ?? pod?.ips),
     })
     const render = (): string => runtime.registry.render()
     const metrics: Server[] = []
     let taken: string | undefined
     const waiting = new AbortController()
     const start = async (): Promise<true> => {
-      if (pod !== undefined) await answering(host, log, waiting.signal)
+      if (pod !== undefined) await waitForHost(host, log, waiting.signal)
       await manager.start()
       return true
     }
     try {
-      const port = integer(input, 'metrics-port', 1, 65_535) ?? (pod && POD_LOCAL_METRICS_PORT)
+      const port = readInteger(input, 'metrics-port', 1, 65_535) ?? (pod && POD_LOCAL_METRICS_PORT)
       if (port !== undefined) metrics.push(await serveLocalMetrics(port, render))
       const token = process.env['TENANTRY_METRICS_TOKEN']
       if (pod !== undefined)
@@ -163,10 +163,10 @@ export const command: Command = {
         taken = (await Promise.race([ended, lost.promise])) as string | undefined
       }
     } catch (error) {
-      throw explain(error, `cannot manage ${host.label}`)
+      throw toCliError(error, `cannot manage ${host.label}`)
     }
     waiting.abort()
-    say('stopping …')
+    printMessage('stopping …')
     for (const server of metrics) server.close()
     await manager.stop()
     await runtime.close()
@@ -178,20 +178,23 @@ export const command: Command = {
 }
 
 /** The interval between checks of an unavailable host. */
-const AGAIN = 2000
+const RETRY_INTERVAL_MS = 2000
 
 /** Waits until the host responds. Exiting instead would incur the kubelet's growing restart backoff. */
-async function answering(host: OpenHost, log: Log, signal: AbortSignal): Promise<void> {
-  const check = hostCheck(host)
+async function waitForHost(host: OpenHost, log: Log, signal: AbortSignal): Promise<void> {
+  const check = createHostCheck(host)
   for (let logged = false; (await check.problem()) !== undefined; logged = true) {
     signal.throwIfAborted()
     if (!logged) log.warn('the host is unavailable; waiting for it', { host: host.label })
-    await delay(AGAIN, undefined, { signal })
+    await delay(RETRY_INTERVAL_MS, undefined, { signal })
   }
 }
 
 /** A manager in a pod listens on all addresses. Elsewhere it listens on loopback, unless the flags say otherwise. */
-function addresses(address?: string, advertised?: readonly string[]): Pick<ManagerSetup, 'address' | 'advertised'> {
+function resolveAddresses(
+  address?: string,
+  advertised?: readonly string[],
+): Pick<ManagerSetup, 'address' | 'advertised'> {
   const every = advertised?.some((one) => one.includes(':')) === true ? '::' : '0.0.0.0'
   const listen = address ?? (advertised === undefined ? undefined : every)
   return {

@@ -1,30 +1,30 @@
 import { createHash, randomInt, X509Certificate } from 'node:crypto'
 import type { Client } from '../../client/contract.ts'
 import { formatKubeconfig, parseKubeconfig } from '../../client/kubeconfig.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { DEFAULT_SERVICE_CIDR } from '../../apiserver/bootstrap/entries.ts'
-import { toldRange } from '../../controllers/nodes/ranges.ts'
+import { configuredPodCidr } from '../../controllers/nodes/ranges.ts'
 import { isReason } from '../../machinery/status.ts'
-import { hostOptions, seconds, text, type Command } from '../command.ts'
+import { hostOptions, readSeconds, readString, type Command } from '../command.ts'
 import { openTenant } from '../connect/tenant.ts'
-import { CliError, exitCodes, explain } from '../errors.ts'
+import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { openHost } from '../host.ts'
-import { ADD_ONS, bringAddOns } from '../joining/add-ons/bring.ts'
+import { ADD_ONS, installAddOns } from '../joining/add-ons/bring.ts'
 import {
   CLUSTER_INFO,
   formatEndpoint,
-  joinObjects,
+  buildJoinObjects,
   KUBEADM_CONFIG,
   refreshClusterConfiguration,
-  tokenSecret,
+  buildTokenSecret,
   type JoinFacts,
 } from '../joining/objects.ts'
 import { addTunnel } from '../joining/tunnel.ts'
 import { describeRequiredVersions, describeSkewedNodes } from '../joining/versions.ts'
 import { resolveNamespace } from '../namespace.ts'
-import { say } from '../output.ts'
-import { getVirtualCluster, kubeconfigOf } from '../virtual-clusters.ts'
+import { printMessage } from '../output.ts'
+import { getVirtualCluster, readAdminKubeconfig } from '../virtual-clusters.ts'
 
 const names = ADD_ONS.map(({ name }) => name)
 
@@ -70,8 +70,8 @@ export const command: Command = {
 
   async run(input) {
     const name = input.words[0]!
-    const ttl = seconds(input, 'ttl') ?? 86_400
-    const asked = addOnsOf(text(input, 'add-ons'))
+    const ttl = readSeconds(input, 'ttl') ?? 86_400
+    const asked = parseAddOns(readString(input, 'add-ons'))
     await using host = await openHost(input)
     const cluster = await getVirtualCluster(host, await resolveNamespace(host, input), name)
     const mixed = cluster.spec.nodes === 'mixed'
@@ -81,34 +81,36 @@ export const command: Command = {
         exitCodes.failed,
         `Nodes can join only a virtual cluster that was created for them: "${host.again('create NAME --set nodes=own')}", or nodes=mixed.`,
       )
-    const { server, ca } = parseKubeconfig(await kubeconfigOf(host, cluster))
+    const { server, ca } = parseKubeconfig(await readAdminKubeconfig(host, cluster))
     if (new URL(server).hostname.endsWith('.svc'))
-      say(`${server} is reachable only inside the host cluster; set spec.expose so that external nodes can join`)
-    const token = { id: word(6), secret: word(16), ends: Date.now() + ttl * 1000 }
+      printMessage(
+        `${server} is reachable only inside the host cluster; set spec.expose so that external nodes can join`,
+      )
+    const token = { id: generateRandomString(6), secret: generateRandomString(16), ends: Date.now() + ttl * 1000 }
     await using cleanup = new AsyncDisposableStack()
     try {
       const tenant = await openTenant(host, cluster, cleanup)
       cleanup.defer(() => tenant.close())
-      const known = await ifThere(tenant.get(resources.configmaps, KUBEADM_CONFIG, { namespace: 'kube-system' }))
-      const pods = (known && (await toldRange(known))) ?? text(input, 'pod-cidr') ?? '10.244.0.0/16'
+      const known = await ignoreNotFound(tenant.get(resources.configmaps, KUBEADM_CONFIG, { namespace: 'kube-system' }))
+      const pods = (known && (await configuredPodCidr(known))) ?? readString(input, 'pod-cidr') ?? '10.244.0.0/16'
       // With mixed nodes, the host allocates the cluster IPs.
       const network = mixed
-        ? { services: await servicesOf(tenant), dns: undefined }
+        ? { services: await readServiceCidrs(tenant), dns: undefined }
         : { services: DEFAULT_SERVICE_CIDR, dns: DEFAULT_SERVICE_CIDR.replace(/\d+\/\d+$/, '10') }
       const facts = { name, server, ca: ca!, version: cluster.status!.version!, pods, mixed, ...network }
-      await bringAddOns(tenant, facts, { ...(asked && { asked }), isNew: known === undefined, tell: say })
-      await prepare(tenant, { ...facts, dns: facts.dns ?? (await nameServerOf(tenant)) })
-      const image = text(input, 'tunnel')
+      await installAddOns(tenant, facts, { ...(asked && { asked }), isNew: known === undefined, report: printMessage })
+      await ensureJoinObjects(tenant, { ...facts, dns: facts.dns ?? (await readDnsClusterIp(tenant)) })
+      const image = readString(input, 'tunnel')
       if (image !== undefined) await addTunnel(tenant, image, facts)
-      await tenant.create(resources.secrets, tokenSecret(token), { namespace: 'kube-system' })
-      say(describeRequiredVersions(facts.version))
+      await tenant.create(resources.secrets, buildTokenSecret(token), { namespace: 'kube-system' })
+      printMessage(describeRequiredVersions(facts.version))
       const skewed = describeSkewedNodes(facts.version, (await tenant.list(resources.nodes)).items)
-      if (skewed !== undefined) say(`warning: ${skewed}`)
+      if (skewed !== undefined) printMessage(`warning: ${skewed}`)
     } catch (error) {
-      throw explain(error, `cannot create a join token for virtual cluster "${name}"`)
+      throw toCliError(error, `cannot create a join token for virtual cluster "${name}"`)
     }
     const bearer = `${token.id}.${token.secret}`
-    if (text(input, 'output') === 'kubeconfig') {
+    if (readString(input, 'output') === 'kubeconfig') {
       process.stdout.write(formatKubeconfig(name, { server, ca: ca!, token: bearer }))
       return exitCodes.ok
     }
@@ -122,19 +124,19 @@ export const command: Command = {
 }
 
 /** Returns the ranges of cluster IPs, separated by commas. */
-async function servicesOf(tenant: Client): Promise<string> {
+async function readServiceCidrs(tenant: Client): Promise<string> {
   const { spec } = await tenant.get(resources.servicecidrs, 'kubernetes')
   return (spec as { cidrs: readonly string[] }).cidrs.join()
 }
 
 /** Returns the cluster IP of the DNS server for the tenant's own nodes. */
-async function nameServerOf(tenant: Client): Promise<string | undefined> {
-  const service = await ifThere(tenant.get(resources.services, 'kube-dns', { namespace: 'kube-system' }))
+async function readDnsClusterIp(tenant: Client): Promise<string | undefined> {
+  const service = await ignoreNotFound(tenant.get(resources.services, 'kube-dns', { namespace: 'kube-system' }))
   return service?.['spec'].clusterIP as string | undefined
 }
 
 /** @throws CliError for an unknown add-on */
-function addOnsOf(given: string | undefined): readonly string[] | undefined {
+function parseAddOns(given: string | undefined): readonly string[] | undefined {
   if (given === undefined) return undefined
   const asked = given === 'none' ? [] : given.split(',').map((name) => name.trim())
   const wrong = asked.find((name) => !names.includes(name))
@@ -143,8 +145,8 @@ function addOnsOf(given: string | undefined): readonly string[] | undefined {
 }
 
 /** Creates the objects that kubeadm reads. Existing ones keep the tenant's changes, except for the endpoint and the version. */
-async function prepare(tenant: Client, facts: JoinFacts): Promise<void> {
-  for (const { resource, object } of joinObjects(facts)) {
+async function ensureJoinObjects(tenant: Client, facts: JoinFacts): Promise<void> {
+  for (const { resource, object } of buildJoinObjects(facts)) {
     const { namespace, name } = object.metadata
     const where = namespace === undefined ? {} : { namespace }
     try {
@@ -163,7 +165,7 @@ async function prepare(tenant: Client, facts: JoinFacts): Promise<void> {
   }
 }
 
-function word(length: number): string {
+function generateRandomString(length: number): string {
   const letters = 'abcdefghijklmnopqrstuvwxyz0123456789'
   return Array.from({ length }, () => letters[randomInt(letters.length)]).join('')
 }

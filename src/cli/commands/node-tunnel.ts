@@ -1,12 +1,12 @@
 import { hostname } from 'node:os'
 import { systemClock } from '../../client/clock.ts'
 import { loadContext } from '../../client/kubeconfig.ts'
-import { keepNodeTunnel } from '../../client/node-tunnel/node-tunnel.ts'
+import { runNodeTunnel } from '../../client/node-tunnel/node-tunnel.ts'
 import { Streams } from '../../client/streams/streams.ts'
-import { text, type Command } from '../command.ts'
+import { readString, type Command } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
 import { createStderrLog } from '../output.ts'
-import { interrupted } from '../signals.ts'
+import { waitForSignal } from '../signals.ts'
 
 const KUBELET = '127.0.0.1:10250'
 
@@ -33,9 +33,9 @@ export const command: Command = {
   examples: ['tenantry node-token team-a --tunnel registry.example/tenantry:0.1.0'],
 
   async run(input) {
-    const ended = interrupted()
-    const kubelet = placeOf(text(input, 'kubelet') ?? KUBELET)
-    const path = text(input, 'kubeconfig')
+    const ended = waitForSignal()
+    const kubelet = parseHostPort(readString(input, 'kubelet') ?? KUBELET)
+    const path = readString(input, 'kubeconfig')
     const { connection } = await loadContext(path === undefined ? {} : { path }).catch((error: unknown) => {
       throw new CliError(
         `no cluster: ${(error as Error).message}`,
@@ -45,10 +45,10 @@ export const command: Command = {
     })
     const over = new AbortController()
     const server = new Streams(connection)
-    const kept = keepNodeTunnel(
+    const kept = runNodeTunnel(
       {
         server,
-        node: text(input, 'node') ?? process.env['NODE_NAME'] ?? hostname(),
+        node: readString(input, 'node') ?? process.env['NODE_NAME'] ?? hostname(),
         kubelet,
         clock: systemClock,
         random: Math.random,
@@ -65,7 +65,7 @@ export const command: Command = {
 }
 
 /** @throws CliError */
-function placeOf(given: string): { readonly host: string; readonly port: number } {
+function parseHostPort(given: string): { readonly host: string; readonly port: number } {
   const [, bracketed, plain, port] = /^(?:\[([\da-f:.]+)\]|([^:]+)):(\d{1,5})$/i.exec(given) ?? []
   if (port === undefined)
     throw new CliError(

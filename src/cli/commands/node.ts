@@ -1,10 +1,10 @@
 import { hostname } from 'node:os'
 import { systemClock } from '../../client/clock.ts'
-import { text, type Command } from '../command.ts'
+import { readString, type Command } from '../command.ts'
 import { exitCodes } from '../errors.ts'
 import { openHost } from '../host.ts'
-import { createStderrLog, say } from '../output.ts'
-import { interrupted } from '../signals.ts'
+import { createStderrLog, printMessage } from '../output.ts'
+import { waitForSignal } from '../signals.ts'
 
 export const command: Command = {
   name: 'node',
@@ -30,21 +30,21 @@ export const command: Command = {
 
   async run(input) {
     if (input.options['wait'] === true) {
-      const { rulesStand } = await import('../../dataplane/gate.ts')
-      await rulesStand(() =>
-        say('this pod cannot reach Services yet: waiting for the node agent ("tenantry node") on its node'),
+      const { waitForRules } = await import('../../dataplane/gate.ts')
+      await waitForRules(() =>
+        printMessage('this pod cannot reach Services yet: waiting for the node agent ("tenantry node") on its node'),
       )
       return exitCodes.ok
     }
-    const ended = interrupted()
-    const node = text(input, 'node') ?? process.env['NODE_NAME'] ?? hostname()
+    const ended = waitForSignal()
+    const node = readString(input, 'node') ?? process.env['NODE_NAME'] ?? hostname()
     await using host = await openHost(input)
-    const [{ findPlaces }, { NodeServices }] = await Promise.all([
+    const [{ findSandboxes }, { NodeAgent }] = await Promise.all([
       import('../../dataplane/find.ts'),
       import('../../dataplane/node-services.ts'),
     ])
     const log = createStderrLog('info')
-    const services = new NodeServices({ client: host.client, node, clock: systemClock, log, find: findPlaces })
+    const services = new NodeAgent({ client: host.client, node, clock: systemClock, log, find: findSandboxes })
     services.start()
     log.info('routing Service traffic for pods', { node })
     await ended

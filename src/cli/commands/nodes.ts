@@ -4,17 +4,17 @@ import { resources } from '../../client/resources.ts'
 import { ControllerEngine } from '../../controllers/engine.ts'
 import { joiningNodes } from '../../controllers/sets.ts'
 import { FencedClient } from '../../manager/leader-election/fenced-client.ts'
-import { TakenError, Tenure } from '../../manager/leader-election/elector.ts'
-import { integer, type Command } from '../command.ts'
-import { CliError, exitCodes, explain } from '../errors.ts'
+import { LeaseHeldError, LeaderElector } from '../../manager/leader-election/elector.ts'
+import { readInteger, type Command } from '../command.ts'
+import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { createStderrLog } from '../output.ts'
 import { openHost, type OpenHost } from '../host.ts'
-import { interrupted } from '../signals.ts'
+import { waitForSignal } from '../signals.ts'
 
 /** Elects the one process that simulates a cluster's nodes. Two processes would both take over all of them. */
 const LEASE = { namespace: 'kube-node-lease', name: 'tenantry-nodes' } as const
 /** The Lease duration, which is how long a successor waits after a crash. The nodes' own Leases last longer. */
-const SECONDS = 15
+const LEASE_SECONDS = 15
 
 export const command: Command = {
   name: 'nodes',
@@ -34,9 +34,9 @@ export const command: Command = {
   examples: ['tenantry nodes --kubeconfig host.kubeconfig --nodes 20'],
 
   async run(input) {
-    const nodes = integer(input, 'nodes', 1, 10_000) ?? 3
+    const nodes = readInteger(input, 'nodes', 1, 10_000) ?? 3
     const ending = new AbortController()
-    void interrupted().then(() => ending.abort())
+    void waitForSignal().then(() => ending.abort())
     await using host = await openHost({ ...input, options: { kubeconfig: input.options['kubeconfig'] } })
     // After losing the Lease, try to acquire it again: the cluster may have been recreated.
     while (!ending.signal.aborted) await simulate(host, nodes, ending.signal)
@@ -47,17 +47,17 @@ export const command: Command = {
 /** Simulates the nodes until the signal is aborted or the Lease is lost. */
 async function simulate(host: OpenHost, nodes: number, signal: AbortSignal): Promise<void> {
   const there = await host.client.list(resources.nodes).catch((error: unknown) => {
-    throw explain(error, `cannot join nodes to ${host.label}`)
+    throw toCliError(error, `cannot join nodes to ${host.label}`)
   })
   const log = createStderrLog('info')
   const over = Promise.withResolvers<void>()
   signal.addEventListener('abort', () => over.resolve(), { once: true })
-  const tenure = new Tenure({
+  const tenure = new LeaderElector({
     host: host.client,
     clock: systemClock,
     lease: LEASE.name,
     holders: '"tenantry nodes" of',
-    seconds: SECONDS,
+    seconds: LEASE_SECONDS,
     log,
     onReturn: async () => {},
     onLost(reason) {
@@ -66,10 +66,10 @@ async function simulate(host: OpenHost, nodes: number, signal: AbortSignal): Pro
     },
   })
   try {
-    await tenure.take({ namespace: LEASE.namespace, data: randomUUID() }, signal)
+    await tenure.acquire({ namespace: LEASE.namespace, data: randomUUID() }, signal)
   } catch (error) {
     if (signal.aborted) return
-    if (!(error instanceof TakenError)) throw explain(error, `cannot join nodes to ${host.label}`)
+    if (!(error instanceof LeaseHeldError)) throw toCliError(error, `cannot join nodes to ${host.label}`)
     const hint = 'Stop it first, or restart it with the number of nodes that you need.'
     throw new CliError(`another "tenantry nodes" is already simulating nodes for ${host.label}`, exitCodes.failed, hint)
   }
@@ -80,5 +80,5 @@ async function simulate(host: OpenHost, nodes: number, signal: AbortSignal): Pro
   await over.promise
   running.stop()
   await engine.close()
-  await tenure.end()
+  await tenure.release()
 }

@@ -10,7 +10,7 @@ export const command: Command = {
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait', default: String(PAUSE_TIMEOUT_SECONDS) },
   },
   words: [1, Infinity],
-  names: true,
+  completesClusterNames: true,
   examples: ['tenantry pause team-a', 'tenantry pause team-a team-b'],
   run: (input) => setPaused(input, true, 'Paused'),
 }

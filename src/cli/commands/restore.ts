@@ -4,18 +4,18 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { resources } from '../../client/resources.ts'
-import { compressed, partsOf } from '../../cluster/backup/file.ts'
-import { BackupError, endLine, headLine, itemLine, type Head } from '../../cluster/backup/format.ts'
+import { compressBackup, readBackup } from '../../cluster/backup/file.ts'
+import { BackupError, formatTrailer, formatHeader, formatItem, type BackupHeader } from '../../cluster/backup/format.ts'
 import { isReason } from '../../machinery/status.ts'
-import { TRANSFER, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
-import { summaries, type Summary } from '../backup/summary.ts'
-import { openWay, takeBack, ticket, type Ticket } from '../backup/way.ts'
-import { hostOptions, seconds, text, type Command, type Input } from '../command.ts'
-import { CliError, exitCodes, explain, isUnserved } from '../errors.ts'
+import { TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import { readSummaries, type Summary } from '../backup/summary.ts'
+import { connectToBackupServer, cancelTransfer, createTicket, type Ticket } from '../backup/way.ts'
+import { hostOptions, readSeconds, readString, type Command, type Input } from '../command.ts'
+import { CliError, exitCodes, toCliError, isUnserved } from '../errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
-import { putOnHost } from '../new-cluster.ts'
-import { say } from '../output.ts'
-import { silenceOn } from '../silence.ts'
+import { createOnHost } from '../new-cluster.ts'
+import { printMessage } from '../output.ts'
+import { checkManagerLease } from '../silence.ts'
 import { waitFor } from '../virtual-clusters.ts'
 
 export const command: Command = {
@@ -43,14 +43,14 @@ export const command: Command = {
 
   async run(input) {
     const [file = '', ...names] = input.words
-    using spool = await opened(file, names)
-    const found = await summaries(createReadStream(spool.path)).catch((error: unknown) => {
-      throw ofFile(error, file)
+    using spool = await openBackupFile(file, names)
+    const found = await readSummaries(createReadStream(spool.path)).catch((error: unknown) => {
+      throw toFileError(error, file)
     })
-    const wanted = choose(found, names, text(input, 'as'))
+    const wanted = selectBackups(found, names, readString(input, 'as'))
     await using host = await openHost(input)
-    const silence = await silenceOn(host.client)
-    if (silence !== undefined) say(silence)
+    const silence = await checkManagerLease(host.client)
+    if (silence !== undefined) printMessage(silence)
     for (const one of wanted) await restore(host, input, { ...one, file: spool.path, alone: found.length === 1 })
     return exitCodes.ok
   },
@@ -61,7 +61,7 @@ interface Spool extends Disposable {
 }
 
 /** Returns a file that can be read twice. Standard input is spooled to a temporary file. */
-async function opened(file: string, names: readonly string[]): Promise<Spool> {
+async function openBackupFile(file: string, names: readonly string[]): Promise<Spool> {
   if (file !== '-') {
     await access(file).catch((error: Error) => {
       const url = [file, ...names].find((word) => word.includes('://'))
@@ -82,16 +82,16 @@ async function opened(file: string, names: readonly string[]): Promise<Spool> {
   }
 }
 
-function ofFile(error: unknown, file: string): unknown {
+function toFileError(error: unknown, file: string): unknown {
   return error instanceof BackupError ? new CliError(`${file}: ${error.message}`, exitCodes.failed, error.hint) : error
 }
 
-interface Wanted extends Summary {
+interface SelectedBackup extends Summary {
   /** The position of the backup in the file. */
   readonly index: number
 }
 
-function choose(found: readonly Summary[], names: readonly string[], as: string | undefined): Wanted[] {
+function selectBackups(found: readonly Summary[], names: readonly string[], as: string | undefined): SelectedBackup[] {
   const all = found.map((one, index) => ({ ...one, index }))
   const has = all.map(({ head }) => head.virtualCluster.name)
   const missing = names.find((name) => !has.includes(name))
@@ -107,7 +107,7 @@ function choose(found: readonly Summary[], names: readonly string[], as: string 
   return wanted
 }
 
-interface Restoring extends Wanted {
+interface RestoreSource extends SelectedBackup {
   readonly file: string
   /** Whether this is the only backup in the file. */
   readonly alone: boolean
@@ -116,29 +116,29 @@ interface Restoring extends Wanted {
 async function restore(
   host: OpenHost,
   input: Input,
-  { head, index, objects, claims, file, alone }: Restoring,
+  { head, index, objects, claims, file, alone }: RestoreSource,
 ): Promise<void> {
   const from = head.virtualCluster
-  const name = text(input, 'as') ?? from.name
-  const namespace = text(input, 'namespace') ?? from.namespace
+  const name = readString(input, 'as') ?? from.name
+  const namespace = readString(input, 'namespace') ?? from.namespace
   const copy = name !== from.name || namespace !== from.namespace
-  const patience = seconds(input, 'timeout') ?? 120
-  const own = ticket('restore')
+  const patience = readSeconds(input, 'timeout') ?? 120
+  const own = createTicket('restore')
   let target: Target | undefined
   try {
-    target = await prepare(host, { name, namespace, copy, head, own, patience })
-    await using way = await openWay(host, target.object, own, patience)
-    const bytes = alone ? createReadStream(file) : compressed(linesOf(file, index))
+    target = await prepare(host, { name, namespace, copy, head, own, timeoutSeconds: patience })
+    await using way = await connectToBackupServer(host, target.object, own, patience)
+    const bytes = alone ? createReadStream(file) : compressBackup(readBackupLines(file, index))
     await way.put(bytes, input.options['new-volumes'] === true)
   } catch (error) {
     await target?.undo().catch(() => undefined)
-    throw explain(error, `cannot restore virtual cluster "${name}"`)
+    throw toCliError(error, `cannot restore virtual cluster "${name}"`)
   }
-  const now = await back(host, namespace, name, own, patience)
+  const now = await waitUntilRestored(host, namespace, name, own, patience)
   const state = now.status?.phase === 'Paused' ? 'is paused and was restored to its state' : 'was restored to its state'
-  say(`virtual cluster "${name}" ${copy ? `is a copy of "${from.name}"` : state} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${objects} objects`) // prettier-ignore
-  if (target.made && !copy && claims > 0 && input.options['new-volumes'] !== true)
-    say(
+  printMessage(`virtual cluster "${name}" ${copy ? `is a copy of "${from.name}"` : state} at ${head.taken.replace(/\.\d+Z$/, 'Z')}: ${objects} objects`) // prettier-ignore
+  if (target.created && !copy && claims > 0 && input.options['new-volumes'] !== true)
+    printMessage(
       'claims whose volumes are missing on this host are Lost; restore with --new-volumes to provision empty volumes for them',
     )
 }
@@ -146,22 +146,22 @@ async function restore(
 interface Target {
   readonly object: VirtualCluster
   /** Whether this command created the object. */
-  readonly made: boolean
+  readonly created: boolean
   /** Reverts the preparation after a failed restore. */
   undo(): Promise<unknown>
 }
 
-interface Preparing {
+interface RestoreRequest {
   readonly name: string
   readonly namespace: string
   readonly copy: boolean
-  readonly head: Head
+  readonly head: BackupHeader
   readonly own: Ticket
-  readonly patience: number
+  readonly timeoutSeconds: number
 }
 
 /** Returns the VirtualCluster to restore into. A missing one is created, annotated to wait for its data. */
-async function prepare(host: OpenHost, asked: Preparing): Promise<Target> {
+async function prepare(host: OpenHost, asked: RestoreRequest): Promise<Target> {
   const { name, namespace, copy, own } = asked
   const where = { namespace }
   const find = () => host.client.get<VirtualCluster>(resources.virtualclusters, name, where)
@@ -169,27 +169,27 @@ async function prepare(host: OpenHost, asked: Preparing): Promise<Target> {
     if (!isReason(error, 'NotFound') || isUnserved(error)) throw error
   })
   if (there === undefined) {
-    await putOnHost(host, objectOf(asked), asked.patience)
+    await createOnHost(host, buildVirtualCluster(asked), asked.timeoutSeconds)
     const object = await find()
     const preconditions = { uid: object.metadata.uid! }
     return {
       object,
-      made: true,
+      created: true,
       undo: () => host.client.delete(resources.virtualclusters, name, { ...where, preconditions }),
     }
   }
   // A copy may reuse only an object that an earlier attempt left waiting for its data.
-  if (copy && there.metadata.annotations?.[TRANSFER]?.startsWith('restore:') !== true)
+  if (copy && there.metadata.annotations?.[TRANSFER_ANNOTATION]?.startsWith('restore:') !== true)
     throw new CliError(
       `virtual cluster "${name}" already exists in namespace "${namespace}"`,
       exitCodes.failed,
       'A copy never replaces a virtual cluster. Choose another name, or delete the existing one first.',
     )
-  return { object: there, made: false, undo: () => takeBack(host, there, own) }
+  return { object: there, created: false, undo: () => cancelTransfer(host, there, own) }
 }
 
 /** A copy drops the labels, annotations and `spec.expose`, so that tools and routes of the original ignore it. */
-function objectOf({ name, namespace, copy, head, own }: Preparing): VirtualCluster {
+function buildVirtualCluster({ name, namespace, copy, head, own }: RestoreRequest): VirtualCluster {
   const { labels, annotations, spec } = head.virtualCluster
   const { expose: _, ...hidden } = spec as VirtualCluster['spec']
   return {
@@ -206,25 +206,31 @@ function objectOf({ name, namespace, copy, head, own }: Preparing): VirtualClust
 }
 
 /** Yields the lines of the backup at one position in a file. */
-async function* linesOf(file: string, wanted: number): AsyncGenerator<Buffer> {
+async function* readBackupLines(file: string, wanted: number): AsyncGenerator<Buffer> {
   let index = -1
-  for await (const part of partsOf(createReadStream(file))) {
+  for await (const part of readBackup(createReadStream(file))) {
     if ('head' in part) index++
     if (index > wanted) return
     if (index < wanted) continue
-    if ('head' in part) yield Buffer.from(headLine(part.head))
-    else if ('item' in part) yield itemLine(part.item.key, part.item.object === null ? undefined : part.item.bytes)
-    else yield Buffer.from(endLine(part.end))
+    if ('head' in part) yield Buffer.from(formatHeader(part.head))
+    else if ('item' in part) yield formatItem(part.item.key, part.item.object === null ? undefined : part.item.bytes)
+    else yield Buffer.from(formatTrailer(part.end))
   }
 }
 
 /** Waits until the virtual cluster is Paused, or is Running with the restored data. @throws CliError */
-function back(host: OpenHost, namespace: string, name: string, own: Ticket, patience: number): Promise<VirtualCluster> {
+function waitUntilRestored(
+  host: OpenHost,
+  namespace: string,
+  name: string,
+  own: Ticket,
+  patience: number,
+): Promise<VirtualCluster> {
   return waitFor(host, {
     namespace,
     name,
     seconds: patience,
-    doing: `virtual cluster "${name}"`,
+    subject: `virtual cluster "${name}"`,
     done(now) {
       const { phase, conditions = [] } = now?.status ?? {}
       const ready = conditions.find(({ type }) => type === 'Ready')
@@ -232,7 +238,7 @@ function back(host: OpenHost, namespace: string, name: string, own: Ticket, pati
       if (phase === 'Failed' && ready?.reason === 'Invalid')
         throw new CliError(`virtual cluster "${name}" failed: ${ready.message}`, exitCodes.failed, `See "${host.again(`status ${name}`)}" for details.`) // prettier-ignore
       if (phase === 'Paused') return now
-      const waits = now?.metadata.annotations?.[TRANSFER]?.endsWith(own.hash) === true
+      const waits = now?.metadata.annotations?.[TRANSFER_ANNOTATION]?.endsWith(own.hash) === true
       return phase === 'Running' && !waits ? now : undefined
     },
   })

@@ -10,7 +10,7 @@ export const command: Command = {
     timeout: { type: 'string', value: 'TIME', description: 'how long to wait', default: '60' },
   },
   words: [1, Infinity],
-  names: true,
+  completesClusterNames: true,
   examples: ['tenantry resume team-a', 'tenantry resume team-a team-b'],
   run: (input) => setPaused(input, false, 'Running'),
 }

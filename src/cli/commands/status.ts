@@ -1,18 +1,18 @@
 import { resources } from '../../client/resources.ts'
 import type { Client } from '../../client/contract.ts'
-import { STATE, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
+import { STATE_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { labels } from '../../syncer/identity.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { QuotaRow } from '../../ui/contract.ts'
 import { listQuotaUsage } from '../../ui/quota.ts'
-import { hostOptions, outputOption, text, type Command } from '../command.ts'
-import { explain } from '../errors.ts'
+import { hostOptions, outputOption, readString, type Command } from '../command.ts'
+import { toCliError } from '../errors.ts'
 import { openHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
-import { print, say, table } from '../output.ts'
+import { print, printMessage, formatTable } from '../output.ts'
 import { formatCount } from '../plural.ts'
-import { silenceOn } from '../silence.ts'
-import { age, getVirtualCluster, summary } from '../virtual-clusters.ts'
+import { checkManagerLease } from '../silence.ts'
+import { age, getVirtualCluster, summarizeCluster } from '../virtual-clusters.ts'
 
 export const command: Command = {
   name: 'status',
@@ -20,7 +20,7 @@ export const command: Command = {
   usage: 'status NAME [OPTIONS]',
   options: { ...hostOptions, ...outputOption },
   words: [1, 1],
-  names: true,
+  completesClusterNames: true,
   examples: ['tenantry status team-a', 'tenantry status team-a --output yaml'],
 
   async run(input) {
@@ -28,10 +28,13 @@ export const command: Command = {
     await using host = await openHost(input)
     try {
       const object = await getVirtualCluster(host, await resolveNamespace(host, input), name)
-      const onHost = await footprint(host.client, object.metadata.annotations?.[STATE] ?? object.metadata.uid!)
+      const onHost = await countHostObjects(
+        host.client,
+        object.metadata.annotations?.[STATE_ANNOTATION] ?? object.metadata.uid!,
+      )
       const conditions = object.status?.conditions ?? []
       const quota = listQuotaUsage(object)
-      print(text(input, 'output'), { ...summary(object), onHost }, () =>
+      print(readString(input, 'output'), { ...summarizeCluster(object), onHost }, () =>
         [
           `Name:       ${name}`,
           `Namespace:  ${object.metadata.namespace!}`,
@@ -48,17 +51,17 @@ export const command: Command = {
           ...(quota.length === 0 ? [] : [formatQuota(quota)]),
           conditions.length === 0
             ? 'No manager has reconciled it yet.\n'
-            : table(
+            : formatTable(
                 ['CONDITION', 'STATUS', 'REASON', 'MESSAGE'],
                 conditions.map((c) => [c.type, c.status, c.reason, c.message]),
               ),
         ].join('\n'),
       )
-      const silence = await silenceOn(host.client)
-      if (silence !== undefined) say(silence)
+      const silence = await checkManagerLease(host.client)
+      if (silence !== undefined) printMessage(silence)
       return 0
     } catch (error) {
-      throw explain(error, `cannot show virtual cluster "${name}"`)
+      throw toCliError(error, `cannot show virtual cluster "${name}"`)
     }
   },
 }
@@ -86,14 +89,14 @@ function formatStore({ status }: VirtualCluster): string {
 }
 
 function formatQuota(quota: readonly QuotaRow[]): string {
-  return table(
+  return formatTable(
     ['QUOTA', 'USED', 'LIMIT'],
     quota.map(({ resource, used = '<unknown>', limit, full }) => [resource, used, full ? `${limit} (full)` : limit]),
   )
 }
 
 /** Counts a virtual cluster's objects on the host. Returns undefined if the user may not list them. */
-async function footprint(host: Client, state: string): Promise<Footprint | undefined> {
+async function countHostObjects(host: Client, state: string): Promise<Footprint | undefined> {
   const labelSelector = `${labels.cluster}=${state}`
   const kinds = ['pods', 'services', 'configmaps', 'secrets', 'namespaces'] as const
   try {

@@ -1,12 +1,12 @@
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
-import { hostOptions, outputOption, text, type Command } from '../command.ts'
-import { exitCodes, explain } from '../errors.ts'
+import { hostOptions, outputOption, readString, type Command } from '../command.ts'
+import { exitCodes, toCliError } from '../errors.ts'
 import { openHost } from '../host.ts'
 import { listVirtualClusters, resolveNamespace } from '../namespace.ts'
-import { print, say, table } from '../output.ts'
+import { print, printMessage, formatTable } from '../output.ts'
 import type { Used } from '../../ui/contract.ts'
-import { sumOf } from '../../ui/measures.ts'
-import { usageOn, type PodUsage, type Usage } from '../usage.ts'
+import { sumAmounts } from '../../ui/measures.ts'
+import { readUsage, type PodUsage, type Usage } from '../usage.ts'
 import { getVirtualCluster } from '../virtual-clusters.ts'
 
 export const command: Command = {
@@ -26,33 +26,33 @@ export const command: Command = {
     ...outputOption,
   },
   words: [0, 1],
-  names: true,
+  completesClusterNames: true,
   examples: ['tenantry top', 'tenantry top team-a --sort-by memory'],
 
   async run(input) {
     const [name] = input.words
     await using host = await openHost(input)
-    const by = (text(input, 'sort-by') ?? 'cpu') as Order
-    const format = text(input, 'output')
+    const by = (readString(input, 'sort-by') ?? 'cpu') as Order
+    const format = readString(input, 'output')
     try {
       if (name === undefined) {
         const items = await listVirtualClusters(host, input)
-        const usage = await usageOn(host.client, items)
-        const rows = sorted(
-          items.map((object) => totalOf(object, usage)),
+        const usage = await readUsage(host.client, items)
+        const rows = sortRows(
+          items.map((object) => sumClusterUsage(object, usage)),
           by,
         )
-        print(format, rows, () => clustersTable(rows, usage))
-        tellUnknown(usage)
+        print(format, rows, () => formatClustersTable(rows, usage))
+        warnIfUnmeasured(usage)
       } else {
         const cluster = await getVirtualCluster(host, await resolveNamespace(host, input), name)
-        const usage = await usageOn(host.client, [cluster])
-        const rows = sorted(usage.pods, by)
-        print(format, rows, () => podsTable(rows, usage))
-        tellUnknown(usage)
+        const usage = await readUsage(host.client, [cluster])
+        const rows = sortRows(usage.pods, by)
+        print(format, rows, () => formatPodsTable(rows, usage))
+        warnIfUnmeasured(usage)
       }
     } catch (error) {
-      throw explain(error, 'cannot show resource usage')
+      throw toCliError(error, 'cannot show resource usage')
     }
     return exitCodes.ok
   },
@@ -74,29 +74,29 @@ interface Total extends Row {
   readonly wait?: number
 }
 
-function totalOf({ metadata, status }: VirtualCluster, { pods, measured }: Usage): Total {
+function sumClusterUsage({ metadata, status }: VirtualCluster, { pods, measured }: Usage): Total {
   const own = pods.filter(({ cluster }) => cluster === `${metadata.namespace!}/${metadata.name!}`)
   return {
     namespace: metadata.namespace!,
     name: metadata.name!,
     pods: own.length,
-    requests: sumOf(own.map(({ requests }) => requests)),
-    limits: sumOf(own.map(({ limits }) => limits)),
-    ...(measured && { used: sumOf(own.map(({ used }) => used)) }),
+    requests: sumAmounts(own.map(({ requests }) => requests)),
+    limits: sumAmounts(own.map(({ limits }) => limits)),
+    ...(measured && { used: sumAmounts(own.map(({ used }) => used)) }),
     ...(status?.waitMilliseconds !== undefined && { wait: status.waitMilliseconds }),
   }
 }
 
 /** Sorts by descending usage, or by requests where usage is unknown. */
-function sorted<T extends Row>(rows: readonly T[], by: Order): T[] {
+function sortRows<T extends Row>(rows: readonly T[], by: Order): T[] {
   const names = (a: Row, b: Row): number => a.namespace.localeCompare(b.namespace) || a.name.localeCompare(b.name)
   if (by === 'name') return rows.toSorted(names)
   const much = ({ used, requests }: Row): number => (used ?? requests)[by]
   return rows.toSorted((a, b) => much(b) - much(a) || names(a, b))
 }
 
-function clustersTable(rows: readonly Total[], usage: Usage): string {
-  return table(
+function formatClustersTable(rows: readonly Total[], usage: Usage): string {
+  return formatTable(
     ['NAME', 'NAMESPACE', 'PODS', ...listAmountHeaders(usage), 'SYNC LATENCY'],
     rows.map((row) => [
       row.name,
@@ -108,8 +108,8 @@ function clustersTable(rows: readonly Total[], usage: Usage): string {
   )
 }
 
-function podsTable(rows: readonly PodUsage[], usage: Usage): string {
-  return table(
+function formatPodsTable(rows: readonly PodUsage[], usage: Usage): string {
+  return formatTable(
     ['NAMESPACE', 'NAME', ...listAmountHeaders(usage), 'NODE'],
     rows.map((row) => [row.namespace, row.name, ...listAmountCells(row, usage), row.host.node ?? '<none>']),
   )
@@ -135,6 +135,7 @@ function formatAmounts(amounts: Used | undefined): [cpu: string, memory: string]
   ]
 }
 
-function tellUnknown({ measured }: Usage): void {
-  if (!measured) say('usage unavailable (no metrics-server on the host, or no permission): showing requests and limits')
+function warnIfUnmeasured({ measured }: Usage): void {
+  if (!measured)
+    printMessage('usage unavailable (no metrics-server on the host, or no permission): showing requests and limits')
 }

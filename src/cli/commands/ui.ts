@@ -1,10 +1,10 @@
 import { randomBytes } from 'node:crypto'
-import { hostOptions, integer, type Command } from '../command.ts'
+import { hostOptions, readInteger, type Command } from '../command.ts'
 import { openTenant } from '../connect/tenant.ts'
-import { exitCodes, explain } from '../errors.ts'
+import { exitCodes, toCliError } from '../errors.ts'
 import { openHost } from '../host.ts'
-import { say } from '../output.ts'
-import { interrupted } from '../signals.ts'
+import { printMessage } from '../output.ts'
+import { waitForSignal } from '../signals.ts'
 
 export const command: Command = {
   name: 'ui',
@@ -22,16 +22,16 @@ export const command: Command = {
   examples: ['tenantry ui', 'tenantry ui --kubeconfig ~/.kube/config --no-open'],
 
   async run(input) {
-    const port = integer(input, 'port', 1, 65_535) ?? 0
-    const ended = interrupted()
+    const port = readInteger(input, 'port', 1, 65_535) ?? 0
+    const ended = waitForSignal()
     await using host = await openHost(input)
-    const [{ Live }, { Ui }, { pageFiles }] = await Promise.all([
+    const [{ LiveState }, { DashboardServer }, { loadPageFiles }] = await Promise.all([
       import('../../ui/live.ts'),
       import('../../ui/server.ts'),
       import('../../ui/files.ts'),
     ])
     await using cleanup = new AsyncDisposableStack()
-    const live = new Live({
+    const live = new LiveState({
       host: host.client,
       label: host.label,
       options: host.again('').replace(/^tenantry */, ''),
@@ -39,19 +39,19 @@ export const command: Command = {
     })
     cleanup.defer(() => live.close())
     try {
-      say('reading the host …')
+      printMessage('reading the host …')
       await live.start()
     } catch (error) {
-      throw explain(error, `cannot read ${host.label}`)
+      throw toCliError(error, `cannot read ${host.label}`)
     }
-    await using ui = await Ui.start({
+    await using ui = await DashboardServer.start({
       live,
       port,
       secret: randomBytes(18).toString('base64url'),
-      files: await pageFiles(),
+      files: await loadPageFiles(),
     })
     process.stdout.write(`${ui.link}\n`)
-    say('the dashboard is read-only; press Ctrl-C to stop')
+    printMessage('the dashboard is read-only; press Ctrl-C to stop')
     if (input.options['no-open'] !== true) await open(ui.link)
     await ended
     return exitCodes.ok

@@ -1,17 +1,17 @@
-import { ConfinedClient } from '../../client/middleware/multi-namespace.ts'
+import { MultiNamespaceClient } from '../../client/middleware/multi-namespace.ts'
 import type { Client } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
-import { leftovers, remove } from '../../install/apply.ts'
-import { isEscalationPolicy, titleOf } from '../../install/kinds.ts'
-import { worksIn } from '../../install/workload.ts'
+import { listLeftovers, deleteObject } from '../../install/apply.ts'
+import { isEscalationPolicy, formatObjectRef } from '../../install/kinds.ts'
+import { readManagerNamespaces } from '../../install/workload.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
-import { seconds, text, type Command } from '../command.ts'
-import { CliError, exitCodes, explain } from '../errors.ts'
+import { readSeconds, readString, type Command } from '../command.ts'
+import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { openCluster } from '../host.ts'
 import { clusterOptions } from '../installation.ts'
-import { say } from '../output.ts'
+import { printMessage } from '../output.ts'
 import { DEFAULT_NAMESPACE } from '../virtual-clusters.ts'
 
 export const command: Command = {
@@ -36,19 +36,19 @@ export const command: Command = {
   examples: ['tenantry uninstall', 'tenantry uninstall --delete-virtual-clusters --delete-data'],
 
   async run(input) {
-    const namespace = text(input, 'namespace') ?? DEFAULT_NAMESPACE
-    const timeout = seconds(input, 'timeout') ?? 300
+    const namespace = readString(input, 'namespace') ?? DEFAULT_NAMESPACE
+    const timeout = readSeconds(input, 'timeout') ?? 300
     await using host = await openCluster(input)
     try {
-      const installed = await leftovers(host.client, namespace, [])
+      const installed = await listLeftovers(host.client, namespace, [])
       if (installed.length === 0)
         throw new CliError(`tenantry is not installed in namespace ${namespace}`, exitCodes.notFound)
       const manager = installed.find(({ object }) => object.kind === 'StatefulSet')
-      const places = manager && worksIn(manager.object)
-      const own = places === undefined ? host.client : new ConfinedClient(host.client, places)
-      const clusters = await virtualClusters(own)
+      const places = manager && readManagerNamespaces(manager.object)
+      const own = places === undefined ? host.client : new MultiNamespaceClient(host.client, places)
+      const clusters = await listClusters(own)
       if (clusters.length > 0) {
-        if (input.options['delete-virtual-clusters'] !== true) throw inUse(clusters)
+        if (input.options['delete-virtual-clusters'] !== true) throw createInUseError(clusters)
         await deleteAll(own, clusters, timeout)
       }
       // Delete the CRD while the manager still runs, so that it finalizes virtual clusters that were just created.
@@ -57,27 +57,29 @@ export const command: Command = {
         if (
           (object.kind === 'CustomResourceDefinition' || isEscalationPolicy(object)) &&
           places !== undefined &&
-          (await virtualClusters(host.client)).length > 0
+          (await listClusters(host.client)).length > 0
         ) {
-          say(`${titleOf(object)} is kept: other installations have virtual clusters`)
+          printMessage(`${formatObjectRef(object)} is kept: other installations have virtual clusters`)
           continue
         }
         if (object.kind === 'PersistentVolumeClaim' && input.options['delete-data'] !== true) {
-          say(`${titleOf(object)} is kept with the stored data and audit logs; --delete-data removes it`)
+          printMessage(
+            `${formatObjectRef(object)} is kept with the stored data and audit logs; --delete-data removes it`,
+          )
           continue
         }
-        await remove(host.client, object)
-        say(`${titleOf(object)} removed`)
+        await deleteObject(host.client, object)
+        printMessage(`${formatObjectRef(object)} removed`)
       }
     } catch (error) {
-      throw explain(error, `cannot uninstall from ${host.label}`)
+      throw toCliError(error, `cannot uninstall from ${host.label}`)
     }
-    say(`namespace ${namespace} is kept; "kubectl delete namespace ${namespace}" removes it`)
+    printMessage(`namespace ${namespace} is kept; "kubectl delete namespace ${namespace}" removes it`)
     return exitCodes.ok
   },
 }
 
-async function virtualClusters(client: Client): Promise<VirtualCluster[]> {
+async function listClusters(client: Client): Promise<VirtualCluster[]> {
   try {
     return (await client.list<VirtualCluster>(resources.virtualclusters)).items
   } catch (error) {
@@ -87,13 +89,13 @@ async function virtualClusters(client: Client): Promise<VirtualCluster[]> {
 }
 
 /** The maximum number of names in an error message. */
-const SHOWN = 10
+const MAX_LISTED_NAMES = 10
 
-function inUse(clusters: readonly VirtualCluster[]): CliError {
+function createInUseError(clusters: readonly VirtualCluster[]): CliError {
   const names = clusters.map(({ metadata }) => `${metadata.namespace!}/${metadata.name!}`)
-  const more = names.length > SHOWN ? ` and ${names.length - SHOWN} more` : ''
+  const more = names.length > MAX_LISTED_NAMES ? ` and ${names.length - MAX_LISTED_NAMES} more` : ''
   return new CliError(
-    `${clusters.length === 1 ? 'a virtual cluster exists' : `${clusters.length} virtual clusters exist`}: ${names.slice(0, SHOWN).join(', ')}${more}`,
+    `${clusters.length === 1 ? 'a virtual cluster exists' : `${clusters.length} virtual clusters exist`}: ${names.slice(0, MAX_LISTED_NAMES).join(', ')}${more}`,
     exitCodes.failed,
     'Delete them with "tenantry delete NAME", or everything at once with --delete-virtual-clusters.',
   )
@@ -106,14 +108,14 @@ async function deleteAll(client: Client, clusters: readonly VirtualCluster[], ti
   await informer.ready()
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   const late = (): void => {
-    const names = [...left.values()].slice(0, SHOWN).join(', ')
+    const names = [...left.values()].slice(0, MAX_LISTED_NAMES).join(', ')
     const hint = 'Deletion needs a running manager. Run "tenantry install" to see why it is not running.'
     reject(new CliError(`virtual clusters still exist after ${timeout} s: ${names}`, exitCodes.timeout, hint))
   }
   const timer = setTimeout(late, timeout * 1000)
   const stop = informer.onEvent(({ type, object }) => {
     if (type !== 'delete' || !left.has(object.metadata.uid!)) return
-    say(`virtual cluster ${left.get(object.metadata.uid!)!} deleted`)
+    printMessage(`virtual cluster ${left.get(object.metadata.uid!)!} deleted`)
     left.delete(object.metadata.uid!)
     if (left.size === 0) resolve()
   })
@@ -128,5 +130,5 @@ async function deleteAll(client: Client, clusters: readonly VirtualCluster[], ti
 
 async function deleteOne(client: Client, { metadata }: VirtualCluster): Promise<void> {
   const query = { namespace: metadata.namespace!, preconditions: { uid: metadata.uid! } }
-  await ifThere(client.delete(resources.virtualclusters, metadata.name!, query))
+  await ignoreNotFound(client.delete(resources.virtualclusters, metadata.name!, query))
 }

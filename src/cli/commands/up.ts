@@ -1,16 +1,16 @@
 import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { announce, goOnBehind, keepShort } from '../background.ts'
-import { integer, text, wordsOf, type Command, type Input } from '../command.ts'
+import { announceReady, runInBackground, rotateLog } from '../background.ts'
+import { readInteger, readString, formatArguments, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
 import { ensureNamespace } from '../new-cluster.ts'
-import { createStderrLog, say } from '../output.ts'
+import { createStderrLog, printMessage } from '../output.ts'
 import { defaultDataDir, makeDataDir } from '../paths.ts'
 import { memoryOptions, readMemoryFlags } from '../serving/memory.ts'
-import { reachOf, reachOptions } from '../serving/reach.ts'
-import { rulesOf, rulesOptions } from '../serving/rules.ts'
+import { readEgressFlags, egressOptions } from '../serving/reach.ts'
+import { readPolicyFlags, rulesOptions } from '../serving/rules.ts'
 import { applyHttp2Option, runOptions } from '../serving/run-options.ts'
-import { interrupted } from '../signals.ts'
+import { waitForSignal } from '../signals.ts'
 import { readState, removeState, writeState } from '../state.ts'
 import { DEFAULT_NAMESPACE } from '../virtual-clusters.ts'
 import type { LocalHost } from '../../manager/setup.ts'
@@ -22,7 +22,7 @@ export const command: Command = {
   options: {
     detach: { type: 'boolean', short: 'd', description: 'run in the background until "tenantry down"' },
     ...runOptions,
-    ...reachOptions,
+    ...egressOptions,
     ...rulesOptions,
     ...memoryOptions,
   },
@@ -32,17 +32,17 @@ export const command: Command = {
 
   async run(input) {
     if (input.options['detach'] === true) {
-      const words = wordsOf(command, { ...input, options: { ...input.options, detach: undefined } })
-      process.stdout.write(`${await goOnBehind(words, logOf(dataDirOf(input)))}\n`)
-      say('stop it with "tenantry down"')
+      const words = formatArguments(command, { ...input, options: { ...input.options, detach: undefined } })
+      process.stdout.write(`${await runInBackground(words, getLogFile(resolveDataDir(input)))}\n`)
+      printMessage('stop it with "tenantry down"')
       return exitCodes.ok
     }
-    const ended = interrupted()
+    const ended = waitForSignal()
     const { ready, stop } = await startUp(input)
     process.stdout.write(`${ready}\n`)
-    announce(ready)
+    announceReady(ready)
     await ended
-    say('stopping …')
+    printMessage('stopping …')
     await stop()
     return exitCodes.ok
   },
@@ -59,18 +59,18 @@ export interface Up {
 }
 
 /** The log file of a detached `up`. */
-const logOf = (dataDir: string): string => join(dataDir, 'up.log')
+const getLogFile = (dataDir: string): string => join(dataDir, 'up.log')
 
-function dataDirOf(input: Input): string {
-  return resolve(text(input, 'data-dir') ?? defaultDataDir())
+function resolveDataDir(input: Input): string {
+  return resolve(readString(input, 'data-dir') ?? defaultDataDir())
 }
 
 /** Starts the embedded host and the manager, and writes the state file by which other commands find them. */
-export async function startUp(input: Input, dataDir = dataDirOf(input)): Promise<Up> {
+export async function startUp(input: Input, dataDir = resolveDataDir(input)): Promise<Up> {
   applyHttp2Option(input)
-  const port = integer(input, 'port', 0, 65_535)
-  const nodes = integer(input, 'nodes', 0, 10_000)
-  const store = (text(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
+  const port = readInteger(input, 'port', 0, 65_535)
+  const nodes = readInteger(input, 'nodes', 0, 10_000)
+  const store = (readString(input, 'store') ?? 'sqlite') as 'sqlite' | 'memory'
   const other = readState(dataDir)
   if (other !== undefined && other.dataDir === dataDir && other.pid !== process.pid) {
     throw new CliError(
@@ -82,14 +82,14 @@ export async function startUp(input: Input, dataDir = dataDirOf(input)): Promise
   const { LocalHost } = await import('../../manager/setup.ts')
   makeDataDir(dataDir)
   const log = createStderrLog('warn')
-  const rules = await rulesOf(input)
+  const rules = await readPolicyFlags(input)
   let local: LocalHost
   try {
     local = await LocalHost.start({
       log,
       dataDir,
       store,
-      reach: reachOf(input),
+      reach: readEgressFlags(input),
       ...rules,
       ...readMemoryFlags(input),
       ...(port !== undefined && { port }),
@@ -108,7 +108,7 @@ export async function startUp(input: Input, dataDir = dataDirOf(input)): Promise
   const write = () => writeFileSync(kubeconfig, local.cluster.kubeconfig, { mode: 0o600 })
   write()
   local.cluster.onRenewal(write)
-  const endLog = keepShort(logOf(dataDir), local.runtime.clock)
+  const endLog = rotateLog(getLogFile(dataDir), local.runtime.clock)
   const state = { pid: process.pid, dataDir, kubeconfig, endpoint: local.cluster.url }
   writeState(state)
   return {

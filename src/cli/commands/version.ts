@@ -2,7 +2,7 @@ import type { Command } from '../command.ts'
 import { outputOption } from '../command.ts'
 import { print } from '../output.ts'
 import { KUBERNETES_VERSION } from '../../cluster/version.ts'
-import { ownVersion } from '../version.ts'
+import { readOwnVersion } from '../version.ts'
 
 export const command: Command = {
   name: 'version',
@@ -12,7 +12,7 @@ export const command: Command = {
   words: [0, 0],
   examples: ['tenantry version', 'tenantry version --output json'],
   run(input) {
-    const value = { tenantry: ownVersion(), kubernetes: KUBERNETES_VERSION, node: process.version }
+    const value = { tenantry: readOwnVersion(), kubernetes: KUBERNETES_VERSION, node: process.version }
     print(
       input.options['output'] as string | undefined,
       value,

@@ -6,7 +6,7 @@ import { after, test } from 'node:test'
 import { load } from 'js-yaml'
 import { formatKubeconfig, loadKubeconfig } from '../../client/kubeconfig.ts'
 import { createCa } from '../../machinery/pki/certificate.ts'
-import { addContext, contextIn, ContextTaken, removeContext } from './contexts.ts'
+import { addContext, readOwnContext, ContextTakenError, removeContext } from './contexts.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'contexts-'))
 after(() => rmSync(directory, { recursive: true }))
@@ -51,9 +51,9 @@ test('addContext and removeContext never change a context, cluster or user that 
   const path = theirs('two')
   const before = readFileSync(path, 'utf8')
   for (const name of ['prod', 'main', 'me']) {
-    await assert.rejects(addContext(path, name, kubeconfig('https://a'), leads('a')), ContextTaken)
+    await assert.rejects(addContext(path, name, kubeconfig('https://a'), leads('a')), ContextTakenError)
     assert.equal(await removeContext(path, name), false)
-    assert.equal(await contextIn(path, name), undefined)
+    assert.equal(await readOwnContext(path, name), undefined)
   }
   assert.equal(readFileSync(path, 'utf8'), before)
 })
@@ -65,15 +65,15 @@ test('addContext and removeContext recognize the unmarked contexts of earlier ve
   const a = authority('a')
   const fresh = kubeconfig('https://new', authority('a'))
   writeFileSync(path, of('tenantry-a', a))
-  assert.deepEqual(await contextIn(path, 'tenantry-a'), { server: 'https://old', mark: undefined })
+  assert.deepEqual(await readOwnContext(path, 'tenantry-a'), { server: 'https://old', mark: undefined })
   await addContext(path, 'tenantry-a', fresh, leads('a'))
   // With a custom name, the CA identifies the virtual cluster.
   writeFileSync(path, of('mine', a))
-  await assert.rejects(addContext(path, 'mine', fresh, leads('a')), ContextTaken)
+  await assert.rejects(addContext(path, 'mine', fresh, leads('a')), ContextTakenError)
   await addContext(path, 'mine', kubeconfig('https://new', a), leads('a'))
   // An embedded host is not a virtual cluster, whatever its name. Its own context may be replaced.
   writeFileSync(path, of('tenantry-host', authority('tenantry-host')))
-  await assert.rejects(addContext(path, 'tenantry-host', fresh, leads('host')), ContextTaken)
+  await assert.rejects(addContext(path, 'tenantry-host', fresh, leads('host')), ContextTakenError)
   await addContext(path, 'tenantry-host', fresh)
   assert.equal((await loadKubeconfig({ path })).server, 'https://new')
 })

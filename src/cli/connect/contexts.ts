@@ -16,13 +16,13 @@ import {
   type Config,
   type Named,
 } from '../../client/kubeconfig.ts'
-import { textOf } from '../../machinery/codec/text.ts'
+import { decodeText } from '../../machinery/codec/text.ts'
 import { subjectOf } from '../../machinery/pki/certificate.ts'
 import { CliError, exitCodes } from '../errors.ts'
 import { updateYamlText } from './yaml-edit.ts'
 
 /** The virtual cluster that a context points to. */
-export interface Leads {
+export interface ContextTarget {
   /** `namespace/name` */
   readonly cluster: string
   readonly uid: string
@@ -31,7 +31,7 @@ export interface Leads {
 }
 
 /** The data that Tenantry stores in the contexts that it creates. */
-export interface Mark extends Partial<Leads> {
+export interface Mark extends Partial<ContextTarget> {
   /** The context that was current before this one was added. */
   readonly previous?: string
 }
@@ -43,7 +43,7 @@ export interface Found {
 }
 
 /** The name is in use by an entry that Tenantry did not create. */
-export class ContextTaken extends CliError {
+export class ContextTakenError extends CliError {
   constructor(file: string, name: string) {
     const message = `${file} already has a context, cluster or user "${name}" that Tenantry did not create`
     super(message, exitCodes.failed, 'The file is unchanged. Choose another name or another file.')
@@ -51,34 +51,36 @@ export class ContextTaken extends CliError {
 }
 
 /** The extension of a context that holds its {@link Mark}. */
-const OWN = 'tenantry.dev'
+const EXTENSION_NAME = 'tenantry.dev'
 /** The prefix of default context names. */
-const USUAL = 'tenantry-'
+const DEFAULT_CONTEXT_PREFIX = 'tenantry-'
 
 type Fields = Readonly<Record<string, unknown>>
 
-function fieldsOf(list: Named[] | null | undefined, name: string, part: string): Fields | undefined {
+function findFields(list: Named[] | null | undefined, name: string, part: string): Fields | undefined {
   const found = list?.find((one) => one?.name === name)
   return found === undefined ? undefined : ((found[part] ?? {}) as Fields)
 }
 
 /** Returns the mark in a context's fields, or undefined if Tenantry did not create the context. */
-export function markIn(context: Fields | undefined): Mark | undefined {
+export function readMark(context: Fields | undefined): Mark | undefined {
   const extensions = (context?.['extensions'] ?? []) as { readonly name?: string; readonly extension?: Mark }[]
-  return extensions.find((one) => one?.name === OWN)?.extension
+  return extensions.find((one) => one?.name === EXTENSION_NAME)?.extension
 }
 
 /** Earlier versions left no mark. Their contexts are recognized by a CA that is named after the cluster. */
 function isOurs(config: Config, name: string): boolean {
-  const mark = markIn(fieldsOf(config.contexts, name, 'context'))
+  const mark = readMark(findFields(config.contexts, name, 'context'))
   return (
-    mark !== undefined || (name.startsWith(USUAL) && authorityOf(config, name) === `${name.slice(USUAL.length)}-ca`)
+    mark !== undefined ||
+    (name.startsWith(DEFAULT_CONTEXT_PREFIX) &&
+      readCaName(config, name) === `${name.slice(DEFAULT_CONTEXT_PREFIX.length)}-ca`)
   )
 }
 
 /** Returns the common name of a cluster's CA. */
-function authorityOf(config: Config, name: string): string | undefined {
-  const data = fieldsOf(config.clusters, name, 'cluster')?.['certificate-authority-data']
+function readCaName(config: Config, name: string): string | undefined {
+  const data = findFields(config.clusters, name, 'cluster')?.['certificate-authority-data']
   try {
     return subjectOf(new X509Certificate(Buffer.from(data as string, 'base64')).raw).commonName
   } catch {
@@ -86,34 +88,34 @@ function authorityOf(config: Config, name: string): string | undefined {
   }
 }
 
-function isThere({ contexts, clusters, users }: Config, name: string): boolean {
+function isNameInUse({ contexts, clusters, users }: Config, name: string): boolean {
   return [contexts, clusters, users].some((list) => list?.some((one) => one?.name === name))
 }
 
 /** Whether both files have the same CA for the cluster of that name. Each virtual cluster has its own CA. */
-function sameCluster(one: Config, other: Config, name: string): boolean {
+function isSameCluster(one: Config, other: Config, name: string): boolean {
   const [a, b] = [one, other].map(
-    (config) => fieldsOf(config.clusters, name, 'cluster')?.['certificate-authority-data'],
+    (config) => findFields(config.clusters, name, 'cluster')?.['certificate-authority-data'],
   )
   return a !== undefined && a === b
 }
 
-function found(config: Config, name: string): Found | undefined {
-  const server = fieldsOf(config.clusters, name, 'cluster')?.['server']
-  const mark = markIn(fieldsOf(config.contexts, name, 'context'))
+function findOwnContext(config: Config, name: string): Found | undefined {
+  const server = findFields(config.clusters, name, 'cluster')?.['server']
+  const mark = readMark(findFields(config.contexts, name, 'context'))
   return isOurs(config, name) ? { server: typeof server === 'string' ? server : undefined, mark } : undefined
 }
 
 /** Returns the context of that name if Tenantry created it. */
-export async function contextIn(file: string, name: string): Promise<Found | undefined> {
-  return existsSync(file) ? found(readConfig(await readFile(file), file), name) : undefined
+export async function readOwnContext(file: string, name: string): Promise<Found | undefined> {
+  return existsSync(file) ? findOwnContext(readConfig(await readFile(file), file), name) : undefined
 }
 
 /** Returns the name of the file's current context, and whether "tenantry connect" has added that context. */
 export async function readCurrentContext(file: string): Promise<{ name: string | undefined; isVirtual: boolean }> {
   const config = existsSync(file) ? readConfig(await readFile(file), file) : {}
   const name = config['current-context'] || undefined
-  const context = name === undefined ? undefined : found(config, name)
+  const context = name === undefined ? undefined : findOwnContext(config, name)
   // "tenantry cluster" marks its contexts too, but names no virtual cluster in the mark.
   return {
     name,
@@ -127,30 +129,30 @@ export async function readCurrentContext(file: string): Promise<{ name: string |
  *
  * @param leads absent for a cluster that is not a virtual cluster
  * @returns the context that was replaced, if any
- * @throws ContextTaken, KubeconfigError when either cannot be read, or another program holds the lock
+ * @throws ContextTakenError, KubeconfigError when either cannot be read, or another program holds the lock
  */
 export async function addContext(
   file: string,
   name: string,
   kubeconfig: string,
-  leads?: Leads,
+  leads?: ContextTarget,
 ): Promise<Found | undefined> {
   const added = parseKubeconfig(kubeconfig)
   if (added.exec !== undefined) throw new KubeconfigError(`${added.exec.label} cannot be merged into another file`)
   const fresh = readConfig(formatKubeconfig(name, added), 'the kubeconfig')
   let before: Found | undefined
-  await change(file, (config) => {
-    before = found(config, name)
-    const known = before !== undefined || sameCluster(config, fresh, name)
+  await updateKubeconfig(file, (config) => {
+    before = findOwnContext(config, name)
+    const known = before !== undefined || isSameCluster(config, fresh, name)
     // A recreated cluster has the same name but new keys.
-    const same = leads === undefined && authorityOf(config, name) === `${name}-ca`
-    if (!known && !same && isThere(config, name)) throw new ContextTaken(file, name)
+    const same = leads === undefined && readCaName(config, name) === `${name}-ca`
+    if (!known && !same && isNameInUse(config, name)) throw new ContextTakenError(file, name)
     const current = config['current-context']
     const previous = current === name ? before?.mark?.previous : current
     const mark: Mark = { ...leads, ...(previous && { previous }) }
     const context = {
-      ...fieldsOf(fresh.contexts, name, 'context'),
-      extensions: [{ name: OWN, extension: mark }],
+      ...findFields(fresh.contexts, name, 'context'),
+      extensions: [{ name: EXTENSION_NAME, extension: mark }],
     }
     const { clusters, users, contexts } = without(config, name)
     return {
@@ -172,11 +174,11 @@ export async function addContext(
  * @returns whether the context was removed
  */
 export async function removeContext(file: string, name: string, server?: string): Promise<boolean> {
-  const there = await contextIn(file, name)
+  const there = await readOwnContext(file, name)
   if (there === undefined || (server !== undefined && there.server !== server)) return false
   let removed = false
-  await change(file, (config) => {
-    const last = found(config, name)
+  await updateKubeconfig(file, (config) => {
+    const last = findOwnContext(config, name)
     if (last === undefined || (server !== undefined && last.server !== server)) return config
     removed = true
     const previous = last.mark?.previous
@@ -184,7 +186,7 @@ export async function removeContext(file: string, name: string, server?: string)
     // Contexts that name the removed one as their previous context inherit its previous context.
     out.contexts = out.contexts!.map((one) => {
       const context = (one?.['context'] ?? {}) as Fields
-      return markIn(context)?.previous === name ? { ...one, context: withPrevious(context, previous) } : one
+      return readMark(context)?.previous === name ? { ...one, context: withPrevious(context, previous) } : one
     })
     if (out['current-context'] === name)
       out['current-context'] = out.contexts.some((one) => one?.name === previous) ? previous! : ''
@@ -198,16 +200,19 @@ export async function removeContextsOf(file: string, uid: string): Promise<strin
   if (!existsSync(file)) return []
   const { contexts } = readConfig(await readFile(file), file)
   const names = (contexts ?? [])
-    .filter((one) => markIn(one?.['context'] as Fields)?.uid === uid)
+    .filter((one) => readMark(one?.['context'] as Fields)?.uid === uid)
     .map(({ name }) => name)
   for (const name of names) await removeContext(file, name)
   return names
 }
 
 function withPrevious(context: Fields, previous: string | undefined): Fields {
-  const { previous: _, ...mark } = markIn(context)!
-  const others = (context['extensions'] as Named[]).filter((one) => one?.name !== OWN)
-  return { ...context, extensions: [...others, { name: OWN, extension: { ...mark, ...(previous && { previous }) } }] }
+  const { previous: _, ...mark } = readMark(context)!
+  const others = (context['extensions'] as Named[]).filter((one) => one?.name !== EXTENSION_NAME)
+  return {
+    ...context,
+    extensions: [...others, { name: EXTENSION_NAME, extension: { ...mark, ...(previous && { previous }) } }],
+  }
 }
 
 function without(config: Config, name: string): Record<'clusters' | 'users' | 'contexts', Named[]> {
@@ -215,17 +220,17 @@ function without(config: Config, name: string): Record<'clusters' | 'users' | 'c
   return { clusters: rest(config.clusters), users: rest(config.users), contexts: rest(config.contexts) }
 }
 
-async function change(file: string, edit: (config: Config) => Config): Promise<void> {
+async function updateKubeconfig(file: string, edit: (config: Config) => Config): Promise<void> {
   await mkdir(dirname(file), { recursive: true, mode: 0o700 })
   const target = existsSync(file) ? await realpath(file) : file
-  await locked(`${target}.lock`, async () => {
+  await runWithLock(`${target}.lock`, async () => {
     const content = existsSync(target) ? await readFile(target) : new Uint8Array()
     const before = readConfig(content, target)
     const after = edit(before)
     if (after === before) return
     const temporary = `${target}.${randomBytes(6).toString('hex')}`
     try {
-      await writeFile(temporary, updateYamlText(textOf(content), after), { mode: 0o600, flag: 'wx' })
+      await writeFile(temporary, updateYamlText(decodeText(content), after), { mode: 0o600, flag: 'wx' })
       await chmod(temporary, 0o600)
       await rename(temporary, target)
     } finally {
@@ -235,7 +240,7 @@ async function change(file: string, edit: (config: Config) => Config): Promise<v
 }
 
 /** Runs while holding a lock file, the same one that kubectl uses. */
-async function locked(lock: string, run: () => Promise<void>): Promise<void> {
+async function runWithLock(lock: string, run: () => Promise<void>): Promise<void> {
   for (let attempt = 0; ; attempt++) {
     try {
       const handle = await open(lock, 'wx', 0o600)

@@ -1,16 +1,16 @@
 /** A context in the user's kubeconfig that points to a port of this process and lasts as long as the process. */
-import { addContext, contextIn, removeContext, type Leads } from './contexts.ts'
+import { addContext, readOwnContext, removeContext, type ContextTarget } from './contexts.ts'
 
 /** Milliseconds between checks that the context still points to this process. */
-const LOOK = 2000
+const CHECK_INTERVAL_MS = 2000
 
-export interface Held {
+export interface HeldContext {
   /** The name of the context. */
   readonly name: string
   readonly kubeconfig: string
   /** The server in the kubeconfig. Its port identifies this process. */
   readonly server: string
-  readonly leads: Leads
+  readonly leads: ContextTarget
 }
 
 /**
@@ -20,19 +20,19 @@ export interface Held {
  */
 export async function holdContext(
   file: string,
-  { name, kubeconfig, server, leads }: Held,
+  { name, kubeconfig, server, leads }: HeldContext,
   ready: () => void,
   ended: Promise<unknown>,
 ): Promise<'ended' | 'taken'> {
   await addContext(file, name, kubeconfig, leads)
   const taken = Promise.withResolvers<'taken'>()
   const check = (): void =>
-    void contextIn(file, name).then(
+    void readOwnContext(file, name).then(
       (now) => now?.server === server || taken.resolve('taken'),
       // The file may be unreadable while the user edits it.
       () => undefined,
     )
-  const timer = setInterval(check, LOOK)
+  const timer = setInterval(check, CHECK_INTERVAL_MS)
   try {
     ready()
     return await Promise.race([ended.then(() => 'ended' as const), taken.promise])

@@ -4,32 +4,32 @@ import type { Connection } from '../../client/connection.ts'
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
-import { announce } from '../background.ts'
+import { announceReady } from '../background.ts'
 import type { OpenHost } from '../host.ts'
-import { say } from '../output.ts'
-import { interrupted } from '../signals.ts'
+import { printMessage } from '../output.ts'
+import { waitForSignal } from '../signals.ts'
 import { holdContext } from './held-context.ts'
-import type { Leads } from './contexts.ts'
-import { podBehind, type Service } from './way.ts'
+import type { ContextTarget } from './contexts.ts'
+import { findBackingPod, type Service } from './way.ts'
 
-export interface Local extends AsyncDisposable {
+export interface PortForward extends AsyncDisposable {
   /** The connection to the virtual cluster through the local port. */
   readonly connection: Connection
 }
 
 /** @param own the connection in the virtual cluster's kubeconfig @throws Error when the port is in use */
-export async function openPort(
+export async function openPortForward(
   host: OpenHost,
   service: Service,
   own: Connection,
   port: number | undefined,
-): Promise<Local> {
+): Promise<PortForward> {
   const { listenForward } = await import('../../client/port-forward/listen.ts')
-  const resolve = () => podBehind(host.client, service)
+  const resolve = () => findBackingPod(host.client, service)
   const listener = await listenForward({
     connection: host.connection,
     resolve,
-    say,
+    say: printMessage,
     ...(port !== undefined && { port }),
   })
   const { hostname } = new URL(own.server)
@@ -40,29 +40,29 @@ export async function openPort(
   }
 }
 
-export interface Kept {
+export interface ForwardedContext {
   /** The kubeconfig file that gets the context. */
   readonly file: string
   readonly context: string
   readonly kubeconfig: string
   readonly server: string
-  readonly leads: Leads
+  readonly leads: ContextTarget
 }
 
 /** Keeps a context for the port-forward until this process is stopped or the virtual cluster is deleted. */
-export async function keep(
+export async function keepContext(
   host: OpenHost,
   cluster: VirtualCluster,
-  { file, context, kubeconfig, server, leads }: Kept,
+  { file, context, kubeconfig, server, leads }: ForwardedContext,
 ): Promise<void> {
-  const ended = interrupted()
+  const ended = waitForSignal()
   const ready = (): void => {
-    say(`context "${context}" added to ${file} and set as current until this command exits`)
-    announce('connected')
+    printMessage(`context "${context}" added to ${file} and set as current until this command exits`)
+    announceReady('connected')
   }
   const held = { name: context, kubeconfig, server, leads }
-  const how = await holdContext(file, held, ready, Promise.race([ended, deleted(host.client, cluster)]))
-  say(
+  const how = await holdContext(file, held, ready, Promise.race([ended, waitUntilDeleted(host.client, cluster)]))
+  printMessage(
     how === 'taken'
       ? `context "${context}" was removed or replaced by another command`
       : `context "${context}" removed from ${file}`,
@@ -70,12 +70,15 @@ export async function keep(
 }
 
 /** Resolves when a virtual cluster has been deleted. */
-function deleted(host: Client, { metadata: { namespace = '', name = '', uid } }: VirtualCluster): Promise<void> {
+function waitUntilDeleted(
+  host: Client,
+  { metadata: { namespace = '', name = '', uid } }: VirtualCluster,
+): Promise<void> {
   const informer = host.informer(resources.virtualclusters, { namespace, fieldSelector: `metadata.name=${name}` })
   return new Promise((resolve) => {
     const check = (): void => {
       if (informer.get(namespace, name)?.metadata.uid === uid) return
-      say(`virtual cluster "${name}" was deleted`)
+      printMessage(`virtual cluster "${name}" was deleted`)
       resolve()
     }
     informer.ready().then(() => {

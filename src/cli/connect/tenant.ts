@@ -4,9 +4,9 @@ import { HttpsClient } from '../../client/https.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import type { OpenHost } from '../host.ts'
-import { kubeconfigOf } from '../virtual-clusters.ts'
-import { openPort } from './over-host.ts'
-import { reach } from './way.ts'
+import { readAdminKubeconfig } from '../virtual-clusters.ts'
+import { openPortForward } from './over-host.ts'
+import { resolveConnection } from './way.ts'
 
 /** Connects directly or through a port-forward. @param cleanup the caller disposes of it after closing the client */
 export async function openTenant(
@@ -14,9 +14,9 @@ export async function openTenant(
   cluster: VirtualCluster,
   cleanup: AsyncDisposableStack,
 ): Promise<Client> {
-  const own = parseKubeconfig(await kubeconfigOf(host, cluster))
-  const { way, connection } = await reach(host.client, cluster, own)
+  const own = parseKubeconfig(await readAdminKubeconfig(host, cluster))
+  const { way, connection } = await resolveConnection(host.client, cluster, own)
   if (way === 'nowhere') throw new Error('the virtual cluster is unreachable from this machine')
   if (way === 'straight') return new HttpsClient(connection)
-  return new HttpsClient(cleanup.use(await openPort(host, way, own, undefined)).connection)
+  return new HttpsClient(cleanup.use(await openPortForward(host, way, own, undefined)).connection)
 }

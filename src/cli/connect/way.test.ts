@@ -8,7 +8,7 @@ import { resources } from '../../client/resources.ts'
 import { createCluster, type HostCluster } from '../../index.ts'
 import { createCa, issueCertificate } from '../../machinery/pki/certificate.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
-import { look, podBehind, reach, wayTo } from './way.ts'
+import { probeEndpoint, findBackingPod, resolveConnection, chooseRoute } from './way.ts'
 
 const now = Date.now()
 const authority = createCa({ commonName: 'ca', now })
@@ -30,10 +30,10 @@ async function serve(
 test('probeEndpoint distinguishes a match, another server name and another server', async (t) => {
   const own = await serve(t, { ips: ['127.0.0.1'] })
   const named = await serve(t, { dns: ['kubernetes'] })
-  assert.equal(await look({ server: own, ca }), 'yes')
-  assert.equal(await look({ server: named, ca }), 'other name')
-  assert.equal(await look({ server: named, ca, tlsServerName: 'kubernetes' }), 'yes')
-  assert.equal(await look({ server: own, ca: createCa({ commonName: 'other', now }).certificate }), 'no')
+  assert.equal(await probeEndpoint({ server: own, ca }), 'yes')
+  assert.equal(await probeEndpoint({ server: named, ca }), 'other name')
+  assert.equal(await probeEndpoint({ server: named, ca, tlsServerName: 'kubernetes' }), 'yes')
+  assert.equal(await probeEndpoint({ server: own, ca: createCa({ commonName: 'other', now }).certificate }), 'no')
 })
 
 test('probeEndpoint allows more time for the handshake than for the connection', async (t) => {
@@ -47,7 +47,7 @@ test('probeEndpoint allows more time for the handshake than for the connection',
   const slow = listen((socket) => void setTimeout(() => speaking.emit('connection', socket), 2500))
   await once(slow.listen(0, '127.0.0.1'), 'listening')
   t.after(() => slow.close())
-  assert.equal(await look({ server: `https://127.0.0.1:${(slow.address() as AddressInfo).port}`, ca }), 'yes')
+  assert.equal(await probeEndpoint({ server: `https://127.0.0.1:${(slow.address() as AddressInfo).port}`, ca }), 'yes')
 })
 
 suite('chooseRoute', () => {
@@ -81,12 +81,12 @@ suite('chooseRoute', () => {
 
   test('connects directly to an endpoint that responds', async (t) => {
     const server = await serve(t, { ips: ['127.0.0.1'] })
-    assert.equal(await wayTo(host.client, vc, { server, ca }, outside), 'straight')
+    assert.equal(await chooseRoute(host.client, vc, { server, ca }, outside), 'straight')
   })
 
   test('routes a Service name through that Service, even if it is not named after the virtual cluster', async () => {
     const server = 'https://team-a-api.tenantry.svc:443'
-    const way = await wayTo(host.client, vc, { server, ca }, outside)
+    const way = await chooseRoute(host.client, vc, { server, ca }, outside)
     assert.deepEqual(way, { namespace: 'tenantry', name: 'team-a-api' })
   })
 
@@ -94,9 +94,9 @@ suite('chooseRoute', () => {
     // Another server listens at that address.
     const server = await serve(t, { dns: ['other'] })
     const connection = { server, ca: createCa({ commonName: 'own', now }).certificate }
-    assert.equal(await wayTo(host.client, vc, connection, outside), 'nowhere')
+    assert.equal(await chooseRoute(host.client, vc, connection, outside), 'nowhere')
     await slice('team-a', '10.0.0.7')
-    assert.deepEqual(await wayTo(host.client, vc, connection, outside), { namespace: 'tenantry', name: 'team-a' })
+    assert.deepEqual(await chooseRoute(host.client, vc, connection, outside), { namespace: 'tenantry', name: 'team-a' })
   })
 
   // Kubernetes rejects loopback addresses as endpoints.
@@ -108,15 +108,15 @@ suite('chooseRoute', () => {
     const server = await serve(t, { dns: ['beside.tenantry.svc'] }, outer)
     const own = { server: 'https://beside.tenantry.svc:443', ca }
     const service = { namespace: 'tenantry', name: 'beside' }
-    assert.deepEqual(await reach(host.client, vc, own), { way: service, connection: own })
+    assert.deepEqual(await resolveConnection(host.client, vc, own), { way: service, connection: own })
     await slice('beside', outer!, Number(new URL(server).port))
-    assert.deepEqual(await reach(host.client, vc, own), {
+    assert.deepEqual(await resolveConnection(host.client, vc, own), {
       way: 'straight',
       connection: { server, ca, tlsServerName: 'beside.tenantry.svc' },
     })
     // Another server responds at that address.
     const other = { ...own, ca: createCa({ commonName: 'own', now }).certificate }
-    assert.deepEqual(await reach(host.client, vc, other), { way: service, connection: other })
+    assert.deepEqual(await resolveConnection(host.client, vc, other), { way: service, connection: other })
   })
 
   test('finds the manager pod with the endpoint address in any namespace', async () => {
@@ -124,8 +124,15 @@ suite('chooseRoute', () => {
     await slice('front', '10.0.0.9')
     // A tenant pod, which may have had the address earlier.
     await pod('tenantry', 'stranger', {}, '10.0.0.9')
-    await assert.rejects(podBehind(host.client, service), /no manager pod is ready behind the Service tenantry\/front/)
+    await assert.rejects(
+      findBackingPod(host.client, service),
+      /no manager pod is ready behind the Service tenantry\/front/,
+    )
     await pod('managers', 'tenantry-0', { 'app.kubernetes.io/name': 'tenantry' }, '10.0.0.9')
-    assert.deepEqual(await podBehind(host.client, service), { namespace: 'managers', pod: 'tenantry-0', port: 40_001 })
+    assert.deepEqual(await findBackingPod(host.client, service), {
+      namespace: 'managers',
+      pod: 'tenantry-0',
+      port: 40_001,
+    })
   })
 })

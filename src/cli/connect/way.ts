@@ -14,7 +14,7 @@ import { hostOf } from '../../client/url-host.ts'
 /** Timeouts in milliseconds for the TCP connection and for the TLS handshake. */
 const [LOOK, SPEAK] = [2000, 30_000]
 /** The label selector of manager pods. */
-const MANAGER = 'app.kubernetes.io/name=tenantry'
+const MANAGER_SELECTOR = 'app.kubernetes.io/name=tenantry'
 
 /** A Service of the host. */
 export interface Service {
@@ -23,51 +23,51 @@ export interface Service {
 }
 
 /** `connection` comes from the virtual cluster's kubeconfig. */
-export async function wayTo(
+export async function chooseRoute(
   host: Client,
   { metadata: { namespace = '', name = '' } }: VirtualCluster,
   connection: Connection,
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<'straight' | 'nowhere' | Service> {
-  const service = serviceOf(connection.server)
+  const service = parseServiceUrl(connection.server)
   // A Service name resolves only inside the host, and a lookup would disclose it to outside resolvers.
   if (service !== undefined && !env['KUBERNETES_SERVICE_HOST']) return service
-  if ((await look(connection)) === 'yes') return 'straight'
+  if ((await probeEndpoint(connection)) === 'yes') return 'straight'
   if (service !== undefined) return service
   const own = { namespace, name }
   // A user who may not list EndpointSlices cannot port-forward to them.
-  const slices = await slicesOf(host, own).catch(() => [])
+  const slices = await listEndpointSlices(host, own).catch(() => [])
   return slices.length > 0 ? own : 'nowhere'
 }
 
 /** Returns the route and its connection. A manager outside the cluster is reached at the endpoints of its Service. */
-export async function reach(
+export async function resolveConnection(
   host: Client,
   cluster: VirtualCluster,
   own: Connection,
-): Promise<{ readonly way: Awaited<ReturnType<typeof wayTo>>; readonly connection: Connection }> {
-  const way = await wayTo(host, cluster, own)
+): Promise<{ readonly way: Awaited<ReturnType<typeof chooseRoute>>; readonly connection: Connection }> {
+  const way = await chooseRoute(host, cluster, own)
   if (typeof way === 'string') return { way, connection: own }
-  const inPod = await podBehind(host, way).then(Boolean, () => false)
-  const direct = inPod ? undefined : await beside(host, way, own)
+  const inPod = await findBackingPod(host, way).then(Boolean, () => false)
+  const direct = inPod ? undefined : await findDirectEndpoint(host, way, own)
   return direct === undefined ? { way, connection: own } : { way: 'straight', connection: direct }
 }
 
 /** Returns a connection to an endpoint of the Service, if the virtual cluster responds there. */
-async function beside(host: Client, service: Service, own: Connection): Promise<Connection | undefined> {
+async function findDirectEndpoint(host: Client, service: Service, own: Connection): Promise<Connection | undefined> {
   const named = hostOf(new URL(own.server))
   const tlsServerName = own.tlsServerName ?? (isIP(named) === 0 ? named : 'kubernetes')
-  for (const { endpoints, ports } of await slicesOf(host, service).catch(() => []))
+  for (const { endpoints, ports } of await listEndpointSlices(host, service).catch(() => []))
     for (const address of (endpoints ?? []).flatMap(({ addresses }) => addresses)) {
       const server = `https://${isIP(address) === 6 ? `[${address}]` : address}:${ports?.[0]?.port ?? 443}`
       const there = { ...own, server, tlsServerName }
-      if ((await look(there)) === 'yes') return there
+      if ((await probeEndpoint(there)) === 'yes') return there
     }
   return undefined
 }
 
 /** Parses a Service URL such as `https://team-a.tenantry.svc:443`. */
-function serviceOf(server: string): Service | undefined {
+function parseServiceUrl(server: string): Service | undefined {
   const [name = '', namespace = '', ...rest] = new URL(server).hostname.split('.')
   return rest[0] === 'svc' ? { namespace, name } : undefined
 }
@@ -76,7 +76,7 @@ function serviceOf(server: string): Service | undefined {
  * Checks with a TLS handshake whether the connection's API server responds.
  * @returns `other name` if it responds, but its certificate does not cover the name
  */
-export async function look({ server, ca, tlsServerName }: Connection): Promise<'yes' | 'other name' | 'no'> {
+export async function probeEndpoint({ server, ca, tlsServerName }: Connection): Promise<'yes' | 'other name' | 'no'> {
   const url = new URL(server)
   const host = hostOf(url)
   const name = tlsServerName ?? host
@@ -114,20 +114,20 @@ interface Slice {
   readonly ports?: readonly { readonly port?: number }[]
 }
 
-async function slicesOf(host: Client, { namespace, name }: Service): Promise<(KubeObject & Slice)[]> {
+async function listEndpointSlices(host: Client, { namespace, name }: Service): Promise<(KubeObject & Slice)[]> {
   const labelSelector = `kubernetes.io/service-name=${name}`
   return (await host.list<KubeObject & Slice>(resources.endpointslices, { namespace, labelSelector })).items
 }
 
 /** Returns the pod and port that currently back a Service. @throws Error if there is none, StatusError */
-export async function podBehind(host: Client, service: Service): Promise<ForwardTarget> {
-  for (const { endpoints, ports } of await slicesOf(host, service)) {
+export async function findBackingPod(host: Client, service: Service): Promise<ForwardTarget> {
+  for (const { endpoints, ports } of await listEndpointSlices(host, service)) {
     const port = ports?.[0]?.port
     for (const { addresses, targetRef, conditions } of endpoints ?? []) {
       if (port === undefined || conditions?.ready === false) continue
       const { kind, namespace = service.namespace, name } = targetRef ?? {}
       if (kind === 'Pod' && name !== undefined) return { namespace, pod: name, port }
-      const pod = await podAt(host, service.namespace, addresses)
+      const pod = await findManagerPod(host, service.namespace, addresses)
       if (pod !== undefined) return { ...pod, port }
     }
   }
@@ -135,12 +135,12 @@ export async function podBehind(host: Client, service: Service): Promise<Forward
 }
 
 /** Finds the manager pod that has one of these addresses. */
-async function podAt(
+async function findManagerPod(
   host: Client,
   own: string,
   addresses: readonly string[],
 ): Promise<{ readonly namespace: string; readonly pod: string } | undefined> {
-  for await (const { status, metadata } of managerPods(host, own)) {
+  for await (const { status, metadata } of listManagerPods(host, own)) {
     const { podIPs = [] } = status as { podIPs?: { ip: string }[] }
     if (podIPs.some(({ ip }) => addresses.includes(ip))) return { namespace: metadata.namespace!, pod: metadata.name! }
   }
@@ -148,9 +148,9 @@ async function podAt(
 }
 
 /** Running pods of installations. Without cluster-wide permission, searches `own` and the default namespace. */
-async function* managerPods(host: Client, own = DEFAULT_NAMESPACE): AsyncGenerator<KubeObject> {
+async function* listManagerPods(host: Client, own = DEFAULT_NAMESPACE): AsyncGenerator<KubeObject> {
   for (const where of new Set(['', own, DEFAULT_NAMESPACE])) {
-    const list = host.list(resources.pods, { namespace: where, labelSelector: MANAGER })
+    const list = host.list(resources.pods, { namespace: where, labelSelector: MANAGER_SELECTOR })
     const { items } = await list.catch((error: unknown) => {
       if (isReason(error, 'Forbidden')) return { items: [] }
       throw error

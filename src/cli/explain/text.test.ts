@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../machinery/object.ts'
-import { translated } from '../../syncer/resources/translation.ts'
-import { explanationOf } from '../../syncer/explain/explanation.ts'
+import { translateToHost } from '../../syncer/resources/translation.ts'
+import { buildExplanation } from '../../syncer/explain/explanation.ts'
 import { tenantPod, tenantView, type ViewOptions } from '../../syncer/fixture.ts'
 import { descriptors, type SyncedKind } from '../../syncer/resources/registry.ts'
-import { explanationText } from './text.ts'
-import type { Known } from '../../syncer/explain/blockers.ts'
+import { formatExplanation } from './text.ts'
+import type { InspectedObject } from '../../syncer/explain/blockers.ts'
 
 const NOW = Date.parse('2026-01-01T00:05:00Z')
 
@@ -16,22 +16,22 @@ interface Case extends ViewOptions {
   readonly object: KubeObject
   /** Derives the host's version from the synced object. Absent if the host has no object. */
   readonly host?: (got: KubeObject) => KubeObject
-  readonly known?: Partial<Known>
+  readonly known?: Partial<InspectedObject>
 }
 
 function said({ kind, object, host, known = {}, ...options }: Case): string {
   const view = tenantView(options)
   const wanted = known.wanted ?? true
-  const got = translated(view, kind, object)
+  const got = translateToHost(view, kind, object)
   const made = got.object && host?.(structuredClone(got.object))
   const name = got.object?.metadata.name ?? view.tenant.placement.name('shop', object.metadata.name!)
-  const all: Known = {
+  const all: InspectedObject = {
     kind,
     descriptor: descriptors[kind],
     view,
     object,
     wanted,
-    translated: made === undefined ? got : translated(view, kind, object, made),
+    translated: made === undefined ? got : translateToHost(view, kind, object, made),
     place: { namespace: view.tenant.placement.namespace('shop'), name },
     host: made,
     missing: undefined,
@@ -39,7 +39,7 @@ function said({ kind, object, host, known = {}, ...options }: Case): string {
     events: { tenant: [], host: [] },
     ...known,
   }
-  return explanationText(explanationOf(all), NOW)
+  return formatExplanation(buildExplanation(all), NOW)
 }
 
 const event = (reason: string, message: string, more: object = {}): KubeObject => ({

@@ -1,30 +1,30 @@
 /** Formats the text output of `tenantry explain`. */
 import { humanDuration } from '../../machinery/duration.ts'
-import type { Change, Explanation, ToldEvent } from '../../syncer/explain/explanation.ts'
-import { table } from '../output.ts'
+import type { Change, Explanation, ExplainedEvent } from '../../syncer/explain/explanation.ts'
+import { formatTable } from '../output.ts'
 import { escapeForTerminal } from '../terminal-text.ts'
 
 /** The maximum number of characters shown of a value. */
-const MOST = 100
+const MAX_VALUE_CHARACTERS = 100
 /** The maximum number of list items that are named. */
-const NAMED = 4
+const MAX_LISTED_ITEMS = 4
 
 /** @param now milliseconds since the epoch */
-export function explanationText(of: Explanation, now: number): string {
+export function formatExplanation(of: Explanation, now: number): string {
   const { kind, namespace, name, cluster, host, changed, otherwise, given, told, holds, events } = of
   return (
     [
-      `${kind} ${pathOf({ namespace, name })} of the virtual cluster ${cluster}`,
-      placeOf(host),
-      ...section('What holds it up', holds.length > 0 ? holds : ['nothing']),
-      ...section('Changed during sync to the host', reasons(changed)),
-      ...section('Differs on the host', otherwise.map(line)),
-      ...section(
+      `${kind} ${formatName({ namespace, name })} of the virtual cluster ${cluster}`,
+      formatHostLocation(host),
+      ...formatSection('What holds it up', holds.length > 0 ? holds : ['nothing']),
+      ...formatSection('Changed during sync to the host', groupByReason(changed)),
+      ...formatSection('Differs on the host', otherwise.map(formatChange)),
+      ...formatSection(
         'Set by the host',
-        Object.entries(given).map(([path, value]) => `${path}: ${shown(value)}`),
+        Object.entries(given).map(([path, value]) => `${path}: ${formatValue(value)}`),
       ),
-      ...section('Warnings for the tenant', told),
-      ...section('Events', events.length === 0 ? [] : eventLines(events, now)),
+      ...formatSection('Warnings for the tenant', told),
+      ...formatSection('Events', events.length === 0 ? [] : formatEvents(events, now)),
       '',
     ]
       // Each line is escaped alone, so that a line feed in a tenant's value cannot forge a section.
@@ -33,63 +33,65 @@ export function explanationText(of: Explanation, now: number): string {
   )
 }
 
-function placeOf(host: Explanation['host']): string {
+function formatHostLocation(host: Explanation['host']): string {
   if (host === undefined) return 'not synced to the host: the virtual cluster has its own nodes'
-  return host.there ? `on the host: ${pathOf(host)}` : `not on the host; it would be ${pathOf(host)}`
+  return host.there ? `on the host: ${formatName(host)}` : `not on the host; it would be ${formatName(host)}`
 }
 
-const pathOf = ({ namespace, name }: { readonly namespace: string; readonly name: string }): string =>
+const formatName = ({ namespace, name }: { readonly namespace: string; readonly name: string }): string =>
   namespace === '' ? name : `${namespace}/${name}`
 
-function section(title: string, lines: readonly string[]): string[] {
+function formatSection(title: string, lines: readonly string[]): string[] {
   return lines.length === 0 ? [] : ['', `${title}:`, ...lines.map((one) => `  ${one}`)]
 }
 
 /** Groups the changed fields under the reason for the change. */
-function reasons(changes: readonly Change[]): string[] {
+function groupByReason(changes: readonly Change[]): string[] {
   const groups = Map.groupBy(changes, ({ why }) => why)
-  return [...groups].flatMap(([why, of]) => [why, ...together(of).map((one) => `  ${one}`)])
+  return [...groups].flatMap(([why, of]) => [why, ...formatChanges(of).map((one) => `  ${one}`)])
 }
 
 /** Returns one line per field. Items that were added to the same list share a line. */
-function together(changes: readonly Change[]): string[] {
-  const added = Map.groupBy(changes, (one) => (one.from === undefined ? listOf(one.path) : undefined))
+function formatChanges(changes: readonly Change[]): string[] {
+  const added = Map.groupBy(changes, (one) => (one.from === undefined ? getListPath(one.path) : undefined))
   const done = new Set<string>()
   return changes.flatMap((one) => {
-    const list = one.from === undefined ? listOf(one.path) : undefined
+    const list = one.from === undefined ? getListPath(one.path) : undefined
     const items = list === undefined ? [] : added.get(list)!
-    if (items.length < 2) return [line(one)]
+    if (items.length < 2) return [formatChange(one)]
     if (done.has(list!)) return []
     done.add(list!)
     const names = items.map(({ path }) => path.slice(list!.length + 1, -1))
-    const more = names.length > NAMED ? ` and ${names.length - NAMED} more` : ''
-    return [`${list!}: ${names.slice(0, NAMED).join(', ')}${more} are added`]
+    const more = names.length > MAX_LISTED_ITEMS ? ` and ${names.length - MAX_LISTED_ITEMS} more` : ''
+    return [`${list!}: ${names.slice(0, MAX_LISTED_ITEMS).join(', ')}${more} are added`]
   })
 }
 
 /** Returns `spec.containers[web].env` for `spec.containers[web].env[HOME]`. */
-const listOf = (path: string): string | undefined => /^(.*)\[[\w.-]+\]$/.exec(path)?.[1]
+const getListPath = (path: string): string | undefined => /^(.*)\[[\w.-]+\]$/.exec(path)?.[1]
 
-function line({ path, from, to }: Pick<Change, 'path' | 'from' | 'to'>): string {
+function formatChange({ path, from, to }: Pick<Change, 'path' | 'from' | 'to'>): string {
   if (from === undefined && to === undefined) return `${path}: differs`
-  if (to === undefined) return `${path}: ${shown(from)} is left out`
-  return from === undefined ? `${path}: ${shown(to)} is added` : `${path}: ${shown(from)} becomes ${shown(to)}`
+  if (to === undefined) return `${path}: ${formatValue(from)} is left out`
+  return from === undefined
+    ? `${path}: ${formatValue(to)} is added`
+    : `${path}: ${formatValue(from)} becomes ${formatValue(to)}`
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   const text = typeof value === 'string' && value !== '' ? value : JSON.stringify(value)
-  return text.length > MOST ? `${text.slice(0, MOST)}…` : text
+  return text.length > MAX_VALUE_CHARACTERS ? `${text.slice(0, MAX_VALUE_CHARACTERS)}…` : text
 }
 
-const WHERE = { host: 'host', tenant: 'tenant', both: 'host, tenant' } as const
+const EVENT_SOURCES = { host: 'host', tenant: 'tenant', both: 'host, tenant' } as const
 
-function eventLines(events: readonly ToldEvent[], now: number): string[] {
+function formatEvents(events: readonly ExplainedEvent[], now: number): string[] {
   const rows = events.map(({ where, time, count, type, reason, message }) => [
     `${humanDuration(now - Date.parse(time))}${count > 1 ? ` (x${count})` : ''}`,
-    WHERE[where],
+    EVENT_SOURCES[where],
     type,
     reason,
     message.replaceAll(/\s+/g, ' '),
   ])
-  return table(['LAST SEEN', 'SOURCE', 'TYPE', 'REASON', 'MESSAGE'], rows).trimEnd().split('\n')
+  return formatTable(['LAST SEEN', 'SOURCE', 'TYPE', 'REASON', 'MESSAGE'], rows).trimEnd().split('\n')
 }

@@ -12,16 +12,16 @@ import { CliError } from '../errors.ts'
 
 const { deployments, replicasets } = resources
 const { statefulsets, daemonsets, jobs, cronjobs, replicationcontrollers } = workloads
-const ALL = [deployments, statefulsets, daemonsets, jobs, cronjobs, replicasets, replicationcontrollers]
+const WORKLOAD_RESOURCES = [deployments, statefulsets, daemonsets, jobs, cronjobs, replicasets, replicationcontrollers]
 
 /** Returns the names that kubectl accepts for a kind. */
-export function wordsFor({ group, version, resource, kind }: Resource): readonly string[] {
+export function listKindNames({ group, version, resource, kind }: Resource): readonly string[] {
   const short = typeTable.resource(group, version, resource)?.shortNames ?? []
   return [kind.toLowerCase(), resource, `${resource}.${group}`, ...short]
 }
 
-export function workloadOf(word: string): Resource | undefined {
-  return ALL.find((one) => wordsFor(one).includes(word.toLowerCase()))
+export function findWorkload(word: string): Resource | undefined {
+  return WORKLOAD_RESOURCES.find((one) => listKindNames(one).includes(word.toLowerCase()))
 }
 
 export interface WorkloadState {
@@ -33,7 +33,7 @@ export interface WorkloadState {
 }
 
 /** @throws CliError when the workload has no pod */
-export async function podOf(
+export async function selectPod(
   tenant: Client,
   workload: Resource,
   at: { readonly namespace: string; readonly name: string },
@@ -55,7 +55,7 @@ export async function podOf(
     .filter(({ involvedObject }) => owners.has(involvedObject.uid))
     .toSorted((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
   const holds = [...owners.values()].flatMap((owner) => explainMissingPods(owner, found, warnings))
-  const pod = found.find((one) => !isWell(one)) ?? found[0]
+  const pod = found.find((one) => !isHealthy(one)) ?? found[0]
   if (pod !== undefined) return { name: pod.metadata.name!, count: found.length, holds }
   const why = holds[0] ?? (warnings.at(-1)?.['message'] as string | undefined)
   throw new CliError(`${workload.kind} "${name}" has no pods${why === undefined ? '' : `: ${why}`}`)
@@ -86,7 +86,7 @@ function countWanted({ kind, spec, status = {} }: KubeObject): number {
   return Math.min(spec.parallelism ?? 1, (spec.completions ?? Infinity) - (status.succeeded ?? 0))
 }
 
-function isWell({ status }: KubeObject): boolean {
+function isHealthy({ status }: KubeObject): boolean {
   const conditions = (status?.conditions ?? []) as readonly { readonly type: string; readonly status: string }[]
   return status?.phase === 'Succeeded' || conditions.some((one) => one.type === 'Ready' && one.status === 'True')
 }

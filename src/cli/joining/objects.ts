@@ -10,12 +10,12 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 /** The group of nodes that authenticate with a bootstrap token. */
-export const JOINING = 'system:bootstrappers:kubeadm:default-node-token'
+export const BOOTSTRAP_GROUP = 'system:bootstrappers:kubeadm:default-node-token'
 /** The ConfigMap from which a joining node discovers the cluster. */
 export const CLUSTER_INFO = 'cluster-info'
 /** The ConfigMap with kubeadm's ClusterConfiguration. */
 export const KUBEADM_CONFIG = 'kubeadm-config'
-const NODES = 'system:nodes'
+const NODES_GROUP = 'system:nodes'
 const RBAC = 'rbac.authorization.k8s.io'
 
 export interface JoinFacts {
@@ -33,7 +33,7 @@ export interface JoinFacts {
   readonly dns: string | undefined
 }
 
-export interface Named {
+export interface ResourceObject {
   readonly resource: Resource
   readonly object: KubeObject
 }
@@ -55,7 +55,7 @@ export function refreshClusterConfiguration(stored: string, { server, version }:
   return isCurrent ? stored : dump({ ...before, ...current })
 }
 
-export function joinObjects(facts: JoinFacts): Named[] {
+export function buildJoinObjects(facts: JoinFacts): ResourceObject[] {
   const { name, server, ca, version, services, pods, dns } = facts
   const cluster = {
     apiVersion: 'kubeadm.k8s.io/v1beta4',
@@ -82,14 +82,27 @@ export function joinObjects(facts: JoinFacts): Named[] {
   }
   const system = { namespace: 'kube-system' }
   return [
-    map({ namespace: 'kube-public', name: CLUSTER_INFO }, { kubeconfig: formatKubeconfig('', { server, ca }) }),
-    ...readable('kubeadm:bootstrap-signer-clusterinfo', 'kube-public', CLUSTER_INFO, [
+    buildConfigMap(
+      { namespace: 'kube-public', name: CLUSTER_INFO },
+      { kubeconfig: formatKubeconfig('', { server, ca }) },
+    ),
+    ...grantConfigMapRead('kubeadm:bootstrap-signer-clusterinfo', 'kube-public', CLUSTER_INFO, [
       { kind: 'User', name: 'system:anonymous' },
     ]),
-    map({ ...system, name: KUBEADM_CONFIG }, { ClusterConfiguration: dump(cluster) }),
-    ...readable('kubeadm:nodes-kubeadm-config', 'kube-system', KUBEADM_CONFIG, groups(JOINING, NODES)),
-    map({ ...system, name: 'kubelet-config' }, { kubelet: dump(kubelet) }),
-    ...readable('kubeadm:kubelet-config', 'kube-system', 'kubelet-config', groups(JOINING, NODES)),
+    buildConfigMap({ ...system, name: KUBEADM_CONFIG }, { ClusterConfiguration: dump(cluster) }),
+    ...grantConfigMapRead(
+      'kubeadm:nodes-kubeadm-config',
+      'kube-system',
+      KUBEADM_CONFIG,
+      groups(BOOTSTRAP_GROUP, NODES_GROUP),
+    ),
+    buildConfigMap({ ...system, name: 'kubelet-config' }, { kubelet: dump(kubelet) }),
+    ...grantConfigMapRead(
+      'kubeadm:kubelet-config',
+      'kube-system',
+      'kubelet-config',
+      groups(BOOTSTRAP_GROUP, NODES_GROUP),
+    ),
     {
       resource: resources.clusterroles,
       object: {
@@ -99,10 +112,14 @@ export function joinObjects(facts: JoinFacts): Named[] {
         rules: [{ apiGroups: [''], resources: ['nodes'], verbs: ['get'] }],
       },
     },
-    allowed('kubeadm:get-nodes', 'kubeadm:get-nodes', group(JOINING)),
-    allowed('kubeadm:kubelet-bootstrap', 'system:node-bootstrapper', group(JOINING)),
-    allowed('kubeadm:node-autoapprove-bootstrap', `${CERTIFICATES}:nodeclient`, group(JOINING)),
-    allowed('kubeadm:node-autoapprove-certificate-rotation', `${CERTIFICATES}:selfnodeclient`, group(NODES)),
+    buildClusterRoleBinding('kubeadm:get-nodes', 'kubeadm:get-nodes', group(BOOTSTRAP_GROUP)),
+    buildClusterRoleBinding('kubeadm:kubelet-bootstrap', 'system:node-bootstrapper', group(BOOTSTRAP_GROUP)),
+    buildClusterRoleBinding('kubeadm:node-autoapprove-bootstrap', `${CERTIFICATES}:nodeclient`, group(BOOTSTRAP_GROUP)),
+    buildClusterRoleBinding(
+      'kubeadm:node-autoapprove-certificate-rotation',
+      `${CERTIFICATES}:selfnodeclient`,
+      group(NODES_GROUP),
+    ),
   ]
 }
 
@@ -117,7 +134,7 @@ export interface BootstrapToken {
   readonly ends: number
 }
 
-export function tokenSecret({ id, secret, ends }: BootstrapToken): KubeObject {
+export function buildTokenSecret({ id, secret, ends }: BootstrapToken): KubeObject {
   return {
     apiVersion: 'v1',
     kind: 'Secret',
@@ -129,12 +146,12 @@ export function tokenSecret({ id, secret, ends }: BootstrapToken): KubeObject {
       expiration: timestamp(ends),
       'usage-bootstrap-authentication': 'true',
       'usage-bootstrap-signing': 'true',
-      'auth-extra-groups': JOINING,
+      'auth-extra-groups': BOOTSTRAP_GROUP,
     },
   }
 }
 
-function map(metadata: { readonly namespace: string; readonly name: string }, data: object): Named {
+function buildConfigMap(metadata: { readonly namespace: string; readonly name: string }, data: object): ResourceObject {
   return { resource: resources.configmaps, object: { apiVersion: 'v1', kind: 'ConfigMap', metadata, data } }
 }
 
@@ -146,7 +163,12 @@ const group = (name: string): Subject => ({ kind: 'Group', name })
 const groups = (...names: readonly string[]): Subject[] => names.map(group)
 
 /** Grants the subjects read access to one ConfigMap. */
-function readable(name: string, namespace: string, configMap: string, subjects: readonly Subject[]): Named[] {
+function grantConfigMapRead(
+  name: string,
+  namespace: string,
+  configMap: string,
+  subjects: readonly Subject[],
+): ResourceObject[] {
   const metadata = { name, namespace }
   const rules = [{ apiGroups: [''], resources: ['configmaps'], resourceNames: [configMap], verbs: ['get'] }]
   return [
@@ -158,17 +180,17 @@ function readable(name: string, namespace: string, configMap: string, subjects: 
         kind: 'RoleBinding',
         metadata,
         roleRef: { apiGroup: RBAC, kind: 'Role', name },
-        subjects: subjects.map(subjectOf),
+        subjects: subjects.map(toRbacSubject),
       },
     },
   ]
 }
 
-const subjectOf = (subject: Subject): object =>
+const toRbacSubject = (subject: Subject): object =>
   subject.kind === 'ServiceAccount' ? subject : { apiGroup: RBAC, ...subject }
 
 /** Binds a ClusterRole to a subject. */
-export function allowed(name: string, role: string, subject: Subject): Named {
+export function buildClusterRoleBinding(name: string, role: string, subject: Subject): ResourceObject {
   return {
     resource: resources.clusterrolebindings,
     object: {
@@ -176,7 +198,7 @@ export function allowed(name: string, role: string, subject: Subject): Named {
       kind: 'ClusterRoleBinding',
       metadata: { name },
       roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: role },
-      subjects: [subjectOf(subject)],
+      subjects: [toRbacSubject(subject)],
     },
   }
 }

@@ -1,17 +1,17 @@
 /** The DaemonSet and RBAC objects with which a tenant's own nodes keep a reverse tunnel to the API server. */
 import type { Client } from '../../client/contract.ts'
-import { NODE_TUNNELS } from '../../client/node-tunnel/protocol.ts'
+import { NODE_TUNNELS_PATH } from '../../client/node-tunnel/protocol.ts'
 import { resources } from '../../client/resources.ts'
-import { joined, type AddOnFacts } from './add-ons/contract.ts'
-import { account, bound, NAMESPACE } from './add-ons/objects.ts'
-import type { Named } from './objects.ts'
+import { buildOwnNodeSelector, type AddOnFacts } from './add-ons/contract.ts'
+import { buildServiceAccount, bindServiceAccount, NAMESPACE } from './add-ons/objects.ts'
+import type { ResourceObject } from './objects.ts'
 
 const NAME = 'tenantry-node-tunnel'
 const RBAC = 'rbac.authorization.k8s.io'
 
 /** Installs the DaemonSet or updates its image. @throws StatusError */
 export async function addTunnel(tenant: Client, image: string, facts: Pick<AddOnFacts, 'mixed'> = {}): Promise<void> {
-  for (const { resource, object } of tunnelObjects(image, joined(facts)))
+  for (const { resource, object } of buildTunnelObjects(image, buildOwnNodeSelector(facts)))
     await tenant.patch(
       resource,
       NAME,
@@ -20,12 +20,12 @@ export async function addTunnel(tenant: Client, image: string, facts: Pick<AddOn
     )
 }
 
-function tunnelObjects(image: string, nodeSelector: object): Named[] {
+function buildTunnelObjects(image: string, nodeSelector: object): ResourceObject[] {
   const metadata = { name: NAME }
   const inside = { name: NAME, namespace: NAMESPACE }
   const labels = { 'app.kubernetes.io/name': NAME }
   return [
-    account(NAME),
+    buildServiceAccount(NAME),
     {
       resource: resources.clusterroles,
       object: {
@@ -33,10 +33,10 @@ function tunnelObjects(image: string, nodeSelector: object): Named[] {
         kind: 'ClusterRole',
         metadata,
         // The API server allows only the tunnel of the node that the pod's token is bound to.
-        rules: [{ nonResourceURLs: [`${NODE_TUNNELS}*`], verbs: ['get'] }],
+        rules: [{ nonResourceURLs: [`${NODE_TUNNELS_PATH}*`], verbs: ['get'] }],
       },
     },
-    bound(NAME, NAME, NAME),
+    bindServiceAccount(NAME, NAME, NAME),
     {
       resource: resources.daemonsets,
       object: {

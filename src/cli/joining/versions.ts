@@ -1,5 +1,5 @@
 /** The version skew policy of Kubernetes, for nodes that join a virtual cluster. */
-import { isView } from '../../apiserver/home.ts'
+import { isMirroredNode } from '../../apiserver/home.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 
 /** A kubelet may be this many minor versions older than its API server, and never newer. */
@@ -21,7 +21,7 @@ export function describeSkewedNodes(version: string, nodes: readonly KubeObject[
   const minor = parseMinor(version)
   const skewed = nodes.flatMap((node) => {
     const own = parseMinor((node['status']?.nodeInfo?.kubeletVersion as string | undefined) ?? '')
-    const isSkewed = !isView(node) && (own > minor || own < minor - MAX_SKEW_MINORS)
+    const isSkewed = !isMirroredNode(node) && (own > minor || own < minor - MAX_SKEW_MINORS)
     return isSkewed ? [`${node.metadata.name!} (v1.${own})`] : []
   })
   if (skewed.length === 0) return undefined

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import type { AuditLog } from '../../apiserver/audit/log.ts'
 import type { AuditPolicy } from '../../apiserver/audit/policy.ts'
 import type { Log } from '../../controllers/contract.ts'
-import { integer, text, type Command, type Input } from '../command.ts'
+import { readInteger, readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
 
 export const auditOptions: Command['options'] = {
@@ -34,12 +34,12 @@ export const auditOptions: Command['options'] = {
 }
 
 /** Returns the audit policy and log from the flags, or undefined if auditing is off. @throws CliError */
-export async function auditOf(
+export async function readAuditFlags(
   input: Input,
   log: Log,
 ): Promise<{ readonly policy: AuditPolicy; readonly output: AuditLog } | undefined> {
-  const file = text(input, 'audit-policy-file')
-  const path = text(input, 'audit-log-path')
+  const file = readString(input, 'audit-policy-file')
+  const path = readString(input, 'audit-log-path')
   if (file === undefined && path === undefined) return undefined
   if (file === undefined || path === undefined)
     throw new CliError(
@@ -47,14 +47,14 @@ export async function auditOf(
       exitCodes.usage,
       'Set both flags.',
     )
-  const [{ readAuditPolicy, unknownIn, AuditPolicyError }, { AuditLog }, { say }] = await Promise.all([
+  const [{ readAuditPolicy, unknownIn, AuditPolicyError }, { AuditLog }, { printMessage: say }] = await Promise.all([
     import('../../apiserver/audit/policy.ts'),
     import('../../apiserver/audit/log.ts'),
     import('../output.ts'),
   ])
-  const maxSize = integer(input, 'audit-log-maxsize', 0, 1_000_000)
-  const maxAge = integer(input, 'audit-log-maxage', 0, 100_000)
-  const maxBackup = integer(input, 'audit-log-maxbackup', 0, 100_000)
+  const maxSize = readInteger(input, 'audit-log-maxsize', 0, 1_000_000)
+  const maxAge = readInteger(input, 'audit-log-maxage', 0, 100_000)
+  const maxBackup = readInteger(input, 'audit-log-maxbackup', 0, 100_000)
   try {
     const policy = readAuditPolicy(readFileSync(file))
     const unknown = unknownIn(policy)

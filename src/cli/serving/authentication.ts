@@ -1,10 +1,10 @@
 /** The authentication flags of commands that run a cluster. They have the same names as kube-apiserver's. */
 import { readFileSync } from 'node:fs'
 import type { ClusterOptions } from '../../cluster/contract.ts'
-import { textOf } from '../../machinery/codec/text.ts'
-import { text, type Command, type Input } from '../command.ts'
+import { decodeText } from '../../machinery/codec/text.ts'
+import { readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
-import { say } from '../output.ts'
+import { printMessage } from '../output.ts'
 
 export const authenticationOptions: Command['options'] = {
   'authentication-config': {
@@ -16,25 +16,29 @@ export const authenticationOptions: Command['options'] = {
 }
 
 /** Reads the files that the authentication flags name. @throws CliError */
-export async function authenticationOf(input: Input): Promise<Pick<ClusterOptions, 'authentication' | 'staticTokens'>> {
-  const config = text(input, 'authentication-config')
-  const tokens = text(input, 'token-auth-file')
+export async function readAuthenticationFlags(
+  input: Input,
+): Promise<Pick<ClusterOptions, 'authentication' | 'staticTokens'>> {
+  const config = readString(input, 'authentication-config')
+  const tokens = readString(input, 'token-auth-file')
   if (config === undefined && tokens === undefined) return {}
-  const [{ readAuthentication }, { staticTokens }, { ISSUER }] = await Promise.all([
+  const [{ readAuthentication }, { staticTokens }, { SERVICE_ACCOUNT_ISSUER }] = await Promise.all([
     import('../../apiserver/authn/oidc/config.ts'),
     import('../../apiserver/authn/static-tokens.ts'),
     import('../../cluster/contract.ts'),
   ])
   return {
-    ...(config !== undefined && { authentication: read(config, (file) => readAuthentication(file, [ISSUER])) }),
+    ...(config !== undefined && {
+      authentication: read(config, (file) => readAuthentication(file, [SERVICE_ACCOUNT_ISSUER])),
+    }),
     ...(tokens !== undefined && {
-      staticTokens: read(tokens, (file) => staticTokens(warnIfEmpty(tokens, textOf(file)))),
+      staticTokens: read(tokens, (file) => staticTokens(warnIfEmpty(tokens, decodeText(file)))),
     }),
   }
 }
 
 function warnIfEmpty(file: string, content: string): string {
-  if (!/^[^\S\n]*[^#\s]/m.test(content)) say(`warning: ${file} is empty and sets nothing`)
+  if (!/^[^\S\n]*[^#\s]/m.test(content)) printMessage(`warning: ${file} is empty and sets nothing`)
   return content
 }
 

@@ -6,7 +6,7 @@ import { StoreError } from '../../store/error.ts'
 import type { Check } from './probes.ts'
 
 /** Checks that the host's API server responds. Any status below 500 counts. */
-export function hostCheck({ client }: { readonly client: Client }): Check {
+export function createHostCheck({ client }: { readonly client: Client }): Check {
   return {
     name: 'host',
     async problem() {
@@ -21,7 +21,7 @@ export function hostCheck({ client }: { readonly client: Client }): Check {
 }
 
 /** Checks that the store can persist writes. */
-export function storeCheck(store: () => Store | undefined): Check {
+export function createStoreCheck(store: () => Store | undefined): Check {
   return {
     name: 'store',
     async problem() {

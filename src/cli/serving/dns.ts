@@ -5,7 +5,7 @@ import {
   parsePortRange,
   type PortRange,
 } from '../../manager/networking/dns-ports.ts'
-import { text, type Command, type Input } from '../command.ts'
+import { readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
 
 export const dnsOptions: Command['options'] = {
@@ -19,7 +19,7 @@ export const dnsOptions: Command['options'] = {
 
 /** @throws CliError if the flag is not a range of ports */
 export function readDnsPortRange(input: Input): PortRange {
-  const value = text(input, 'dns-port-range')
+  const value = readString(input, 'dns-port-range')
   const range = value === undefined ? DEFAULT_DNS_PORT_RANGE : parsePortRange(value)
   if (range !== undefined) return range
   throw new CliError(

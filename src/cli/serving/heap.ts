@@ -13,45 +13,45 @@ const CONTROL_GROUPS = '/sys/fs/cgroup'
  * Returns the memory limit in bytes of this process's cgroup and its ancestors, or undefined without cgroups. A
  * container sees its own cgroup as the root, so the path in /proc/self/cgroup may not exist in its mount.
  */
-export function memoryLimit(read: Read): number | undefined {
+export function readMemoryLimit(read: Read): number | undefined {
   const groups = (read('/proc/self/cgroup') ?? '').split('\n').map((line) => line.split(':'))
   const first = groups.find(([, controllers]) => controllers?.split(',').includes('memory'))
   if (first !== undefined) {
     const base = join(CONTROL_GROUPS, 'memory')
     const stat = read(join(base, first[2]!, 'memory.stat')) ?? read(join(base, 'memory.stat'))
-    return numberIn(/^hierarchical_memory_limit (\d+)$/m.exec(stat ?? '')?.[1])
+    return parseLimit(/^hierarchical_memory_limit (\d+)$/m.exec(stat ?? '')?.[1])
   }
   const second = groups.find(([number]) => number === '0')
   if (second === undefined) return undefined
   const limits: number[] = []
   for (let path = join('/', second[2]!); ; path = dirname(path)) {
-    const limit = numberIn(read(join(CONTROL_GROUPS, path, 'memory.max')))
+    const limit = parseLimit(read(join(CONTROL_GROUPS, path, 'memory.max')))
     if (limit !== undefined) limits.push(limit)
     if (path === '/') return limits.length === 0 ? undefined : Math.min(...limits)
   }
 }
 
 /** Returns undefined for `max`, which means no limit. */
-const numberIn = (text: string | undefined): number | undefined =>
+const parseLimit = (text: string | undefined): number | undefined =>
   text !== undefined && /^\d+\s*$/.test(text) ? Number(text) : undefined
 
 const MIB = 1 << 20
 /** The memory that an idle process uses outside its heap: code, threads and TLS. */
-const FIXED = 96 * MIB
+const NON_HEAP_BYTES = 96 * MIB
 /** The heap's share of the remaining memory. Stored entries and response buffers are outside the heap. */
-const SHARE = 2 / 3
+const HEAP_SHARE = 2 / 3
 /** The smallest heap with which a manager starts. */
-const LEAST = 64 * MIB
+const MIN_HEAP_BYTES = 64 * MIB
 /** V8's default semi-space size. V8 counts three semi-spaces towards the heap limit. */
-const LARGEST_HALF = 32
+const MAX_SEMI_SPACE_MIB = 32
 
 /** With a fixed threshold, glibc returns each large buffer to the system instead of keeping its memory for the next one. */
 const MALLOC_ENV = { MALLOC_MMAP_THRESHOLD_: String(128 << 10) }
 
 /** Returns V8's heap flags for a memory limit in bytes. */
-export function heapFlags(limit: number): string[] {
-  const heap = Math.max(LEAST, (limit - FIXED) * SHARE) / MIB
-  const half = Math.min(LARGEST_HALF, 2 ** Math.floor(Math.log2(heap / 16)))
+export function buildHeapFlags(limit: number): string[] {
+  const heap = Math.max(MIN_HEAP_BYTES, (limit - NON_HEAP_BYTES) * HEAP_SHARE) / MIB
+  const half = Math.min(MAX_SEMI_SPACE_MIB, 2 ** Math.floor(Math.log2(heap / 16)))
   return [`--max-old-space-size=${Math.floor(heap - 3 * half)}`, `--max-semi-space-size=${half}`]
 }
 
@@ -69,18 +69,18 @@ export function fitHeap(): void {
   const cache = getCompileCacheDir()
   process.execve(
     process.execPath,
-    [process.execPath, ...process.execArgv, ...heapFlags(limit), ...process.argv.slice(1)],
+    [process.execPath, ...process.execArgv, ...buildHeapFlags(limit), ...process.argv.slice(1)],
     { ...MALLOC_ENV, ...process.env, ...(cache !== undefined && { NODE_COMPILE_CACHE: dirname(cache) }) },
   )
 }
 
 /** Returns the memory limit of this process's cgroup, if that is lower than the machine's memory. */
 export function readCgroupLimit(): number | undefined {
-  const limit = memoryLimit(textOf)
+  const limit = readMemoryLimit(readOptionalFile)
   return limit === undefined || limit >= totalmem() ? undefined : limit
 }
 
-function textOf(file: string): string | undefined {
+function readOptionalFile(file: string): string | undefined {
   try {
     return readFileSync(file, 'utf8')
   } catch {

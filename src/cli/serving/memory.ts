@@ -1,7 +1,7 @@
 /** The flags that bound the memory of a manager. */
 import type { ManagerSetup } from '../../manager/setup.ts'
 import { DEFAULT_STORE_LIMIT, parseBytes } from '../../manager/api/store-limit.ts'
-import { text, type Command, type Input } from '../command.ts'
+import { readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
 import { readCgroupLimit } from './heap.ts'
 
@@ -31,7 +31,7 @@ export function readMemoryFlags(input: Input): Pick<ManagerSetup, 'storeLimitByt
 }
 
 function readBytes(input: Input, flag: string): number | undefined {
-  const value = text(input, flag)
+  const value = readString(input, flag)
   if (value === undefined) return undefined
   const bytes = parseBytes(value)
   if (bytes === undefined || bytes < 1 << 20)

@@ -13,20 +13,20 @@ import type { Clock } from '../../client/clock.ts'
 
 const PATH = '/metrics'
 /** How long the result of a token review is cached. */
-const FRESH = 60_000
+const REVIEW_TTL_MS = 60_000
 /** Limits on cached tokens and on concurrent reviews, which bound the cost of requests with guessed tokens. */
-const REMEMBERED = 64
-const ASKING = 4
-const CONNECTIONS = 32
+const MAX_CACHED_TOKENS = 64
+const MAX_CONCURRENT_REVIEWS = 4
+const MAX_CONNECTIONS = 32
 
-const TOKENS: Resource = {
+const TOKEN_REVIEWS: Resource = {
   group: 'authentication.k8s.io',
   version: 'v1',
   resource: 'tokenreviews',
   kind: 'TokenReview',
   namespaced: false,
 }
-const ACCESS: Resource = {
+const ACCESS_REVIEWS: Resource = {
   group: 'authorization.k8s.io',
   version: 'v1',
   resource: 'subjectaccessreviews',
@@ -38,7 +38,7 @@ const ACCESS: Resource = {
 type Guard = (token: string) => Promise<readonly [code: number, text: string] | undefined>
 
 export async function serveLocalMetrics(port: number, render: () => string): Promise<Server> {
-  return listening(createServer(answers(render)), port, '127.0.0.1')
+  return listen(createServer(createHandler(render)), port, '127.0.0.1')
 }
 
 export interface GuardedOptions {
@@ -57,15 +57,15 @@ export async function serveGuardedMetrics({ port, host, token, clock, render }: 
     usage: 'server',
     now: clock.now(),
   })
-  const guard = token === undefined ? reviewed(host, clock) : known(token)
-  const server = createTlsServer({ cert, key }, answers(render, guard))
-  server.maxConnections = CONNECTIONS
+  const guard = token === undefined ? createReviewGuard(host, clock) : createTokenGuard(token)
+  const server = createTlsServer({ cert, key }, createHandler(render, guard))
+  server.maxConnections = MAX_CONNECTIONS
   server.headersTimeout = 5000
   server.requestTimeout = 5000
-  return listening(server, port, '::')
+  return listen(server, port, '::')
 }
 
-async function listening(server: Server, port: number, address: string): Promise<Server> {
+async function listen(server: Server, port: number, address: string): Promise<Server> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', (error) => reject(new CliError(`cannot serve metrics on port ${port}: ${error.message}`)))
     server.listen(port, address, resolve)
@@ -74,7 +74,7 @@ async function listening(server: Server, port: number, address: string): Promise
   return server.unref()
 }
 
-function answers(render: () => string, guard?: Guard): RequestListener {
+function createHandler(render: () => string, guard?: Guard): RequestListener {
   return (request, response) => {
     const end = (code: number, text: string): void => {
       response.writeHead(code, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' })
@@ -91,13 +91,13 @@ function answers(render: () => string, guard?: Guard): RequestListener {
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
 
-function known(token: string): Guard {
+function createTokenGuard(token: string): Guard {
   const wanted = digest(token)
   return async (presented) => (timingSafeEqual(digest(presented), wanted) ? undefined : [401, 'invalid bearer token'])
 }
 
 /** Allows the users who may get /metrics on the host's API server. */
-function reviewed(host: Client, clock: Pick<Clock, 'steady'>): Guard {
+function createReviewGuard(host: Client, clock: Pick<Clock, 'steady'>): Guard {
   const answered = new Map<string, { readonly until: number; readonly answer: ReturnType<Guard> }>()
   let inFlight = 0
   return async (token) => {
@@ -105,12 +105,12 @@ function reviewed(host: Client, clock: Pick<Clock, 'steady'>): Guard {
     const id = digest(token).toString('base64')
     const before = answered.get(id)
     if (before !== undefined && before.until > clock.steady()) return before.answer
-    if (inFlight >= ASKING) return [429, 'too many token reviews in progress']
+    if (inFlight >= MAX_CONCURRENT_REVIEWS) return [429, 'too many token reviews in progress']
     inFlight++
     const answer = review(host, token).finally(() => inFlight--)
     answered.delete(id)
-    for (const oldest of answered.keys()) if (answered.size >= REMEMBERED) answered.delete(oldest)
-    answered.set(id, { until: clock.steady() + FRESH, answer })
+    for (const oldest of answered.keys()) if (answered.size >= MAX_CACHED_TOKENS) answered.delete(oldest)
+    answered.set(id, { until: clock.steady() + REVIEW_TTL_MS, answer })
     answer.catch(() => answered.delete(id))
     return answer
   }
@@ -125,12 +125,12 @@ interface User {
 
 async function review(host: Client, token: string): ReturnType<Guard> {
   try {
-    const { status } = await host.create(TOKENS, { metadata: {}, spec: { token } })
+    const { status } = await host.create(TOKEN_REVIEWS, { metadata: {}, spec: { token } })
     const { authenticated, user } = status as { readonly authenticated?: boolean; readonly user: User }
     if (authenticated !== true) return [401, 'the host cluster rejected the token']
     const { username, ...rest } = user
     const spec = { user: username, ...rest, nonResourceAttributes: { path: PATH, verb: 'get' } }
-    const access = await host.create(ACCESS, { metadata: {}, spec })
+    const access = await host.create(ACCESS_REVIEWS, { metadata: {}, spec })
     if (access['status'].allowed === true) return undefined
     return [403, `${username} may not get the nonResourceURL ${PATH} in the host cluster`]
   } catch (error) {

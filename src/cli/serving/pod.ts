@@ -8,7 +8,7 @@ export interface Pod {
 }
 
 /** Returns undefined outside the pod of an installation. */
-export function ownPod(env: NodeJS.ProcessEnv = process.env): Pod | undefined {
+export function readOwnPod(env: NodeJS.ProcessEnv = process.env): Pod | undefined {
   const { KUBERNETES_SERVICE_HOST: host, POD_IPS: ips, POD_NAME: name, POD_NAMESPACE: namespace } = env
   if (!host || !ips || !name || !namespace) return undefined
   return { ips: ips.split(','), name, namespace }

@@ -15,10 +15,10 @@ export interface Check {
 export type Probes = Readonly<Record<'/startupz' | '/livez' | '/readyz', readonly Check[]>>
 
 /** At this limit, a new connection closes the oldest one. */
-const MOST = 64
+const MAX_CONNECTIONS = 64
 /** The timeout of a check, and how long its result is cached. */
-const LIMIT = 3000
-const FRESH = 1000
+const CHECK_TIMEOUT_MS = 3000
+const RESULT_TTL_MS = 1000
 
 export async function serveProbes(
   port: number,
@@ -26,26 +26,26 @@ export async function serveProbes(
   probes: Probes,
   steady: () => number,
 ): Promise<Server> {
-  const results = new Results(steady)
+  const results = new ResultCache(steady)
   const server = createServer((request, response) => {
     const path = (request.url ?? '').split('?')[0]!
     const checks = Object.hasOwn(probes, path) ? probes[path as keyof Probes] : undefined
     if (checks === undefined || request.method !== 'GET')
       return end(response, 404, `${Object.keys(probes).join(' ')}\n`)
-    void Promise.all(checks.map((check) => results.of(check))).then((problems) => {
+    void Promise.all(checks.map((check) => results.get(check))).then((problems) => {
       const lines = checks.map(({ name }, i) =>
         problems[i] === undefined ? `ok ${name}` : `no ${name}: ${problems[i]}`,
       )
       end(response, problems.every((one) => one === undefined) ? 200 : 503, `${lines.join('\n')}\n`)
     })
   })
-  server.headersTimeout = LIMIT
-  server.requestTimeout = LIMIT
+  server.headersTimeout = CHECK_TIMEOUT_MS
+  server.requestTimeout = CHECK_TIMEOUT_MS
   const open = new Set<Socket>()
   server.on('connection', (socket) => {
     open.add(socket)
     socket.once('close', () => open.delete(socket))
-    if (open.size > MOST) for (const oldest of open) return void oldest.destroy()
+    if (open.size > MAX_CONNECTIONS) for (const oldest of open) return void oldest.destroy()
   })
   await new Promise<void>((resolve, reject) => {
     server.once('error', (error) => reject(new CliError(`cannot serve probes on port ${port}: ${error.message}`)))
@@ -60,7 +60,7 @@ function end(response: ServerResponse, code: number, text: string): void {
 }
 
 /** Caches the results of checks and shares them between requests. */
-class Results {
+class ResultCache {
   readonly #steady: () => number
   readonly #known = new Map<Check, { readonly at: number; readonly answer: Promise<string | undefined> }>()
   readonly #running = new Set<Check>()
@@ -69,20 +69,23 @@ class Results {
     this.#steady = steady
   }
 
-  of(check: Check): Promise<string | undefined> {
+  get(check: Check): Promise<string | undefined> {
     const known = this.#known.get(check)
-    if (known !== undefined && (this.#running.has(check) || this.#steady() - known.at < FRESH)) return known.answer
+    if (known !== undefined && (this.#running.has(check) || this.#steady() - known.at < RESULT_TTL_MS))
+      return known.answer
     this.#running.add(check)
     const asked = Promise.resolve()
       .then(() => check.problem())
       .catch((error: unknown) => (error instanceof Error ? error.message : String(error)))
       .finally(() => this.#running.delete(check))
-    const answer = Promise.race([asked, late()])
+    const answer = Promise.race([asked, reportTimeout()])
     this.#known.set(check, { at: this.#steady(), answer })
     return answer
   }
 }
 
-function late(): Promise<string> {
-  return new Promise((resolve) => setTimeout(() => resolve(`timed out after ${LIMIT / 1000} s`), LIMIT).unref())
+function reportTimeout(): Promise<string> {
+  return new Promise((resolve) =>
+    setTimeout(() => resolve(`timed out after ${CHECK_TIMEOUT_MS / 1000} s`), CHECK_TIMEOUT_MS).unref(),
+  )
 }

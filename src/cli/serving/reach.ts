@@ -1,39 +1,39 @@
 /** The flags for the egress policy: the addresses that tenants' API servers may connect to. */
-import { reach, SENSITIVE, type ReachOptions } from '../../apiserver/dial/reach.ts'
-import { text, type Command, type Input } from '../command.ts'
+import { createEgressPolicy, SENSITIVE_RANGES, type ReachOptions } from '../../apiserver/dial/reach.ts'
+import { readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
 
-export const reachOptions: Command['options'] = {
+export const egressOptions: Command['options'] = {
   'allow-calls': {
     type: 'string',
     value: 'CIDR,…',
-    also: ['egress-allow'],
+    aliases: ['egress-allow'],
     description: "addresses that tenants' webhooks and API services may use, even if otherwise denied",
   },
   'deny-calls': {
     type: 'string',
     value: 'CIDR,…',
-    also: ['egress-deny'],
+    aliases: ['egress-deny'],
     description:
       "addresses that tenants' webhooks and API services may not use, in addition to loopback, link-local and metadata addresses",
   },
   'local-calls': {
     type: 'boolean',
-    also: ['egress-local-only'],
+    aliases: ['egress-local-only'],
     description: "restrict tenants' API servers to this machine and --allow-calls; always on for an embedded host",
   },
 }
 
 /** @throws CliError if a value is not a CIDR range */
-export function reachOf(input: Input): ReachOptions {
-  const list = (name: string) => (text(input, name) ?? '').split(',').filter((range) => range !== '')
+export function readEgressFlags(input: Input): ReachOptions {
+  const list = (name: string) => (readString(input, name) ?? '').split(',').filter((range) => range !== '')
   const options: ReachOptions = {
     allowed: list('allow-calls'),
-    denied: [...SENSITIVE, ...list('deny-calls')],
+    denied: [...SENSITIVE_RANGES, ...list('deny-calls')],
     ...(input.options['local-calls'] === true && { outside: false }),
   }
   try {
-    reach(options)
+    createEgressPolicy(options)
   } catch (error) {
     throw new CliError(
       (error as Error).message,

@@ -7,7 +7,7 @@ import { connect } from 'node:tls'
 import { resources } from '../../client/resources.ts'
 import { startCluster } from '../../cluster/cluster.ts'
 import { readIdentity } from '../../cluster/pki/identity.ts'
-import { silent } from '../../cluster/log.ts'
+import { silentLog } from '../../cluster/log.ts'
 import { openRange } from '../../cluster/storage/keyspace.ts'
 import { Runtime } from '../../cluster/runtime/runtime.ts'
 import { simulatedNodes } from '../../cluster/simulated.ts'
@@ -24,8 +24,8 @@ const PATHS = [
 ]
 
 /** Returns the status line of each response. Leaves no state behind. */
-export async function rehearse(): Promise<string[]> {
-  const runtime = new Runtime({ log: silent, store: memoryStore() })
+export async function warmUp(): Promise<string[]> {
+  const runtime = new Runtime({ log: silentLog, store: memoryStore() })
   try {
     const { now, store } = runtime
     const options = { runtime, id: NAME, name: NAME, lazyStart: true, sleepers: virtualControllers }
@@ -47,6 +47,6 @@ export async function rehearse(): Promise<string[]> {
     return lines
   } finally {
     await runtime.close()
-    runtime.rest.collect()
+    runtime.idleGc.collect()
   }
 }

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { rulesOf } from './rules.ts'
+import { readPolicyFlags } from './rules.ts'
 
 const isolationOf = async (isolation: string) =>
-  (await rulesOf({ options: { isolation }, words: [] } as unknown as Parameters<typeof rulesOf>[0])).isolation
+  (await readPolicyFlags({ options: { isolation }, words: [] } as unknown as Parameters<typeof readPolicyFlags>[0]))
+    .isolation
 
 test('--isolation accepts a profile name, or YAML with a quota', async () => {
   assert.deepEqual(await isolationOf('shared'), { profile: 'shared' })

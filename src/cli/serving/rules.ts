@@ -1,6 +1,6 @@
 /** The flags of commands that run a manager: the sync policy and the default isolation. */
 import { existsSync } from 'node:fs'
-import { text, type Command, type Input } from '../command.ts'
+import { readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes } from '../errors.ts'
 import type { IsolationDefaults } from '../../manager/isolation/profiles.ts'
 import type { ManagerSetup } from '../../manager/setup.ts'
@@ -28,35 +28,35 @@ export const rulesOptions: Command['options'] = {
   'service-gate': {
     type: 'string',
     value: 'IMAGE',
-    also: ['node-agent-image'],
+    aliases: ['node-agent-image'],
     description: 'image of this program, on hosts whose nodes run "tenantry node": allows isolation.services node',
   },
 }
 
 /** @throws CliError if a flag or its file is invalid */
-export async function rulesOf(input: Input): Promise<Pick<ManagerSetup, 'rules' | 'isolation'>> {
-  const sandbox = text(input, 'sandbox-class')
-  const gate = text(input, 'service-gate')
+export async function readPolicyFlags(input: Input): Promise<Pick<ManagerSetup, 'rules' | 'isolation'>> {
+  const sandbox = readString(input, 'sandbox-class')
+  const gate = readString(input, 'service-gate')
   const isolation = {
-    ...(await defaultsOf(text(input, 'isolation'))),
+    ...(await readIsolationDefaults(readString(input, 'isolation'))),
     ...(sandbox !== undefined && { sandbox }),
     ...(gate !== undefined && { gate }),
   }
-  return { isolation, ...(await hostRules(text(input, 'rules'))) }
+  return { isolation, ...(await readHostRules(readString(input, 'rules'))) }
 }
 
-async function defaultsOf(given = 'shared'): Promise<IsolationDefaults> {
+async function readIsolationDefaults(given = 'shared'): Promise<IsolationDefaults> {
   if (given === 'shared') return { profile: given }
-  const [{ checkDefaults, PROFILE_NAMES }, { quoteIsolation }] = await Promise.all([
+  const [{ validateIsolationDefaults, PROFILE_NAMES }, { quoteIsolation }] = await Promise.all([
     import('../../manager/isolation/profiles.ts'),
     import('../../manager/api/quantities.ts'),
   ])
   const isFile = !PROFILE_NAMES.includes(given) && (existsSync(given) || /^[^:{]*[./][^:]*$/.test(given))
-  const check = (value: unknown): IsolationDefaults => checkDefaults(quoteIsolation(value))
+  const check = (value: unknown): IsolationDefaults => validateIsolationDefaults(quoteIsolation(value))
   return readFlag('isolation', given, isFile, check, 'See docs/concepts/isolation.md for all settings.')
 }
 
-async function hostRules(given: string | undefined): Promise<{ readonly rules?: Partial<HostRules> }> {
+async function readHostRules(given: string | undefined): Promise<{ readonly rules?: Partial<HostRules> }> {
   if (given === undefined) return {}
   const { checkRules } = await import('../../syncer/policy/host-rules.ts')
   const isFile = !given.trimStart().startsWith('{')

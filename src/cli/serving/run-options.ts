@@ -1,5 +1,5 @@
 import { setHttp2Implementation } from '../../apiserver/transport/http2-implementation.ts'
-import { text, type Command, type Input } from '../command.ts'
+import { readString, type Command, type Input } from '../command.ts'
 
 /** Options of commands that run clusters in this process. */
 export const runOptions: Command['options'] = {
@@ -34,6 +34,6 @@ export const runOptions: Command['options'] = {
 
 /** Call before the first API server listens. */
 export function applyHttp2Option(input: Input): void {
-  const chosen = text(input, 'http2')
+  const chosen = readString(input, 'http2')
   if (chosen !== undefined) setHttp2Implementation(chosen === 'node' ? 'node' : 'builtin')
 }

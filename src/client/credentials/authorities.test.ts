@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { createCa, issueCertificate } from '../../machinery/pki/certificate.ts'
-import { trustSystem } from './authorities.ts'
+import { trustSystemCas } from './authorities.ts'
 import { HttpsClient } from '../https.ts'
 
 test("a connection without a CA trusts the system's CAs in addition to Node's", async () => {
@@ -28,7 +28,7 @@ test("a connection without a CA trusts the system's CAs in addition to Node's", 
   writeFileSync(join(dir, 'ca.pem'), ca.certificate)
   process.env['SSL_CERT_FILE'] = join(dir, 'ca.pem')
   await assert.rejects(ask, /unable to verify|issuer certificate/)
-  trustSystem()
+  trustSystemCas()
   assert.equal(await ask(), '{}')
   server.close()
   rmSync(dir, { recursive: true })

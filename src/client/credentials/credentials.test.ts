@@ -86,10 +86,10 @@ test('Credentials reloads certificate and CA files once they are complete', asyn
   write('clientKey', two!.key)
   write('ca', next!.certificate)
   // A 401 triggers a reload.
-  assert.equal(await credentials.renewed(first), true)
+  assert.equal(await credentials.renewAfterRejection(first), true)
   const second = await credentials.current()
   assert.deepEqual(second, { ca: next!.certificate, certificate: two!.certificate, key: two!.key })
-  assert.equal(await credentials.renewed(second), false)
+  assert.equal(await credentials.renewAfterRejection(second), false)
   rmSync(files['ca']!)
   clock = 30_000
   assert.equal(await credentials.current(), second)
@@ -124,7 +124,7 @@ test('Credentials reloads a complete kubeconfig for the same server', async () =
   now = 30_000
   assert.equal(await token(), 'Bearer two')
   write('https://x', 'three')
-  assert.equal(await credentials.renewed(await credentials.current()), true)
+  assert.equal(await credentials.renewAfterRejection(await credentials.current()), true)
   assert.equal(await token(), 'Bearer three')
 })
 

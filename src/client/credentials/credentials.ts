@@ -18,7 +18,7 @@ export interface Credential {
 }
 
 /** The time for which file contents are cached. */
-const FILE_AGE = 10_000
+const FILE_CACHE_MS = 10_000
 
 /** The credentials of one connection. Concurrent callers share one renewal. */
 export class Credentials {
@@ -26,19 +26,19 @@ export class Credentials {
   readonly #clock: Pick<Clock, 'now' | 'steady'>
   readonly #signal: AbortSignal
   /** Whether the credentials come from a source that can change. */
-  readonly #changes: boolean
+  readonly #canChange: boolean
   #current: Credential | undefined
   /** When the credential expires, in milliseconds since the epoch. */
-  #until = Number.NEGATIVE_INFINITY
+  #expiresAt = Number.NEGATIVE_INFINITY
   /** When the files are read again, on the monotonic clock. */
-  #look = Number.POSITIVE_INFINITY
+  #reloadAt = Number.POSITIVE_INFINITY
   #renewing: Promise<Credential> | undefined
   /** The credential that was last read from files. */
   #read: Credential | undefined
   /** The modification times of the kubeconfig files. */
   #written: string | undefined
   /** The exec plugin's latest credential and its expiry. */
-  #given: { readonly credential: Credential; readonly until: number } | undefined
+  #pluginResult: { readonly credential: Credential; readonly until: number } | undefined
 
   /** @param signal terminates a running exec plugin */
   constructor(connection: Connection, clock: Pick<Clock, 'now' | 'steady'>, signal: AbortSignal) {
@@ -46,11 +46,11 @@ export class Credentials {
     this.#clock = clock
     this.#signal = signal
     const { files = {}, tokenFile, source } = connection
-    this.#changes =
-      tokenFile !== undefined || source !== undefined || asksProgram(connection) || Object.keys(files).length > 0
-    if (this.#changes) return
-    this.#current = fixed(connection)
-    this.#until = Number.POSITIVE_INFINITY
+    this.#canChange =
+      tokenFile !== undefined || source !== undefined || usesExecPlugin(connection) || Object.keys(files).length > 0
+    if (this.#canChange) return
+    this.#current = getInlineCredential(connection)
+    this.#expiresAt = Number.POSITIVE_INFINITY
   }
 
   /**
@@ -59,22 +59,22 @@ export class Credentials {
    * @throws Error if the exec plugin fails, or if the token file cannot be read and was never read before
    */
   current(): Credential | Promise<Credential> {
-    const isValid = this.#clock.now() < this.#until && this.#clock.steady() < this.#look
-    return this.#current !== undefined && isValid ? this.#current : this.#again()
+    const isValid = this.#clock.now() < this.#expiresAt && this.#clock.steady() < this.#reloadAt
+    return this.#current !== undefined && isValid ? this.#current : this.#renewOnce()
   }
 
   /** Called after the server has rejected `used`. Returns whether a different credential is available now. */
-  async renewed(used: Credential): Promise<boolean> {
-    if (!this.#changes) return false
+  async renewAfterRejection(used: Credential): Promise<boolean> {
+    if (!this.#canChange) return false
     if (this.#current === used) {
-      this.#until = Number.NEGATIVE_INFINITY
-      this.#given = undefined
+      this.#expiresAt = Number.NEGATIVE_INFINITY
+      this.#pluginResult = undefined
       this.#written = ''
     }
     return (await this.current()) !== used
   }
 
-  #again(): Promise<Credential> {
+  #renewOnce(): Promise<Credential> {
     this.#renewing ??= this.#renew().finally(() => (this.#renewing = undefined))
     return this.#renewing
   }
@@ -84,12 +84,12 @@ export class Credentials {
     const { files, tokenFile, source } = this.#connection
     const inFiles = files !== undefined || tokenFile !== undefined || source !== undefined
     // The cache time counts from the read, not from the end of a slow exec plugin.
-    const reloadAt = this.#clock.steady() + FILE_AGE
-    const found = inFiles ? await this.#fromFiles() : fixed(this.#connection)
-    const given = asksProgram(this.#connection) ? await this.#fromProgram() : undefined
+    const reloadAt = this.#clock.steady() + FILE_CACHE_MS
+    const found = inFiles ? await this.#fromFiles() : getInlineCredential(this.#connection)
+    const given = usesExecPlugin(this.#connection) ? await this.#fromPlugin() : undefined
     const credential = { ...found, ...given?.credential }
-    this.#until = given?.until ?? Number.POSITIVE_INFINITY
-    this.#look = inFiles ? reloadAt : Number.POSITIVE_INFINITY
+    this.#expiresAt = given?.until ?? Number.POSITIVE_INFINITY
+    this.#reloadAt = inFiles ? reloadAt : Number.POSITIVE_INFINITY
     // An unchanged credential keeps its identity.
     if (this.#current === undefined || !equal(this.#current, credential)) this.#current = credential
     return this.#current
@@ -116,25 +116,25 @@ export class Credentials {
     this.#read = undefined
   }
 
-  async #fromProgram(): Promise<{ readonly credential: Credential; readonly until: number }> {
-    if (this.#given !== undefined && this.#clock.now() < this.#given.until) return this.#given
+  async #fromPlugin(): Promise<{ readonly credential: Credential; readonly until: number }> {
+    if (this.#pluginResult !== undefined && this.#clock.now() < this.#pluginResult.until) return this.#pluginResult
     const { exec } = this.#connection
     const { token, expires: until = Number.POSITIVE_INFINITY, ...pair } = await runExecPlugin(exec!, this.#signal)
     const credential = token === undefined ? pair : { ...pair, authorization: `Bearer ${token}` }
-    return (this.#given = { credential, until })
+    return (this.#pluginResult = { credential, until })
   }
 
   /** A file that is unreadable or partly written leaves its previous value in place. */
   async #fromFiles(): Promise<Credential> {
     const { files = {}, tokenFile } = this.#connection
-    const before = this.#read ?? fixed(this.#connection)
+    const before = this.#read ?? getInlineCredential(this.#connection)
     const { ca: caFile, clientCertificate, clientKey } = files
-    const [ca, certificate, key] = await Promise.all([caFile, clientCertificate, clientKey].map(textOf))
+    const [ca, certificate, key] = await Promise.all([caFile, clientCertificate, clientKey].map(readOptionalFile))
     const next: { -readonly [field in keyof Credential]: Credential[field] } = { ...before }
     if (ca !== undefined && ca !== before.ca && isCertificate(ca)) next.ca = ca
     const pair = { certificate: certificate ?? before.certificate, key: key ?? before.key }
     const other = pair.certificate !== before.certificate || pair.key !== before.key
-    if (other && belong(pair.certificate, pair.key)) Object.assign(next, pair)
+    if (other && matchesKey(pair.certificate, pair.key)) Object.assign(next, pair)
     if (tokenFile !== undefined) {
       const token = await readFile(tokenFile, 'utf8').catch((cause: unknown) => {
         if (this.#read === undefined) throw new Error(`cannot read the token file ${tokenFile}`, { cause })
@@ -147,12 +147,20 @@ export class Credentials {
 }
 
 /** The exec plugin runs only if no other credential is configured. */
-function asksProgram({ exec, token, tokenFile, username, clientCertificate }: Connection): boolean {
+function usesExecPlugin({ exec, token, tokenFile, username, clientCertificate }: Connection): boolean {
   return exec !== undefined && [token, tokenFile, username, clientCertificate].every((other) => other === undefined)
 }
 
 /** Returns the credential that is inline in the connection. */
-function fixed({ ca, token, tokenFile, username, password, clientCertificate, clientKey }: Connection): Credential {
+function getInlineCredential({
+  ca,
+  token,
+  tokenFile,
+  username,
+  password,
+  clientCertificate,
+  clientKey,
+}: Connection): Credential {
   const basic = username === undefined ? undefined : Buffer.from(`${username}:${password ?? ''}`).toString('base64')
   const authorization = token !== undefined ? `Bearer ${token}` : basic === undefined ? undefined : `Basic ${basic}`
   return {
@@ -163,7 +171,7 @@ function fixed({ ca, token, tokenFile, username, password, clientCertificate, cl
   }
 }
 
-async function textOf(file: string | undefined): Promise<string | undefined> {
+async function readOptionalFile(file: string | undefined): Promise<string | undefined> {
   return file === undefined ? undefined : readFile(file, 'utf8').catch(() => undefined)
 }
 
@@ -176,7 +184,7 @@ function isCertificate(pem: string): boolean {
 }
 
 /** Whether the certificate matches the key. It does not while only one of the two files has been replaced. */
-function belong(certificate: string | undefined, key: string | undefined): boolean {
+function matchesKey(certificate: string | undefined, key: string | undefined): boolean {
   if (certificate === undefined || key === undefined) return false
   try {
     return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key))

@@ -12,12 +12,12 @@ const EXEC_VERSIONS = ['client.authentication.k8s.io/v1', 'client.authentication
 const EXEC_CONFIG = 'client.authentication.k8s.io/exec'
 
 /** A command with a path separator is relative to its kubeconfig. Any other command is looked up on PATH. */
-export function commandIn(command: string, directory: string): string {
+export function resolveCommand(command: string, directory: string): string {
   return /[/\\]/.test(command) && !isAbsolute(command) ? join(directory, command) : command
 }
 
 /** Returns a user's exec plugin. @throws KubeconfigError that names the user */
-export function execOf(
+export function parseExecPlugin(
   value: unknown,
   who: string,
   cluster: Record<string, unknown>,
@@ -42,7 +42,7 @@ export function execOf(
   return {
     label,
     apiVersion,
-    command: commandIn(command, directory),
+    command: resolveCommand(command, directory),
     args: ((fields['args'] ?? []) as unknown[]).map(String),
     env: Object.fromEntries(env.map((one) => [one.name, one.value])),
     interactiveMode,

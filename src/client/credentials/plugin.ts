@@ -28,7 +28,7 @@ export interface ExecCredential {
 }
 
 /** In characters. */
-const MAX_OUTPUT = 1024 * 1024
+const MAX_OUTPUT_LENGTH = 1024 * 1024
 
 /** Runs the plugin once, with this process's stderr. @throws Error that names the kubeconfig user */
 export async function runExecPlugin(plugin: ExecPlugin, signal?: AbortSignal): Promise<ExecCredential> {
@@ -38,17 +38,17 @@ export async function runExecPlugin(plugin: ExecPlugin, signal?: AbortSignal): P
   const interactive = plugin.interactiveMode !== 'Never' && terminal
   const spec = { ...(plugin.cluster === undefined ? {} : { cluster: plugin.cluster }), interactive }
   const info = JSON.stringify({ kind: 'ExecCredential', apiVersion: plugin.apiVersion, spec })
-  const output = await outputOf(plugin, info, interactive, signal)
+  const output = await readOutput(plugin, info, interactive, signal)
   let value: unknown
   try {
     value = parseJson(output)
   } catch (error) {
     throw new Error(`${plugin.label}: its output is not valid JSON`, { cause: error })
   }
-  return credentialIn(plugin, value)
+  return parseCredential(plugin, value)
 }
 
-function outputOf(plugin: ExecPlugin, info: string, interactive: boolean, signal?: AbortSignal): Promise<string> {
+function readOutput(plugin: ExecPlugin, info: string, interactive: boolean, signal?: AbortSignal): Promise<string> {
   const { label, command, args, env, installHint } = plugin
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
@@ -59,21 +59,22 @@ function outputOf(plugin: ExecPlugin, info: string, interactive: boolean, signal
     let output = ''
     child.stdout!.setEncoding('utf8').on('data', (piece: string) => {
       output += piece
-      if (output.length > MAX_OUTPUT) child.kill()
+      if (output.length > MAX_OUTPUT_LENGTH) child.kill()
     })
     child.on('error', (error: NodeJS.ErrnoException) => {
       const hint = error.code === 'ENOENT' && installHint !== undefined ? `\n${installHint}` : ''
       reject(new Error(`${label}: ${error.message}${hint}`, { cause: error }))
     })
     child.on('close', (code, killed) => {
-      if (output.length > MAX_OUTPUT) reject(new Error(`${label}: it printed more than ${MAX_OUTPUT} characters`))
+      if (output.length > MAX_OUTPUT_LENGTH)
+        reject(new Error(`${label}: it printed more than ${MAX_OUTPUT_LENGTH} characters`))
       else if (code === 0) resolve(output)
       else reject(new Error(`${label}: ${command} exited with ${killed ?? code}`))
     })
   })
 }
 
-function credentialIn({ label, apiVersion }: ExecPlugin, value: unknown): ExecCredential {
+function parseCredential({ label, apiVersion }: ExecPlugin, value: unknown): ExecCredential {
   if (!isObject(value) || value['kind'] !== 'ExecCredential' || value['apiVersion'] !== apiVersion)
     throw new Error(`${label}: its output is not an ExecCredential of ${apiVersion}`)
   const { status } = value

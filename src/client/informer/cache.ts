@@ -98,7 +98,7 @@ export class Cache<T extends KubeObject> {
   put(object: T): void {
     const events: InformerEvent<T>[] = []
     this.#store(keyOfObject(object), object, events)
-    this.#tell(events)
+    this.#notify(events)
   }
 
   /** Removes an object. `last` is its last state. */
@@ -107,7 +107,7 @@ export class Cache<T extends KubeObject> {
     const old = this.#objects.get(key)
     if (old === undefined) return
     this.#remove(key, old)
-    this.#tell([{ type: 'delete', object: last }])
+    this.#notify([{ type: 'delete', object: last }])
   }
 
   /** Replaces the contents of the cache. All changes are applied before the first event is delivered. */
@@ -120,7 +120,7 @@ export class Cache<T extends KubeObject> {
       events.push({ type: 'delete', object })
     }
     for (const object of objects) this.#store(keyOfObject(object), object, events)
-    this.#tell(events)
+    this.#notify(events)
   }
 
   #store(key: string, object: T, events: InformerEvent<T>[]): void {
@@ -145,7 +145,7 @@ export class Cache<T extends KubeObject> {
   }
 
   /** A handler that is added during delivery has already seen the final state, so it receives none of these events. */
-  #tell(events: readonly InformerEvent<T>[]): void {
+  #notify(events: readonly InformerEvent<T>[]): void {
     const handlers = this.#handlers
     for (const event of events)
       for (const handler of handlers) if (this.#handlers.includes(handler)) this.#call(handler, event)

@@ -4,10 +4,10 @@ import type { Client, InformerOptions, Resource } from '../contract.ts'
 import { resources } from '../resources.ts'
 
 /** Generous, because the machine may be busy. */
-const LIMIT = 120_000
+const TIMEOUT_MS = 120_000
 
 /** Resolves with the first defined result of `look`. `what` names the condition in the timeout error. */
-export async function found<T>(
+export async function waitForObjects<T>(
   client: Client,
   resource: Resource,
   options: InformerOptions,
@@ -19,8 +19,8 @@ export async function found<T>(
   try {
     return await new Promise<T>((resolve, reject) => {
       const timer = setTimeout(
-        () => reject(new Error(`timed out after ${LIMIT / 1000} s waiting until ${what}`)),
-        LIMIT,
+        () => reject(new Error(`timed out after ${TIMEOUT_MS / 1000} s waiting until ${what}`)),
+        TIMEOUT_MS,
       )
       const check = (): void => {
         const seen = look(informer.list())
@@ -45,13 +45,17 @@ export const isTrue = (object: KubeObject, type: string): boolean =>
     (one) => one.type === type && one.status === 'True',
   )
 
-export const nodesAreReady = (client: Client, count: number): Promise<true> =>
-  found(client, resources.nodes, {}, 'the nodes are ready', (nodes) =>
+export const waitForReadyNodes = (client: Client, count: number): Promise<true> =>
+  waitForObjects(client, resources.nodes, {}, 'the nodes are ready', (nodes) =>
     nodes.filter((node) => isTrue(node, 'Ready')).length >= count ? true : undefined,
   )
 
 /** Pods are rejected until their namespace has its default ServiceAccount. */
-export const podsCanBeMade = (client: Client): Promise<true> =>
-  found(client, resources.serviceaccounts, { namespace: 'default' }, 'the default ServiceAccount exists', (accounts) =>
-    accounts.some(({ metadata }) => metadata.name === 'default') ? true : undefined,
+export const waitForDefaultServiceAccount = (client: Client): Promise<true> =>
+  waitForObjects(
+    client,
+    resources.serviceaccounts,
+    { namespace: 'default' },
+    'the default ServiceAccount exists',
+    (accounts) => (accounts.some(({ metadata }) => metadata.name === 'default') ? true : undefined),
   )

@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { KubeList, KubeObject } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'
 import type { Client, InformerOptions, Resource, WatchEvent } from '../contract.ts'
-import { ConnectionError, isAway } from '../errors.ts'
+import { ConnectionError, isUnavailable } from '../errors.ts'
 
 /** Receives the objects and their changes. */
 export interface Sink<T extends KubeObject> {
@@ -37,18 +37,18 @@ export interface ReflectorOptions {
 }
 
 /** A watch that lasted this long did not fail, even if it delivered nothing or was cut. */
-const LASTING = 5000
+const HEALTHY_WATCH_MS = 5000
 /** The lower bound of the watch timeout. */
-const SHORTEST = 4
+const MIN_WATCH_SECONDS = 4
 /** If a watch outlasts its timeout by this much, the server is assumed to be gone. */
-const GRACE = 30_000
+const WATCH_GRACE_MS = 30_000
 /** The number of consecutive watches of under a second after which the reflector backs off. */
-const QUICK_ROUNDS = 10
-const INITIAL_END = 'k8s.io/initial-events-end'
+const MAX_QUICK_ROUNDS = 10
+const INITIAL_EVENTS_END_ANNOTATION = 'k8s.io/initial-events-end'
 
 /** The default `onError`. It ignores an unavailable server, because other requests report that too. */
 export function warn(error: unknown): void {
-  if (!isAway(error)) process.emitWarning(error instanceof Error ? error : String(error))
+  if (!isUnavailable(error)) process.emitWarning(error instanceof Error ? error : String(error))
 }
 
 /** Whether the server cannot serve the requested resourceVersion, so that only a relist helps. */
@@ -64,7 +64,7 @@ function isUnknownParameter(error: unknown): boolean {
 }
 
 /** The watch sent no initial state, because the server ignores `sendInitialEvents`. */
-class NoInitialState extends Error {}
+class NoInitialStateError extends Error {}
 
 export class Reflector<T extends KubeObject> {
   readonly #client: Pick<Client, 'list' | 'watch'>
@@ -116,17 +116,17 @@ export class Reflector<T extends KubeObject> {
       const began = this.#options.now()
       try {
         // Prevents a hot loop, whatever the server does.
-        if (this.#quick > QUICK_ROUNDS) await this.#pause(signal)
-        if (this.#version === '' && this.#sink.replace === undefined) await this.#now(signal)
+        if (this.#quick > MAX_QUICK_ROUNDS) await this.#pause(signal)
+        if (this.#version === '' && this.#sink.replace === undefined) await this.#readCurrentVersion(signal)
         else if (this.#version === '' && !this.#watchList) await this.#list(signal)
         const progress = await this.#watch(signal)
         if (signal.aborted) return
-        if (progress || this.#options.now() - began > LASTING) this.#failures = 0
+        if (progress || this.#options.now() - began > HEALTHY_WATCH_MS) this.#failures = 0
         else await this.#pause(signal)
         this.#seconds = Math.min(this.#options.watchSeconds, this.#seconds * 2)
       } catch (error) {
         if (signal.aborted) return
-        if (this.#recover(error) || this.#cut(error, this.#options.now() - began)) continue
+        if (this.#recover(error) || this.#handleCutWatch(error, this.#options.now() - began)) continue
         this.#options.onError(error)
         await this.#pause(signal, retryAfter(error))
       } finally {
@@ -140,7 +140,7 @@ export class Reflector<T extends KubeObject> {
    */
   #recover(error: unknown): boolean {
     const starting = this.#version === ''
-    if (starting && this.#watchList && (error instanceof NoInitialState || isUnknownParameter(error))) {
+    if (starting && this.#watchList && (error instanceof NoInitialStateError || isUnknownParameter(error))) {
       this.#watchList = false
       return true
     }
@@ -155,12 +155,12 @@ export class Reflector<T extends KubeObject> {
    * Whether the error only means that a proxy cut a watch after `lasted` milliseconds. If so, shortens the watch
    * timeout.
    */
-  #cut(error: unknown, lasted: number): boolean {
-    if (!(error instanceof ConnectionError) || !error.broken || lasted <= LASTING) return false
+  #handleCutWatch(error: unknown, lasted: number): boolean {
+    if (!(error instanceof ConnectionError) || !error.broken || lasted <= HEALTHY_WATCH_MS) return false
     // An initial state that takes longer than the proxy allows is listed in pages instead.
     if (this.#version === '') this.#watchList = false
     this.#failures = 0
-    this.#seconds = Math.min(this.#options.watchSeconds, Math.max(SHORTEST, (lasted / 1000) * 0.45))
+    this.#seconds = Math.min(this.#options.watchSeconds, Math.max(MIN_WATCH_SECONDS, (lasted / 1000) * 0.45))
     return true
   }
 
@@ -178,7 +178,7 @@ export class Reflector<T extends KubeObject> {
   }
 
   /** Reads the current resourceVersion, from which only future changes are watched. */
-  async #now(signal: AbortSignal): Promise<void> {
+  async #readCurrentVersion(signal: AbortSignal): Promise<void> {
     const { metadata } = await this.#client.list<T>(this.#resource, { ...this.#selection, limit: 1, signal })
     this.#version = metadata.resourceVersion
   }
@@ -218,7 +218,7 @@ export class Reflector<T extends KubeObject> {
     const { random, initialIdle } = this.#options
     const timeoutSeconds = Math.ceil(this.#seconds * (1 + random()))
     const idle = new AbortController()
-    const limit = setTimeout(() => idle.abort(), timeoutSeconds * 1000 + GRACE).unref()
+    const limit = setTimeout(() => idle.abort(), timeoutSeconds * 1000 + WATCH_GRACE_MS).unref()
     const stream = this.#client.watch<T>(this.#resource, {
       ...this.#selection,
       unmanaged: this.#unmanaged,
@@ -256,7 +256,7 @@ export class Reflector<T extends KubeObject> {
       clearTimeout(timer)
       clearTimeout(limit)
     }
-    if (waiting !== undefined && !signal.aborted && idle.signal.aborted) throw new NoInitialState()
+    if (waiting !== undefined && !signal.aborted && idle.signal.aborted) throw new NoInitialStateError()
     return progress && waiting === undefined
   }
 
@@ -276,7 +276,7 @@ function collect<T extends KubeObject>(
   const { metadata } = event.object
   if (event.type === 'BOOKMARK') {
     // The server ignores `sendInitialEvents`, and frequent changes kept the idle timeout from firing.
-    if (metadata.annotations?.[INITIAL_END] !== 'true') throw new NoInitialState()
+    if (metadata.annotations?.[INITIAL_EVENTS_END_ANNOTATION] !== 'true') throw new NoInitialStateError()
     return true
   }
   const key = `${metadata.namespace ?? ''}\0${metadata.name ?? ''}`

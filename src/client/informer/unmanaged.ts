@@ -1,7 +1,7 @@
 /** Decodes an object without its managed fields, which are a third of a pod's size and half of its decoding time. */
 import { parseJson } from '../../machinery/codec/json.ts'
 
-const BEGIN = ',"managedFields":['
+const MANAGED_FIELDS_START = ',"managedFields":['
 
 /**
  * Parses JSON and, where possible, omits the first `managedFields` list. Use it only for kinds that have such a list
@@ -10,8 +10,8 @@ const BEGIN = ',"managedFields":['
  * @throws SyntaxError
  */
 export function parseUnmanaged(text: string): unknown {
-  const begin = text.indexOf(BEGIN)
-  const end = begin < 0 ? -1 : endOf(text, begin + BEGIN.length)
+  const begin = text.indexOf(MANAGED_FIELDS_START)
+  const end = begin < 0 ? -1 : findListEnd(text, begin + MANAGED_FIELDS_START.length)
   if (end < 0) return parseJson(text)
   try {
     return parseJson(text.slice(0, begin) + text.slice(end))
@@ -24,7 +24,7 @@ export function parseUnmanaged(text: string): unknown {
 /**
  * Finds the end of the list: `}]` before another member or the end of the object. Quotes in strings are always escaped.
  */
-function endOf(text: string, from: number): number {
+function findListEnd(text: string, from: number): number {
   for (let at = text.indexOf('}]', from); at >= 0; at = text.indexOf('}]', at + 2)) {
     const next = text.charAt(at + 2)
     if (next === '}' || (next === ',' && text.charAt(at + 3) === '"')) return at + 2

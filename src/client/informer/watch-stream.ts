@@ -2,7 +2,7 @@
 
 const NEWLINE = 0x0a
 /** The maximum size of an event, which exceeds what any API server stores. */
-const MAX_LINE = 64 * 1024 * 1024
+const MAX_EVENT_BYTES = 64 * 1024 * 1024
 
 /** A line may span many chunks, and a chunk may hold many lines. */
 export class LineSplitter {
@@ -38,13 +38,13 @@ export class LineSplitter {
 
   #keep(part: Uint8Array): void {
     this.#length += part.length
-    if (this.#length > MAX_LINE) throw new RangeError(`a watch event is longer than ${MAX_LINE} bytes`)
+    if (this.#length > MAX_EVENT_BYTES) throw new RangeError(`a watch event is longer than ${MAX_EVENT_BYTES} bytes`)
     this.#parts.push(part)
   }
 }
 
 /** The size of a frame's length prefix. */
-const HEAD = 4
+const LENGTH_PREFIX_BYTES = 4
 
 /** Splits a stream into length-prefixed frames. */
 export class FrameSplitter {
@@ -56,11 +56,11 @@ export class FrameSplitter {
     const all = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes])
     const out: Buffer[] = []
     let at = 0
-    while (all.length - at >= HEAD) {
+    while (all.length - at >= LENGTH_PREFIX_BYTES) {
       const length = all.readUInt32BE(at)
-      if (length > MAX_LINE) throw new RangeError(`a watch event is longer than ${MAX_LINE} bytes`)
-      if (all.length - at < HEAD + length) break
-      at += HEAD + length
+      if (length > MAX_EVENT_BYTES) throw new RangeError(`a watch event is longer than ${MAX_EVENT_BYTES} bytes`)
+      if (all.length - at < LENGTH_PREFIX_BYTES + length) break
+      at += LENGTH_PREFIX_BYTES + length
       out.push(all.subarray(at - length, at))
     }
     this.#rest = all.subarray(at)

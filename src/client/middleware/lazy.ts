@@ -8,7 +8,7 @@ interface StartedCluster {
   readonly ready: Promise<void> | undefined
 }
 
-export class PatientClient extends ClientMiddleware {
+export class LazyClient extends ClientMiddleware {
   readonly #ensureStarted: () => StartedCluster
 
   constructor(ensureStarted: () => StartedCluster) {

@@ -15,7 +15,7 @@ import type {
 } from '../contract.ts'
 import { ClientMiddleware } from './base.ts'
 
-export class ConfinedClient extends ClientMiddleware {
+export class MultiNamespaceClient extends ClientMiddleware {
   protected readonly inner: Client
   readonly namespaces: readonly [string, ...string[]]
 
@@ -56,7 +56,7 @@ export class ConfinedClient extends ClientMiddleware {
   override informer<T extends KubeObject = KubeObject>(resource: Resource, options: InformerOptions = {}): Informer<T> {
     const namespaces = this.#findNamespaces(resource, options.namespace)
     if (namespaces === undefined) return this.inner.informer<T>(resource, options)
-    return new Union(
+    return new UnionInformer(
       new Map(namespaces.map((namespace) => [namespace, this.inner.informer<T>(resource, { ...options, namespace })])),
     )
   }
@@ -73,7 +73,7 @@ export class ConfinedClient extends ClientMiddleware {
 }
 
 /** Combines the informers of several namespaces. */
-class Union<T extends KubeObject> implements Informer<T> {
+class UnionInformer<T extends KubeObject> implements Informer<T> {
   readonly #parts: ReadonlyMap<string, Informer<T>>
 
   constructor(parts: ReadonlyMap<string, Informer<T>>) {

@@ -4,7 +4,7 @@ import { Cache } from '../informer/cache.ts'
 import type { Client, Informer, InformerOptions, Resource, WriteQuery } from '../contract.ts'
 import { ClientMiddleware } from './base.ts'
 
-export function still(client: Client): Client {
+export function snapshotClient(client: Client): Client {
   return new SnapshotClient(client)
 }
 
@@ -25,7 +25,7 @@ class SnapshotClient extends ClientMiddleware {
     const { group, version, resource: plural } = resource
     const key = JSON.stringify([group, version, plural, { ...selection, signal: undefined }])
     let informer = this.#informers.get(key)
-    if (informer === undefined) this.#informers.set(key, (informer = listed(this.inner, resource, selection)))
+    if (informer === undefined) this.#informers.set(key, (informer = listOnce(this.inner, resource, selection)))
     return informer as unknown as Informer<T>
   }
 
@@ -48,7 +48,7 @@ class SnapshotClient extends ClientMiddleware {
 }
 
 /** Returns an informer that holds the result of one list request. */
-function listed(client: Client, resource: Resource, selection: InformerOptions): Informer {
+function listOnce(client: Client, resource: Resource, selection: InformerOptions): Informer {
   const cache = new Cache<KubeObject>((error) => {
     throw error
   })

@@ -12,7 +12,7 @@ import { ClientMiddleware } from './base.ts'
  */
 type Throttle = (inFlight: number) => Promise<void> | undefined
 
-export class PacedClient extends ClientMiddleware {
+export class ThrottledClient extends ClientMiddleware {
   protected readonly inner: Client
   readonly #throttle: Throttle
   #inFlight = 0

@@ -7,10 +7,17 @@ import { connect, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { isGlobalUnicast } from '../../machinery/ip.ts'
 import { every, pause, type Clock } from '../clock.ts'
-import { type Streams, textUpTo } from '../streams/streams.ts'
-import { KUBELET, lastWords, NODE_TUNNELS, TUNNEL, WHY, WINDOW } from './protocol.ts'
+import { type Streams, readTextUpTo } from '../streams/streams.ts'
+import {
+  KUBELET_AUTHORITY,
+  flushBeforeHttp2,
+  NODE_TUNNELS_PATH,
+  TUNNEL_PROTOCOL,
+  REASON_HEADER,
+  WINDOW_BYTES,
+} from './protocol.ts'
 
-interface Place {
+interface HostPort {
   readonly host: string
   readonly port: number
 }
@@ -20,7 +27,7 @@ export interface NodeTunnelOptions {
   /** Name of the node. */
   readonly node: string
   /** The address of the node's kubelet. */
-  readonly kubelet: Place
+  readonly kubelet: HostPort
   readonly clock: Clock
   /** Returns a number in [0, 1). */
   random(): number
@@ -28,34 +35,34 @@ export interface NodeTunnelOptions {
 }
 
 /** The interval between pings. One unanswered ping closes the tunnel. */
-const LOOK = 15_000
+const PING_INTERVAL_MS = 15_000
 /** The timeout for connecting to the API server, the kubelet or a pod. */
-const CONNECT = 10_000
+const CONNECT_TIMEOUT_MS = 10_000
 /** The maximum number of concurrent connections through one tunnel. */
-const STREAMS = 256
-const FIRST_PAUSE = 500
-const LONGEST_PAUSE = 30_000
+const MAX_STREAMS = 256
+const INITIAL_BACKOFF_MS = 500
+const MAX_BACKOFF_MS = 30_000
 /** The maximum size of an error response that is reported. */
-const MAX_REFUSAL = 2000
+const MAX_ERROR_BYTES = 2000
 
 /** Returns the milliseconds until the next attempt. `failures` is at least 1. */
-export function pauseAfter(failures: number, random: number): number {
-  return Math.min(LONGEST_PAUSE, FIRST_PAUSE * 2 ** Math.min(failures - 1, 16)) * (0.5 + random / 2)
+export function computeBackoff(failures: number, random: number): number {
+  return Math.min(MAX_BACKOFF_MS, INITIAL_BACKOFF_MS * 2 ** Math.min(failures - 1, 16)) * (0.5 + random / 2)
 }
 
 /**
  * Resolves the target of a connection. Of the services that listen only on the node itself, only the kubelet is
  * reachable.
  */
-export function placeOf(authority = '', kubelet: Place): Place | undefined {
-  if (authority === KUBELET) return kubelet
+export function resolveTarget(authority = '', kubelet: HostPort): HostPort | undefined {
+  if (authority === KUBELET_AUTHORITY) return kubelet
   const [, bracketed, plain, port] = /^(?:\[([\da-f:.]+)\]|([\d.]+)):(\d{1,5})$/i.exec(authority) ?? []
   const host = bracketed ?? plain ?? ''
   return isGlobalUnicast(host) ? { host, port: Number(port) } : undefined
 }
 
 /** Keeps a tunnel open, and reconnects when it breaks, until the signal is aborted. */
-export async function keepNodeTunnel(options: NodeTunnelOptions, signal: AbortSignal): Promise<void> {
+export async function runNodeTunnel(options: NodeTunnelOptions, signal: AbortSignal): Promise<void> {
   const { node, clock, log, random } = options
   let failures = 0
   while (!signal.aborted) {
@@ -66,33 +73,35 @@ export async function keepNodeTunnel(options: NodeTunnelOptions, signal: AbortSi
       await serve(socket, options, signal)
       // A short-lived tunnel keeps its back-off, so that two agents with one node name do not displace each other in a
       // loop.
-      if (clock.steady() - since > LONGEST_PAUSE) failures = 0
+      if (clock.steady() - since > MAX_BACKOFF_MS) failures = 0
       if (!signal.aborted) log.warn('the tunnel to the API server closed; reconnecting', { node })
     } catch (error) {
       if (!signal.aborted)
         log.warn('failed to open the tunnel to the API server', { node, error: (error as Error).message })
     }
     // Jitter matters here: all nodes lose their tunnels together when the API server restarts.
-    await pause(clock, pauseAfter(++failures, random()), signal).catch(() => undefined)
+    await pause(clock, computeBackoff(++failures, random()), signal).catch(() => undefined)
   }
 }
 
 /** @throws Error if the API server is unreachable or rejects the tunnel */
 async function openTunnel({ server, node, clock }: NodeTunnelOptions, signal: AbortSignal): Promise<Duplex> {
   const late = new AbortController()
-  const cancel = clock.after(CONNECT, () => late.abort(new Error('the API server does not answer')))
+  const cancel = clock.after(CONNECT_TIMEOUT_MS, () => late.abort(new Error('the API server does not answer')))
   try {
     const answer = await server.open({
       method: 'GET',
-      path: NODE_TUNNELS + encodeURIComponent(node),
-      headers: { connection: 'Upgrade', upgrade: TUNNEL },
+      path: NODE_TUNNELS_PATH + encodeURIComponent(node),
+      headers: { connection: 'Upgrade', upgrade: TUNNEL_PROTOCOL },
       signal: AbortSignal.any([signal, late.signal]),
     })
     const { response, socket } = answer
     if (socket === undefined)
-      throw new Error(`the API server responded with ${response.statusCode}: ${await textUpTo(response, MAX_REFUSAL)}`)
+      throw new Error(
+        `the API server responded with ${response.statusCode}: ${await readTextUpTo(response, MAX_ERROR_BYTES)}`,
+      )
     if (answer.head.length > 0) socket.unshift(answer.head)
-    if (!(await lastWords(socket, ''))) throw new Error('the API server closed the connection')
+    if (!(await flushBeforeHttp2(socket, ''))) throw new Error('the API server closed the connection')
     return socket
   } finally {
     cancel()
@@ -102,15 +111,15 @@ async function openTunnel({ server, node, clock }: NodeTunnelOptions, signal: Ab
 /** Resolves when the tunnel has closed. */
 function serve(socket: Duplex, options: NodeTunnelOptions, signal: AbortSignal): Promise<void> {
   const { performServerHandshake } = process.getBuiltinModule('node:http2')
-  const settings = { maxConcurrentStreams: STREAMS, initialWindowSize: WINDOW.connection }
+  const settings = { maxConcurrentStreams: MAX_STREAMS, initialWindowSize: WINDOW_BYTES.connection }
   const session = performServerHandshake(socket, { settings })
-  session.setLocalWindowSize(WINDOW.tunnel)
+  session.setLocalWindowSize(WINDOW_BYTES.tunnel)
   return new Promise((resolve) => {
     const end = (): void => session.destroy()
-    const stop = lookAfter(session, options.clock)
+    const stop = startPings(session, options.clock)
     signal.addEventListener('abort', end, { once: true })
     session.on('error', () => undefined)
-    session.on('stream', (stream, headers) => void lead(stream, headers[':authority'], options))
+    session.on('stream', (stream, headers) => void forwardStream(stream, headers[':authority'], options))
     session.once('close', () => {
       stop()
       signal.removeEventListener('abort', end)
@@ -120,24 +129,28 @@ function serve(socket: Duplex, options: NodeTunnelOptions, signal: AbortSignal):
   })
 }
 
-function lookAfter(session: ServerHttp2Session, clock: Clock): () => void {
+function startPings(session: ServerHttp2Session, clock: Clock): () => void {
   let answered = true
-  return every(clock, LOOK, () => {
+  return every(clock, PING_INTERVAL_MS, () => {
     if (!answered) return session.destroy(new Error('the API server did not reply to a ping'))
     answered = false
     session.ping((error) => void (answered = error === null))
   })
 }
 
-async function lead(stream: ServerHttp2Stream, to: string | undefined, { kubelet }: NodeTunnelOptions): Promise<void> {
+async function forwardStream(
+  stream: ServerHttp2Stream,
+  to: string | undefined,
+  { kubelet }: NodeTunnelOptions,
+): Promise<void> {
   stream.on('error', () => undefined)
   const rejectStream = (reason: string): void => {
-    if (!stream.destroyed) stream.respond({ ':status': 502, [WHY]: reason }, { endStream: true })
+    if (!stream.destroyed) stream.respond({ ':status': 502, [REASON_HEADER]: reason }, { endStream: true })
   }
-  const target = placeOf(to, kubelet)
+  const target = resolveTarget(to, kubelet)
   if (target === undefined) return rejectStream('a node tunnel can reach only the kubelet and pod addresses')
   try {
-    const socket = await connected(target)
+    const socket = await connectTo(target)
     if (stream.destroyed) return void socket.destroy()
     stream.respond({ ':status': 200 })
     join(stream, socket)
@@ -146,8 +159,8 @@ async function lead(stream: ServerHttp2Stream, to: string | undefined, { kubelet
   }
 }
 
-function connected({ host, port }: Place): Promise<Socket> {
-  const socket = connect({ host, port, noDelay: true, allowHalfOpen: true, timeout: CONNECT })
+function connectTo({ host, port }: HostPort): Promise<Socket> {
+  const socket = connect({ host, port, noDelay: true, allowHalfOpen: true, timeout: CONNECT_TIMEOUT_MS })
   return new Promise((resolve, reject) => {
     socket.once('error', reject)
     socket.once('timeout', () => socket.destroy(new Error(`${host}:${port} does not answer`)))

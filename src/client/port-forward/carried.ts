@@ -3,39 +3,39 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
 /** The maximum number of bytes that are buffered for replay. */
-const MAX_KEPT = 64 * 1024
+const MAX_REPLAY_BYTES = 64 * 1024
 
-export class Carried {
+export class Relay {
   readonly #client: Socket
-  readonly #gone = new AbortController()
+  readonly #closed = new AbortController()
   /** The data that the client has sent, or undefined once it can no longer be replayed. */
-  #said: Buffer[] | undefined = []
+  #replay: Buffer[] | undefined = []
   #size = 0
   #ended = false
-  #far: Duplex | undefined
+  #upstream: Duplex | undefined
 
   constructor(client: Socket) {
     this.#client = client
-    client.on('data', (chunk: Buffer) => this.#hear(chunk))
+    client.on('data', (chunk: Buffer) => this.#onClientData(chunk))
     client.on('end', () => {
       this.#ended = true
-      this.#far?.end()
+      this.#upstream?.end()
     })
-    client.on('drain', () => this.#far?.resume())
+    client.on('drain', () => this.#upstream?.resume())
     client.on('error', () => undefined)
     client.on('close', () => {
-      this.#gone.abort(new Error('the client disconnected'))
-      this.#far?.destroy()
+      this.#closed.abort(new Error('the client disconnected'))
+      this.#upstream?.destroy()
     })
   }
 
   /** Aborted when the client disconnects. */
-  get gone(): AbortSignal {
-    return this.#gone.signal
+  get signal(): AbortSignal {
+    return this.#closed.signal
   }
 
-  get over(): boolean {
-    return this.#gone.signal.aborted
+  get isClosed(): boolean {
+    return this.#closed.signal.aborted
   }
 
   /**
@@ -44,8 +44,8 @@ export class Carried {
    * @param onFirstData called when the pod first sends data
    * @throws Error if the stream broke before that, in which case the caller can retry with another stream
    */
-  async by(upstream: Duplex, onFirstData: () => void): Promise<void> {
-    if (this.over) {
+  async relayOver(upstream: Duplex, onFirstData: () => void): Promise<void> {
+    if (this.isClosed) {
       upstream.destroy()
       return
     }
@@ -58,7 +58,7 @@ export class Carried {
     upstream.on('data', (chunk: Buffer) => {
       if (!hasResponded) onFirstData()
       hasResponded = true
-      this.#said = undefined
+      this.#replay = undefined
       if (!client.write(chunk)) upstream.pause()
     })
     upstream.on('end', () => {
@@ -66,31 +66,31 @@ export class Carried {
       client.end()
     })
     upstream.on('drain', () => client.resume())
-    this.#far = upstream
-    for (const chunk of this.#said ?? []) upstream.write(chunk)
+    this.#upstream = upstream
+    for (const chunk of this.#replay ?? []) upstream.write(chunk)
     if (this.#ended) upstream.end()
     client.resume()
     const error = await failed
-    this.#far = undefined
+    this.#upstream = undefined
     if (error === undefined) {
       // Both sides have finished, but the last data may not have reached the client yet.
-      await new Promise<void>((resolve) => (this.over ? resolve() : client.once('close', () => resolve())))
-    } else if (hasResponded || this.#said === undefined) this.breakOff()
+      await new Promise<void>((resolve) => (this.isClosed ? resolve() : client.once('close', () => resolve())))
+    } else if (hasResponded || this.#replay === undefined) this.reset()
     else throw error
   }
 
   /** Resets the connection, so that the client does not mistake the failure for a clean close. */
-  breakOff(): void {
-    this.#gone.abort(new Error('the connection was dropped'))
+  reset(): void {
+    this.#closed.abort(new Error('the connection was dropped'))
     this.#client.resetAndDestroy()
   }
 
-  #hear(chunk: Buffer): void {
-    const upstream = this.#far
+  #onClientData(chunk: Buffer): void {
+    const upstream = this.#upstream
     this.#size += chunk.length
-    if (this.#size > MAX_KEPT && upstream !== undefined) this.#said = undefined
-    this.#said?.push(chunk)
+    if (this.#size > MAX_REPLAY_BYTES && upstream !== undefined) this.#replay = undefined
+    this.#replay?.push(chunk)
     // Applies backpressure if the stream is slow or there is no stream yet.
-    if (upstream === undefined ? this.#size > MAX_KEPT : !upstream.write(chunk)) this.#client.pause()
+    if (upstream === undefined ? this.#size > MAX_REPLAY_BYTES : !upstream.write(chunk)) this.#client.pause()
   }
 }

@@ -7,11 +7,11 @@ import { randomBytes } from 'node:crypto'
 import { addAbortSignal, type Duplex } from 'node:stream'
 import { errors, isReason, StatusError } from '../../machinery/status.ts'
 import type { Connection } from '../connection.ts'
-import { failureOf, secondsOf } from '../errors.ts'
+import { toStatusError, parseRetryAfter } from '../errors.ts'
 import { resourcePath } from '../path.ts'
 import { resources } from '../resources.ts'
-import { Streams, textUpTo, type Streamed } from '../streams/streams.ts'
-import { acceptOf } from '../streams/websocket-frames.ts'
+import { Streams, readTextUpTo, type Streamed } from '../streams/streams.ts'
+import { computeAcceptKey } from '../streams/websocket-frames.ts'
 import { ForwardedStream } from './stream.ts'
 import { Tunnel } from './tunnel.ts'
 
@@ -31,7 +31,7 @@ export interface ForwardOptions {
 const PROTOCOL = 'portforward.k8s.io'
 const TUNNELLED = `SPDY/3.1+${PROTOCOL}`
 /** The maximum size of an error response that is read. */
-const MAX_REFUSAL = 64 * 1024
+const MAX_ERROR_BYTES = 64 * 1024
 
 /**
  * Resolves when the stream is established. If nothing listens on the port, the stream then fails with a ForwardError.
@@ -46,13 +46,13 @@ export function forward(
   return new Forwarder(new Streams(connection)).open(target, options)
 }
 
-type Way = 'websocket' | 'spdy'
+type UpgradeProtocol = 'websocket' | 'spdy'
 type Upgraded = Extract<Streamed, { readonly socket: Duplex }>
 
 /** Opens port-forward streams to one cluster, and remembers which protocol works. */
 export class Forwarder {
   readonly #streams: Pick<Streams, 'open'>
-  #ways: readonly [Way, Way] = ['websocket', 'spdy']
+  #protocols: readonly [UpgradeProtocol, UpgradeProtocol] = ['websocket', 'spdy']
 
   constructor(streams: Pick<Streams, 'open'>) {
     this.#streams = streams
@@ -69,19 +69,23 @@ export class Forwarder {
   }
 
   async #connect(path: string, signal: AbortSignal): Promise<{ readonly socket: Duplex; readonly head: Buffer }> {
-    const [first, second] = this.#ways
-    const opened = await this.#ask(first, path, signal)
+    const [first, second] = this.#protocols
+    const opened = await this.#upgrade(first, path, signal)
     if (!(opened instanceof StatusError)) return opened
     // A proxy may have rejected the protocol, so the other one is tried, unless the pod does not exist.
     if (isReason(opened, 'NotFound')) throw opened
-    const other = await this.#ask(second, path, signal)
+    const other = await this.#upgrade(second, path, signal)
     // Every API server supports SPDY, so its error for SPDY is the relevant one.
     if (other instanceof StatusError) throw second === 'spdy' ? other : opened
-    this.#ways = [second, first]
+    this.#protocols = [second, first]
     return other
   }
 
-  #ask(protocolName: Way, path: string, signal: AbortSignal): Promise<Pick<Upgraded, 'socket' | 'head'> | StatusError> {
+  #upgrade(
+    protocolName: UpgradeProtocol,
+    path: string,
+    signal: AbortSignal,
+  ): Promise<Pick<Upgraded, 'socket' | 'head'> | StatusError> {
     return protocolName === 'spdy' ? this.#spdy(path, signal) : this.#webSocket(path, signal)
   }
 
@@ -89,7 +93,7 @@ export class Forwarder {
     const headers = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': PROTOCOL }
     const streamed = await this.#streams.open({ method: 'POST', path, headers, signal })
     const isSpdy = streamed.response.headers.upgrade?.toLowerCase() === 'spdy/3.1'
-    return streamed.socket !== undefined && isSpdy ? streamed : refused(streamed)
+    return streamed.socket !== undefined && isSpdy ? streamed : readUpgradeError(streamed)
   }
 
   async #webSocket(path: string, signal: AbortSignal): Promise<Pick<Upgraded, 'socket' | 'head'> | StatusError> {
@@ -104,20 +108,21 @@ export class Forwarder {
     const streamed = await this.#streams.open({ method: 'GET', path, headers, signal })
     const { response, socket } = streamed
     const { 'sec-websocket-accept': accept, 'sec-websocket-protocol': protocol } = response.headers
-    if (socket === undefined || accept !== acceptOf(key) || protocol !== TUNNELLED) return refused(streamed)
+    if (socket === undefined || accept !== computeAcceptKey(key) || protocol !== TUNNELLED)
+      return readUpgradeError(streamed)
     return { socket: new Tunnel(socket, streamed.head), head: Buffer.alloc(0) }
   }
 }
 
 const NEVER = new AbortController().signal
 
-async function refused({ response, socket }: Streamed): Promise<StatusError> {
+async function readUpgradeError({ response, socket }: Streamed): Promise<StatusError> {
   const { statusCode = 502, headers } = response
   if (socket !== undefined) {
     socket.destroy()
     return errors.badRequest('the server upgraded the connection to a protocol that was not requested')
   }
-  const text = await textUpTo(response, MAX_REFUSAL)
+  const text = await readTextUpTo(response, MAX_ERROR_BYTES)
   response.destroy()
-  return failureOf(statusCode, text, secondsOf(headers['retry-after'], Date.now()))
+  return toStatusError(statusCode, text, parseRetryAfter(headers['retry-after'], Date.now()))
 }

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { StatusError } from '../../machinery/status.ts'
 import type { Connection } from '../connection.ts'
 import { Streams } from '../streams/streams.ts'
-import { Carried } from './carried.ts'
+import { Relay } from './carried.ts'
 import { Forwarder, type ForwardTarget } from './forward.ts'
 
 export interface ListenOptions {
@@ -35,9 +35,9 @@ export interface ForwardListener extends AsyncDisposable {
 /** The maximum number of concurrent connections. Further connections are closed immediately. */
 export const MAX_CONNECTIONS = 1000
 /** The timeout of one attempt. */
-const ATTEMPT = 15_000
+const ATTEMPT_TIMEOUT_MS = 15_000
 /** The initial and the maximum pause between attempts. */
-const PAUSES = [100, 2000] as const
+const BACKOFF_MS = [100, 2000] as const
 
 /** Resolves when the port is open. @throws Error if the port is in use */
 export async function listenForward(options: ListenOptions): Promise<ForwardListener> {
@@ -45,7 +45,7 @@ export async function listenForward(options: ListenOptions): Promise<ForwardList
   const listener = new Listener(options)
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => void listener.accept(socket))
   server.maxConnections = MAX_CONNECTIONS
-  server.on('drop', () => listener.full())
+  server.on('drop', () => listener.reportOverflow())
   server.listen(port, address)
   await once(server, 'listening')
   return {
@@ -64,7 +64,7 @@ class Listener {
   /** Shared by all connections until one fails. */
   #target: Promise<ForwardTarget> | undefined
   /** The kinds of messages that were reported since the last successful connection. */
-  readonly #told = new Set<string>()
+  readonly #reported = new Set<string>()
   /** The time of the last successful connection, from `performance.now()`. */
   #last = -Infinity
 
@@ -78,33 +78,33 @@ class Listener {
   async accept(socket: Socket): Promise<void> {
     this.#clients.add(socket)
     socket.once('close', () => this.#clients.delete(socket))
-    const relay = new Carried(socket)
+    const relay = new Relay(socket)
     const { tell, giveUp } = this.#times
     const startedAt = performance.now()
     let reason = 'no response yet'
-    for (let pause: number = PAUSES[0]; !relay.over; pause = Math.min(pause * 2, PAUSES[1])) {
+    for (let pause: number = BACKOFF_MS[0]; !relay.isClosed; pause = Math.min(pause * 2, BACKOFF_MS[1])) {
       const target = (this.#target ??= this.#options.resolve())
       try {
-        const stream = await this.#open(await target, relay.gone, () => this.#wait(reason), startedAt + tell)
-        await relay.by(stream, () => this.#through())
+        const stream = await this.#open(await target, relay.signal, () => this.#reportWait(reason), startedAt + tell)
+        await relay.relayOver(stream, () => this.#onConnected())
       } catch (error) {
         if (this.#target === target) this.#target = undefined
-        if (relay.over) return
+        if (relay.isClosed) return
         reason = error instanceof Error ? error.message : String(error)
         const waited = performance.now() - startedAt
-        if (isFinal(error) || waited + pause > giveUp) {
-          this.#say(reason, `dropped a connection: ${reason}`)
-          relay.breakOff()
+        if (isPermanent(error) || waited + pause > giveUp) {
+          this.#report(reason, `dropped a connection: ${reason}`)
+          relay.reset()
           return
         }
-        if (waited > tell) this.#wait(reason)
-        await sleep(pause, undefined, { signal: relay.gone }).catch(() => undefined)
+        if (waited > tell) this.#reportWait(reason)
+        await sleep(pause, undefined, { signal: relay.signal }).catch(() => undefined)
       }
     }
   }
 
-  full(): void {
-    this.#say('full', `more than ${MAX_CONNECTIONS} concurrent connections: further connections are closed`)
+  reportOverflow(): void {
+    this.#report('full', `more than ${MAX_CONNECTIONS} concurrent connections: further connections are closed`)
   }
 
   async close(server: Server): Promise<void> {
@@ -120,7 +120,10 @@ class Listener {
   async #open(target: ForwardTarget, gone: AbortSignal, late: () => void, until: number): Promise<Duplex> {
     const attempt = new AbortController()
     const timers = [
-      setTimeout(() => attempt.abort(new Error(`no response within ${ATTEMPT / 1000} s`)), ATTEMPT),
+      setTimeout(
+        () => attempt.abort(new Error(`no response within ${ATTEMPT_TIMEOUT_MS / 1000} s`)),
+        ATTEMPT_TIMEOUT_MS,
+      ),
       setTimeout(late, Math.max(0, until - performance.now())),
     ]
     try {
@@ -134,26 +137,26 @@ class Listener {
   }
 
   /** Does not report a wait shortly after another connection has succeeded, because its reason may be outdated. */
-  #wait(reason: string): void {
+  #reportWait(reason: string): void {
     if (performance.now() - this.#last < this.#times.tell) return
-    this.#say('wait', `waiting for ${this.#options.connection.server}: ${reason}`)
+    this.#report('wait', `waiting for ${this.#options.connection.server}: ${reason}`)
   }
 
-  #through(): void {
+  #onConnected(): void {
     this.#last = performance.now()
-    if (this.#told.delete('wait')) this.#options.say?.('port forwarding works again')
-    this.#told.clear()
+    if (this.#reported.delete('wait')) this.#options.say?.('port forwarding works again')
+    this.#reported.clear()
   }
 
   /** Reports one message of each kind until a connection succeeds. */
-  #say(kind: string, line: string): void {
-    if (this.#told.has(kind) || this.#closed.signal.aborted) return
-    this.#told.add(kind)
+  #report(kind: string, line: string): void {
+    if (this.#reported.has(kind) || this.#closed.signal.aborted) return
+    this.#reported.add(kind)
     this.#options.say?.(line)
   }
 }
 
 /** Whether a retry cannot succeed. */
-function isFinal(error: unknown): boolean {
+function isPermanent(error: unknown): boolean {
   return error instanceof StatusError && [400, 401, 403, 405, 422].includes(error.code)
 }

@@ -3,13 +3,13 @@ import { Duplex } from 'node:stream'
 import { SpdyClient } from '../streams/spdy.ts'
 
 /** The ping interval, as in kubectl. Load balancers close idle connections. */
-const PING = 10_000
+const PING_INTERVAL_MS = 10_000
 /** After this many pings without any received byte, the peer is assumed to be gone. */
-const UNANSWERED = 6
+const MAX_MISSED_PINGS = 6
 /** How long a closed data stream waits for an error message, which container runtimes send last. */
-const REASON = 1000
+const ERROR_WAIT_MS = 1000
 /** The maximum length of an error message. */
-const MAX_REASON = 4096
+const MAX_ERROR_LENGTH = 4096
 
 /** The kubelet could not open or keep the connection to the pod. */
 export class ForwardError extends Error {}
@@ -24,22 +24,22 @@ export class ForwardedStream extends Duplex {
   /** Whether the pod has finished sending. */
   #ended = false
   /** Whether the reader has been notified of the end. */
-  #told = false
+  #endReported = false
   #waiting: NodeJS.Timeout | undefined
   #drained: (() => void) | undefined
   #paused = false
-  #silent = 0
+  #missedPings = 0
 
   /**
    * @param socket speaks SPDY
    * @param head bytes that were already read from the socket
    * @param ping the ping interval in milliseconds
    */
-  constructor(socket: Duplex, head: Buffer, port: number, ping = PING) {
+  constructor(socket: Duplex, head: Buffer, port: number, ping = PING_INTERVAL_MS) {
     super()
     this.#spdy = new SpdyClient(socket, head, {
-      data: (stream, chunk) => this.#heard(stream, chunk),
-      end: (stream, whole) => this.#over(stream, whole),
+      data: (stream, chunk) => this.#onData(stream, chunk),
+      end: (stream, whole) => this.#onEnd(stream, whole),
       close: () => {
         if (this.#ended) this.#finish()
         else this.destroy(new Error('the connection to the cluster was lost'))
@@ -54,8 +54,8 @@ export class ForwardedStream extends Duplex {
       this.#drained = undefined
       drained?.()
     })
-    socket.on('data', () => (this.#silent = 0))
-    this.#timer = setInterval(() => this.#beat(), ping).unref()
+    socket.on('data', () => (this.#missedPings = 0))
+    this.#timer = setInterval(() => this.#ping(), ping).unref()
   }
 
   override _read(): void {
@@ -75,14 +75,14 @@ export class ForwardedStream extends Duplex {
   override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
     clearInterval(this.#timer)
     clearTimeout(this.#waiting)
-    this.#told = true
+    this.#endReported = true
     this.#spdy.close()
     done(error)
   }
 
-  #heard(stream: number, chunk: Buffer): void {
+  #onData(stream: number, chunk: Buffer): void {
     if (stream === this.#errors) {
-      this.#reason = (this.#reason + chunk.toString()).slice(0, MAX_REASON)
+      this.#reason = (this.#reason + chunk.toString()).slice(0, MAX_ERROR_LENGTH)
     } else if (!this.#ended) {
       if (this.push(chunk)) return
       this.#paused = true
@@ -90,14 +90,14 @@ export class ForwardedStream extends Duplex {
     }
   }
 
-  #over(stream: number, whole: boolean): void {
+  #onEnd(stream: number, whole: boolean): void {
     if (this.#reason !== '') {
-      this.destroy(this.#told ? undefined : new ForwardError(this.#reason))
+      this.destroy(this.#endReported ? undefined : new ForwardError(this.#reason))
     } else if (stream === this.#errors) {
       if (this.#ended) this.#finish()
     } else if (!this.#ended) {
       this.#ended = true
-      if (whole) this.#waiting = setTimeout(() => this.#finish(), REASON)
+      if (whole) this.#waiting = setTimeout(() => this.#finish(), ERROR_WAIT_MS)
       else this.destroy(new ForwardError('the node reset the connection'))
     }
   }
@@ -105,15 +105,15 @@ export class ForwardedStream extends Duplex {
   /** Ends the readable side. Writes to the pod remain possible. */
   #finish(): void {
     clearTimeout(this.#waiting)
-    if (this.#told) return
-    this.#told = true
+    if (this.#endReported) return
+    this.#endReported = true
     this.push(null)
   }
 
-  #beat(): void {
+  #ping(): void {
     // A paused socket receives no replies, so its pings do not count.
-    this.#silent = this.#paused ? 0 : this.#silent + 1
-    if (this.#silent > UNANSWERED) this.destroy(new Error('the cluster stopped responding'))
+    this.#missedPings = this.#paused ? 0 : this.#missedPings + 1
+    if (this.#missedPings > MAX_MISSED_PINGS) this.destroy(new Error('the cluster stopped responding'))
     else this.#spdy.ping()
   }
 }

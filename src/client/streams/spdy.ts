@@ -10,9 +10,9 @@ const PING = 6
 const GOAWAY = 7
 const FIN = 1
 /** Control frames up to this size are parsed. Larger ones are skipped. */
-const SHORT = 16
+const MAX_CONTROL_BYTES = 16
 /** The maximum payload of an outgoing frame. The length field has three bytes. */
-const MAX_DATA = 1024 * 1024
+const MAX_DATA_BYTES = 1024 * 1024
 
 const FLUSH = Buffer.from([0, 0, 0, 255, 255])
 
@@ -36,15 +36,15 @@ export class SpdyClient {
   #stream = 0
   #fin = false
   #skip = false
-  #begun = false
+  #zlibStarted = false
   #closed = false
 
   constructor(socket: Duplex, head: Buffer, listener: SpdyListener) {
     this.#socket = socket
     this.#listener = listener
     socket.on('error', () => undefined)
-    socket.on('close', () => this.#over())
-    socket.on('end', () => this.#over())
+    socket.on('close', () => this.#onClose())
+    socket.on('end', () => this.#onClose())
     if (head.length > 0) this.#read(head)
     socket.on('data', (piece: Buffer) => this.#read(piece))
   }
@@ -62,8 +62,8 @@ export class SpdyClient {
   /** Returns false if the caller should wait for `onDrain`. */
   write(stream: number, piece: Buffer): boolean {
     let more = true
-    for (let at = 0; at < piece.length; at += MAX_DATA) {
-      const part = piece.subarray(at, at + MAX_DATA)
+    for (let at = 0; at < piece.length; at += MAX_DATA_BYTES) {
+      const part = piece.subarray(at, at + MAX_DATA_BYTES)
       more = this.#socket.write(Buffer.concat([dataHead(stream, 0, part.length), part]))
     }
     return more
@@ -120,8 +120,8 @@ export class SpdyClient {
       ~plain.length & 255,
       (~plain.length >> 8) & 255,
     ])
-    const start = this.#begun ? [] : [Buffer.from([0x78, 0x01])]
-    this.#begun = true
+    const start = this.#zlibStarted ? [] : [Buffer.from([0x78, 0x01])]
+    this.#zlibStarted = true
     return Buffer.concat([...start, head, plain, FLUSH])
   }
 
@@ -141,13 +141,13 @@ export class SpdyClient {
       const length = this.#head.readUIntBE(5, 3)
       const control = (this.#head[0]! & 0x80) !== 0
       const type = control ? this.#head.readUInt16BE(2) : 0
-      const kept = control && length <= SHORT && (type === RST_STREAM || type === PING || type === GOAWAY)
+      const kept = control && length <= MAX_CONTROL_BYTES && (type === RST_STREAM || type === PING || type === GOAWAY)
       if (kept && this.#head.length < 8 + length) return
       const head = this.#head
       this.#head = Buffer.alloc(0)
       if (kept) {
         bytes = head.subarray(8 + length)
-        this.#heard(type, head.subarray(8, 8 + length))
+        this.#onControlFrame(type, head.subarray(8, 8 + length))
         continue
       }
       bytes = head.subarray(8)
@@ -161,13 +161,13 @@ export class SpdyClient {
     }
   }
 
-  #heard(type: number, body: Buffer): void {
+  #onControlFrame(type: number, body: Buffer): void {
     // Odd ids are replies to this client's own pings.
     if (type === PING && (body[3]! & 1) === 0) this.#control(PING, body)
     else if (type === RST_STREAM && body.length >= 4) this.#listener.end(body.readUInt32BE(0), false)
   }
 
-  #over(): void {
+  #onClose(): void {
     if (this.#closed) return
     this.#closed = true
     this.#listener.close()

@@ -22,7 +22,7 @@ export type Streamed =
   | { readonly response: IncomingMessage; readonly socket: Duplex; readonly head: Buffer }
 
 /** The idle time before TCP keep-alive probes start. */
-const KEEP_ALIVE = 30_000
+const KEEP_ALIVE_MS = 30_000
 
 export class Streams {
   readonly #connection: Connection
@@ -46,13 +46,14 @@ export class Streams {
   /** Opens a request on its own connection, which `signal` closes. @throws Error if the server is unreachable */
   async open(request: StreamRequest): Promise<Streamed> {
     const credential = await this.#credentials.current()
-    const streamed = await this.#ask(request, credential)
-    if (streamed.response.statusCode !== 401 || !(await this.#credentials.renewed(credential))) return streamed
+    const streamed = await this.#send(request, credential)
+    if (streamed.response.statusCode !== 401 || !(await this.#credentials.renewAfterRejection(credential)))
+      return streamed
     streamed.response.destroy()
-    return this.#ask(request, await this.#credentials.current())
+    return this.#send(request, await this.#credentials.current())
   }
 
-  #ask({ method, path, headers, signal }: StreamRequest, credential: Credential): Promise<Streamed> {
+  #send({ method, path, headers, signal }: StreamRequest, credential: Credential): Promise<Streamed> {
     const { authorization, certificate, key, ca } = credential
     const { insecureSkipTlsVerify, tlsServerName } = this.#connection
     const { protocol, port, pathname } = this.#url
@@ -81,7 +82,7 @@ export class Streams {
           ? process.getBuiltinModule('node:https').request({ ...options, ...tls })
           : process.getBuiltinModule('node:http').request(options)
       // TCP keep-alive detects a server that has disappeared.
-      request.on('socket', (socket) => socket.setKeepAlive(true, KEEP_ALIVE))
+      request.on('socket', (socket) => socket.setKeepAlive(true, KEEP_ALIVE_MS))
       request.on('response', (response) => resolve({ response }))
       request.on('upgrade', (response, socket, head) => resolve({ response, socket, head }))
       request.on('error', reject)
@@ -95,7 +96,7 @@ export class Streams {
 }
 
 /** Reads at most `limit` bytes of a body, for error responses from untrusted servers. */
-export async function textUpTo(body: AsyncIterable<Uint8Array>, limit: number): Promise<string> {
+export async function readTextUpTo(body: AsyncIterable<Uint8Array>, limit: number): Promise<string> {
   const pieces: Uint8Array[] = []
   let size = 0
   for await (const piece of body) {

@@ -9,18 +9,18 @@ const CLOSE = 0x88
 const PONG = 0x8a
 const PING = 0x9
 /** The maximum payload of a control frame. */
-const MAX_CONTROL = 125
+const MAX_CONTROL_BYTES = 125
 const MASKED = 0x80
 
 /** Returns the Sec-WebSocket-Accept value for a client's key. */
-export const acceptOf = (key: string): string =>
+export const computeAcceptKey = (key: string): string =>
   createHash('sha1')
     .update(key + GUID)
     .digest('base64')
 
 /** Returns the header of an unfragmented frame. */
 export function frameHead(first: number, length: number): Buffer {
-  if (length <= MAX_CONTROL) return Buffer.from([first, length])
+  if (length <= MAX_CONTROL_BYTES) return Buffer.from([first, length])
   if (length < 65_536) return Buffer.from([first, 126, length >> 8, length & 255])
   const long = Buffer.alloc(10)
   long[0] = first
@@ -61,7 +61,7 @@ export class Frames {
   /** The remaining bytes of the current payload. */
   #left = 0
   #mask: Buffer = Buffer.alloc(4)
-  #turn = 0
+  #maskOffset = 0
   #start = false
   readonly #masked: boolean
 
@@ -91,7 +91,7 @@ export class Frames {
       if (bytes.length < size) break
       const length = short === 127 ? Number(bytes.readBigUInt64BE(2)) : short === 126 ? bytes.readUInt16BE(2) : short
       if (this.#masked) this.#mask = bytes.subarray(size - 4, size)
-      this.#turn = 0
+      this.#maskOffset = 0
       if (opcode < 8) {
         bytes = bytes.subarray(size)
         this.#left = length
@@ -99,7 +99,7 @@ export class Frames {
         if (length === 0) this.#payload(Buffer.alloc(0))
         continue
       }
-      if (length > MAX_CONTROL) return false
+      if (length > MAX_CONTROL_BYTES) return false
       if (bytes.length < size + length) break
       const payload = Buffer.from(bytes.subarray(size, size + length))
       this.#unmask(payload)
@@ -124,7 +124,7 @@ export class Frames {
   }
 
   #unmask(bytes: Buffer): void {
-    if (this.#masked) this.#turn = applyMask(bytes, this.#mask, this.#turn)
+    if (this.#masked) this.#maskOffset = applyMask(bytes, this.#mask, this.#maskOffset)
   }
 }
 

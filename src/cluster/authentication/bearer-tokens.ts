@@ -6,7 +6,7 @@ import {
   forAudiences,
   tokenUnion,
   type PlainTokenSource,
-  type TokenNotes,
+  type TokenObserver,
   type TokenResult,
   type TokenSource,
 } from '../../apiserver/authn/bearer.ts'
@@ -15,14 +15,14 @@ import { legacyTokens, type LegacyUse } from '../../apiserver/authn/legacy-token
 import { idTokens } from '../../apiserver/authn/oidc/authenticator.ts'
 import type { CheckedAuthentication } from '../../apiserver/authn/oidc/config.ts'
 import type { ServiceAccountTokens } from '../../apiserver/authn/tokens.ts'
-import type { Dialler } from '../../apiserver/dial/contract.ts'
+import type { Dialer } from '../../apiserver/dial/contract.ts'
 import type { Clock } from '../../client/clock.ts'
 import type { Range } from '../../store/contract.ts'
 
 export interface BearerOptions {
   readonly range: Range
   readonly tokens: ServiceAccountTokens
-  readonly dialler: Pick<Dialler, 'call'>
+  readonly dialler: Pick<Dialer, 'call'>
   readonly fixed: PlainTokenSource | undefined
   /** Records the use of legacy service account tokens, which are stored in Secrets. */
   readonly legacy: LegacyUse
@@ -38,16 +38,16 @@ export class BearerTokens implements TokenSource {
   constructor(options: BearerOptions) {
     this.#options = options
     this.#authentication = options.authentication
-    this.#union = this.#made()
+    this.#union = this.#buildUnion()
   }
 
-  check(token: string, audiences?: readonly string[], notes?: TokenNotes): TokenResult | Promise<TokenResult> {
+  check(token: string, audiences?: readonly string[], notes?: TokenObserver): TokenResult | Promise<TokenResult> {
     return this.#union.check(token, audiences, notes)
   }
 
   set(authentication: CheckedAuthentication | undefined): void {
     this.#authentication = authentication
-    this.#union = this.#made()
+    this.#union = this.#buildUnion()
   }
 
   /**
@@ -60,7 +60,7 @@ export class BearerTokens implements TokenSource {
     return enabled && (conditions.length === 0 || conditions.some((condition) => condition.path === path))
   }
 
-  #made(): TokenSource {
+  #buildUnion(): TokenSource {
     const { range, tokens, dialler, fixed, clock } = this.#options
     const now = () => clock.now()
     const own = tokens.audiences

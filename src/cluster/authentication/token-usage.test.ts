@@ -9,7 +9,7 @@ import { resources } from '../../client/resources.ts'
 import { accountSecrets } from '../../controllers/tokens/account-secrets.ts'
 import { memoryStore } from '../../store/memory.ts'
 import { startCluster } from '../cluster.ts'
-import { silent } from '../log.ts'
+import { silentLog } from '../log.ts'
 import { Runtime } from '../runtime/runtime.ts'
 
 const POLICY = `apiVersion: audit.k8s.io/v1
@@ -25,7 +25,7 @@ test('legacy Secret tokens are counted and labelled with their last day of use, 
   // The clock starts at a past noon, so that no day ends during the test and the certificates are already valid.
   let ahead = (Math.floor(Date.now() / DAY) - 0.5) * DAY - Date.now()
   const now = () => Date.now() + ahead
-  const runtime = new Runtime({ log: silent, store: memoryStore(), clock: { ...systemClock, now } })
+  const runtime = new Runtime({ log: silentLog, store: memoryStore(), clock: { ...systemClock, now } })
   const cluster = await startCluster({
     runtime,
     id: 'uses',

@@ -8,7 +8,7 @@ import { StatusError } from '../../machinery/status.ts'
 const USER: UserInfo = { name: 'system:apiserver', groups: ['system:masters', 'system:authenticated'] }
 
 /** Returns a function that labels a Secret in the background. Concurrent uses of one Secret cause a single write. */
-export function lastUses(api: () => Api, log: Log): (secret: KubeObject, day: string) => void {
+export function createLastUseRecorder(api: () => Api, log: Log): (secret: KubeObject, day: string) => void {
   const inFlight = new Set<string>()
   return ({ metadata }, day) => {
     const { name = '', namespace = '', uid } = metadata

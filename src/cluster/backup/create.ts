@@ -2,49 +2,49 @@
 import type { Readable } from 'node:stream'
 import { bootstrapEntries } from '../../apiserver/bootstrap/entries.ts'
 import type { Entry, Range, Store } from '../../store/contract.ts'
-import { Frozen } from '../../store/frozen.ts'
+import { RangeSnapshot } from '../../store/frozen.ts'
 import { compareKeys } from '../../store/key.ts'
 import { openRange } from '../storage/keyspace.ts'
-import { compressed } from './file.ts'
-import { endLine, headLine, itemLine, type Head } from './format.ts'
+import { compressBackup } from './file.ts'
+import { formatTrailer, formatHeader, formatItem, type BackupHeader } from './format.ts'
 
 /** The fields of a backup header that only the manager knows. */
-export type About = Pick<Head, 'taken' | 'virtualCluster'> & { readonly id: string }
+export type BackupMetadata = Pick<BackupHeader, 'taken' | 'virtualCluster'> & { readonly id: string }
 
 /** The size of an output chunk in bytes. A chunk always ends after a whole object. */
-const CHUNK = 256 << 10
+const CHUNK_BYTES = 256 << 10
 
 /** Whether the entry is an unmodified bootstrap object, which every release provides by itself. */
 export const isBase = ({ revision }: Entry): boolean => revision === 1
 
 /** Returns a backup of the keyspace at its current revision. */
-export function saved(range: Range, about: About): Readable {
-  return compressed(linesOf(range, about))
+export function createBackup(range: Range, about: BackupMetadata): Readable {
+  return compressBackup(generateLines(range, about))
 }
 
 /** Returns a backup of a cluster that is not running. */
-export async function savedAtRest(
+export async function createOfflineBackup(
   store: Store,
   id: string,
   serviceCidr: string | undefined,
-  about: About,
+  about: BackupMetadata,
 ): Promise<Readable> {
-  return saved(await openRange(store, id, serviceCidr), about)
+  return createBackup(await openRange(store, id, serviceCidr), about)
 }
 
 /** The caller must exhaust or return the generator, which releases its snapshot. */
-function* linesOf(range: Range, about: About): Generator<Buffer, void, undefined> {
-  using frozen = new Frozen(range)
+function* generateLines(range: Range, about: BackupMetadata): Generator<Buffer, void, undefined> {
+  using frozen = new RangeSnapshot(range)
   // Only the keys are used, and they are the same for all clusters.
   const base = bootstrapEntries()
   const { seed, createdAt } = range.identity
   const { id, ...head } = about
-  yield Buffer.from(headLine({ ...head, state: { id, seed, createdAt, revision: frozen.revision } }))
+  yield Buffer.from(formatHeader({ ...head, state: { id, seed, createdAt, revision: frozen.revision } }))
   let count = 0
   let lines: Buffer[] = []
   let bytes = 0
   const add = (key: string, value: Buffer | undefined): void => {
-    const line = itemLine(key, value)
+    const line = formatItem(key, value)
     lines.push(line)
     bytes += line.length
     count++
@@ -64,10 +64,10 @@ function* linesOf(range: Range, about: About): Generator<Buffer, void, undefined
         add(passed.key, undefined)
       if (passed?.key === entry.key) next++
       if (!isBase(entry)) add(entry.key, entry.bytes)
-      if (bytes > CHUNK) yield taken()
+      if (bytes > CHUNK_BYTES) yield taken()
     }
   }
   for (const { key } of base.slice(next)) add(key, undefined)
   yield taken()
-  yield Buffer.from(endLine(count))
+  yield Buffer.from(formatTrailer(count))
 }

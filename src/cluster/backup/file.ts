@@ -3,16 +3,16 @@
  */
 import { pipeline, Readable } from 'node:stream'
 import { createGunzip, createGzip } from 'node:zlib'
-import { broken, cut, foreign, Lines, type Part } from './format.ts'
+import { corruptBackupError, truncatedBackupError, notBackupError, BackupParser, type BackupRecord } from './format.ts'
 
 /** Takes half the time of gzip's default level, and the output is 5% larger. */
-const LEVEL = 3
+const GZIP_LEVEL = 3
 /** In bytes. Exceeds the largest object that a store accepts. */
-const MAX_LINE = 80 << 20
+const MAX_LINE_BYTES = 80 << 20
 
 /** Compresses the lines into a backup file. The stream applies backpressure to `lines`. */
-export function compressed(lines: Iterable<Buffer> | AsyncIterable<Buffer>): Readable {
-  const gzip = createGzip({ level: LEVEL, chunkSize: 64 << 10 })
+export function compressBackup(lines: Iterable<Buffer> | AsyncIterable<Buffer>): Readable {
+  const gzip = createGzip({ level: GZIP_LEVEL, chunkSize: 64 << 10 })
   return pipeline(Readable.from(lines, { objectMode: false, highWaterMark: 1 }), gzip, () => undefined)
 }
 
@@ -21,9 +21,9 @@ export function compressed(lines: Iterable<Buffer> | AsyncIterable<Buffer>): Rea
  *
  * @throws BackupError if the file is not a backup, or is truncated or corrupt
  */
-export async function* partsOf(source: AsyncIterable<Uint8Array>): AsyncGenerator<Part> {
+export async function* readBackup(source: AsyncIterable<Uint8Array>): AsyncGenerator<BackupRecord> {
   const gunzip = createGunzip({ chunkSize: 64 << 10 })
-  const lines = new Lines()
+  const lines = new BackupParser()
   const bytes = pipeline(source, gunzip, () => undefined)
   // The chunks of a line that is not complete yet.
   let partial: Buffer[] = []
@@ -43,21 +43,23 @@ export async function* partsOf(source: AsyncIterable<Uint8Array>): AsyncGenerato
       if (from === chunk.length) continue
       partial.push(chunk.subarray(from))
       length += chunk.length - from
-      if (length > MAX_LINE) throw broken('a line is too long')
+      if (length > MAX_LINE_BYTES) throw corruptBackupError('a line is too long')
     }
   } catch (error) {
-    throw explained(error)
+    throw translateZlibError(error)
   }
-  if (empty) throw foreign()
-  if (length > 0) throw cut()
+  if (empty) throw notBackupError()
+  if (length > 0) throw truncatedBackupError()
   lines.finish()
 }
 
 /** Translates a zlib error into a BackupError. */
-function explained(error: unknown): unknown {
+function translateZlibError(error: unknown): unknown {
   const { code } = error as NodeJS.ErrnoException
-  if (code === 'Z_BUF_ERROR') return cut()
+  if (code === 'Z_BUF_ERROR') return truncatedBackupError()
   if (code === 'Z_DATA_ERROR')
-    return (error as Error).message === 'incorrect header check' ? foreign() : broken((error as Error).message)
+    return (error as Error).message === 'incorrect header check'
+      ? notBackupError()
+      : corruptBackupError((error as Error).message)
   return error
 }

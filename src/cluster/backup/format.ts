@@ -6,14 +6,14 @@ import { normalize } from '../../machinery/codec/normalize.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import { compareKeys } from '../../store/key.ts'
-import { checkIdentity, IDENTITY } from '../pki/identity.ts'
+import { checkIdentity, IDENTITY_KEY } from '../pki/identity.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 const FORMAT = 'tenantry-backup'
 /** Incremented when earlier releases can no longer read the format. */
 const VERSION = 1
 
-export interface Head {
+export interface BackupHeader {
   /** When the backup was taken, in RFC 3339. */
   readonly taken: string
   /** Fields of the VirtualCluster object. */
@@ -35,14 +35,14 @@ export interface Head {
 }
 
 /** An object and its store key. `object` is null for a deleted bootstrap object. */
-export interface Item {
+export interface BackupItem {
   readonly key: string
   readonly object: KubeObject | null
   /** The object as it was stored. */
   readonly bytes: Buffer
 }
 
-export type Part = { readonly head: Head } | { readonly item: Item } | { readonly end: number }
+export type BackupRecord = { readonly head: BackupHeader } | { readonly item: BackupItem } | { readonly end: number }
 
 /** A file is not a backup, or is truncated or corrupt. */
 export class BackupError extends Error {
@@ -56,16 +56,16 @@ export class BackupError extends Error {
   }
 }
 
-export function headLine(head: Head): string {
+export function formatHeader(head: BackupHeader): string {
   return `${JSON.stringify({ format: FORMAT, version: VERSION, ...head })}\n`
 }
 
 /** @param value the object's JSON, or undefined for a deleted bootstrap object */
-export function itemLine(key: string, value: Buffer | undefined): Buffer {
+export function formatItem(key: string, value: Buffer | undefined): Buffer {
   return Buffer.concat([Buffer.from(`[${JSON.stringify(key)},`), value ?? Buffer.from('null'), Buffer.from(']\n')])
 }
 
-export function endLine(objects: number): string {
+export function formatTrailer(objects: number): string {
   return `{"objects":${objects}}\n`
 }
 
@@ -73,21 +73,21 @@ export function endLine(objects: number): string {
 const MAX_REVISION = 2 ** 52
 
 /** The prefix of keys that the API cannot reach. */
-export const INTERNAL = 'tenantry.internal/'
+export const INTERNAL_KEY_PREFIX = 'tenantry.internal/'
 
-export const broken = (what: string): BackupError =>
+export const corruptBackupError = (what: string): BackupError =>
   new BackupError(`the backup is corrupt: ${what}`, 'Use another copy of the file, or an earlier backup.')
 
 /** Parses and validates backups line by line. */
-export class Lines {
+export class BackupParser {
   #last: string | undefined
   #count = 0
 
   /** @throws BackupError */
-  read(line: Buffer): Part {
+  read(line: Buffer): BackupRecord {
     const value = parse(line, this.#last !== undefined)
     if (this.#last === undefined) {
-      const head = headOf(value)
+      const head = parseHeader(value)
       this.#last = ''
       this.#count = 0
       return { head }
@@ -95,12 +95,12 @@ export class Lines {
     if (!Array.isArray(value)) {
       const { objects } = (value ?? {}) as { objects?: unknown }
       if (objects !== this.#count)
-        throw broken(`the trailer counts ${String(objects)} objects, but the file has ${this.#count}`)
+        throw corruptBackupError(`the trailer counts ${String(objects)} objects, but the file has ${this.#count}`)
       this.#last = undefined
       return { end: this.#count }
     }
-    const item = itemOf(value, line)
-    if (compareKeys(this.#last, item.key) >= 0) throw broken(`${item.key} is out of order`)
+    const item = parseItem(value, line)
+    if (compareKeys(this.#last, item.key) >= 0) throw corruptBackupError(`${item.key} is out of order`)
     this.#last = item.key
     this.#count++
     return { item }
@@ -108,18 +108,18 @@ export class Lines {
 
   /** Called after the last line. @throws BackupError if the trailer is missing */
   finish(): void {
-    if (this.#last !== undefined) throw cut()
+    if (this.#last !== undefined) throw truncatedBackupError()
   }
 }
 
-export function cut(): BackupError {
+export function truncatedBackupError(): BackupError {
   return new BackupError(
     'the backup is truncated: its trailer is missing',
     'Use another copy of the file, or an earlier backup.',
   )
 }
 
-export function foreign(): BackupError {
+export function notBackupError(): BackupError {
   return new BackupError('the file is not a Tenantry backup', 'Specify a file that "tenantry backup" created.')
 }
 
@@ -127,13 +127,13 @@ function parse(line: Buffer, inside: boolean): unknown {
   try {
     return parseJson(line.toString('utf8'))
   } catch {
-    throw inside ? broken('a line is not valid JSON') : foreign()
+    throw inside ? corruptBackupError('a line is not valid JSON') : notBackupError()
   }
 }
 
-function headOf(value: unknown): Head {
-  const { format, version, ...head } = (value ?? {}) as Partial<Head> & { format?: unknown; version?: unknown }
-  if (format !== FORMAT || !Number.isInteger(version)) throw foreign()
+function parseHeader(value: unknown): BackupHeader {
+  const { format, version, ...head } = (value ?? {}) as Partial<BackupHeader> & { format?: unknown; version?: unknown }
+  if (format !== FORMAT || !Number.isInteger(version)) throw notBackupError()
   if ((version as number) > VERSION)
     throw new BackupError(
       `the backup has format version ${String(version)}, but this release reads only up to version ${VERSION}`,
@@ -141,31 +141,31 @@ function headOf(value: unknown): Head {
     )
   const { virtualCluster: of, state, taken } = head
   const isValid =
-    isText(of?.namespace) && isText(of.name) && typeof of.spec === 'object' && isText(taken) && isText(state?.id) &&
+    isNonEmptyString(of?.namespace) && isNonEmptyString(of.name) && typeof of.spec === 'object' && isNonEmptyString(taken) && isNonEmptyString(state?.id) &&
     /^[0-9a-f]{32}$/.test(state.seed) && Number.isSafeInteger(state.createdAt) && Number.isSafeInteger(state.revision) && state.revision < MAX_REVISION // prettier-ignore
-  if (!isValid) throw broken('a field of its header is missing or invalid')
-  return head as Head
+  if (!isValid) throw corruptBackupError('a field of its header is missing or invalid')
+  return head as BackupHeader
 }
 
-const isText = (value: unknown): value is string => typeof value === 'string' && value !== ''
+const isNonEmptyString = (value: unknown): value is string => typeof value === 'string' && value !== ''
 
-function itemOf(value: readonly unknown[], line: Buffer): Item {
+function parseItem(value: readonly unknown[], line: Buffer): BackupItem {
   const [key, object] = value as [string, KubeObject | null]
-  const parts = isText(key) && key.isWellFormed() ? key.split('/') : []
+  const parts = isNonEmptyString(key) && key.isWellFormed() ? key.split('/') : []
   if (value.length !== 2 || parts.length !== 4 || typeof object !== 'object')
-    throw broken('a line is not a [key, object] pair')
+    throw corruptBackupError('a line is not a [key, object] pair')
   const bytes = line.subarray(Buffer.byteLength(JSON.stringify(key)) + 2, -1)
-  if (key.startsWith(INTERNAL)) checkInternal(key, object)
+  if (key.startsWith(INTERNAL_KEY_PREFIX)) checkInternal(key, object)
   else if (object !== null) check(key, parts, object)
   return { key, object, bytes }
 }
 
 function checkInternal(key: string, value: object | null): void {
-  if (key !== IDENTITY) throw broken(`${key} is unknown`)
+  if (key !== IDENTITY_KEY) throw corruptBackupError(`${key} is unknown`)
   try {
     checkIdentity(value)
   } catch (error) {
-    throw broken(`its certificates or keys are invalid: ${(error as Error).message}`)
+    throw corruptBackupError(`its certificates or keys are invalid: ${(error as Error).message}`)
   }
 }
 
@@ -174,14 +174,19 @@ const OBJECT_META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'
 /** Validates an object against the schema of its kind, because all readers of the store rely on that. */
 function check(key: string, [, , namespace, name]: readonly string[], object: KubeObject): void {
   const { kind, apiVersion, metadata } = object
-  if (!isText(kind) || !isText(apiVersion) || metadata?.name !== name || (metadata?.namespace ?? '') !== namespace)
-    throw broken(`${key} does not match the kind, name or namespace of its object`)
+  if (
+    !isNonEmptyString(kind) ||
+    !isNonEmptyString(apiVersion) ||
+    metadata?.name !== name ||
+    (metadata?.namespace ?? '') !== namespace
+  )
+    throw corruptBackupError(`${key} does not match the kind, name or namespace of its object`)
   const [version = '', group = ''] = apiVersion.split('/').reverse()
   const type = typeTable.kind(group, version, kind)
   try {
     if (type === undefined) normalize(metadata, typeTable.type(OBJECT_META))
     else normalize(object, type)
   } catch (error) {
-    throw broken(`${key}: ${(error as Error).message}`)
+    throw corruptBackupError(`${key}: ${(error as Error).message}`)
   }
 }

@@ -1,10 +1,10 @@
 /** Adapts the objects of a backup for a restore, depending on what exists on the host cluster. */
 import type { KubeObject } from '../../machinery/object.ts'
-import { INTERNAL, type Item } from './format.ts'
+import { INTERNAL_KEY_PREFIX, type BackupItem } from './format.ts'
 import { withoutAddresses } from './services.ts'
 import { findVolumeKind, isRetainedVolume, keepExpansion, restoreVolume } from './storage.ts'
 
-export interface Manner {
+export interface RestoreMode {
   /** Whether the target is a different cluster than the saved one, and so has its own keys. */
   readonly copy: boolean
   /** Whether claims get new volumes if the host does not have their saved ones. */
@@ -20,12 +20,16 @@ export interface Manner {
  *
  * @param now returns the object that is currently stored under the key
  */
-export function broughtBack({ key, object }: Item, now: () => KubeObject | undefined, mode: Manner): KubeObject | null {
+export function adaptForRestore(
+  { key, object }: BackupItem,
+  now: () => KubeObject | undefined,
+  mode: RestoreMode,
+): KubeObject | null {
   if (object === null) return null
-  if (key.startsWith(INTERNAL)) return mode.copy ? null : object
-  if (key.startsWith('core/pods/')) return pod(object, mode.running ? now() : undefined)
+  if (key.startsWith(INTERNAL_KEY_PREFIX)) return mode.copy ? null : object
+  if (key.startsWith('core/pods/')) return restorePod(object, mode.running ? now() : undefined)
   if (key.startsWith('core/persistentvolumeclaims/'))
-    return keepExpansion(mode.newVolumes ? unbound(object) : object, now())
+    return keepExpansion(mode.newVolumes ? unbindClaim(object) : object, now())
   if (key.startsWith('core/services/') && mode.copy && mode.hostedServices === true) return withoutAddresses(object)
   const volumeKind = findVolumeKind(key)
   if (volumeKind !== undefined) return restoreVolume(volumeKind, object, now(), mode.copy)
@@ -43,7 +47,7 @@ export function survivesRestore(key: string, current: () => KubeObject): boolean
  * A running pod stays on its node. Any other pod becomes unscheduled: the syncer binds it again if its host pod exists,
  * and creates a new host pod otherwise. A finished pod keeps its status, so it does not run again.
  */
-function pod(saved: KubeObject, now: KubeObject | undefined): KubeObject {
+function restorePod(saved: KubeObject, now: KubeObject | undefined): KubeObject {
   const { nodeName: _, ...spec } = saved['spec']
   if (now !== undefined && now.metadata.uid === saved.metadata.uid) {
     const { nodeName } = now['spec']
@@ -55,13 +59,14 @@ function pod(saved: KubeObject, now: KubeObject | undefined): KubeObject {
 }
 
 /** The annotations that volume binders set on a claim. */
-const BINDING = /^(pv\.kubernetes\.io\/|volume\.(beta\.)?kubernetes\.io\/(selected-node|storage-provisioner)$)/
+const BINDING_ANNOTATION =
+  /^(pv\.kubernetes\.io\/|volume\.(beta\.)?kubernetes\.io\/(selected-node|storage-provisioner)$)/
 
 /** Unbinds a claim. The host binds it again if it still has the volume, and provisions a new volume otherwise. */
-function unbound(saved: KubeObject): KubeObject {
+function unbindClaim(saved: KubeObject): KubeObject {
   const { volumeName: _, ...spec } = saved['spec']
   const { annotations = {}, ...metadata } = saved.metadata
-  const kept = Object.fromEntries(Object.entries(annotations).filter(([name]) => !BINDING.test(name)))
+  const kept = Object.fromEntries(Object.entries(annotations).filter(([name]) => !BINDING_ANNOTATION.test(name)))
   return { ...saved, metadata: { ...metadata, annotations: kept }, spec, status: { phase: 'Pending' } }
 }
 

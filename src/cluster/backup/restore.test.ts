@@ -6,13 +6,13 @@ import { buffer } from 'node:stream/consumers'
 import { after, test } from 'node:test'
 import { bootstrapEntries } from '../../apiserver/bootstrap/entries.ts'
 import { objectOf } from '../../apiserver/contract.ts'
-import { encoder } from '../../apiserver/registry/stored.ts'
+import { createEncoder } from '../../apiserver/registry/stored.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Range, StoreEvent, Write } from '../../store/contract.ts'
 import { memoryStore } from '../../store/memory.ts'
 import { readIdentity } from '../pki/identity.ts'
 import { restore } from './restore.ts'
-import { saved } from './create.ts'
+import { createBackup } from './create.ts'
 
 const base = bootstrapEntries()
 const dir = mkdtempSync(join(tmpdir(), 'tenantry-restore-'))
@@ -28,14 +28,14 @@ const about = {
 
 function settings(name: string, value: string): Write {
   const object: KubeObject = { kind: 'ConfigMap', apiVersion: 'v1', metadata: { name, namespace: 'd', uid: name } }
-  return { type: 'put', key: `core/configmaps/d/${name}`, encode: encoder({ ...object, data: { value } }) }
+  return { type: 'put', key: `core/configmaps/d/${name}`, encode: createEncoder({ ...object, data: { value } }) }
 }
 
 const gone = (key: string): Write => ({ type: 'delete', key, encode: () => ({ bytes: Buffer.from('{}') }) })
 
 async function fileOf(range: Range, name: string): Promise<string> {
   const file = join(dir, name)
-  writeFileSync(file, await buffer(saved(range, about)))
+  writeFileSync(file, await buffer(createBackup(range, about)))
   return file
 }
 
@@ -60,7 +60,7 @@ test('restore returns a keyspace to its saved state at new revisions, and notifi
   const view = {
     type: 'put',
     key: role.key,
-    encode: encoder(structuredClone({ ...objectOf(role), rules: [] })),
+    encode: createEncoder(structuredClone({ ...objectOf(role), rules: [] })),
   } as const
   await range.write([settings('s-7', 'after'), gone('core/configmaps/d/s-8'), settings('zz-later', 'after'), view])
   const { revision } = range

@@ -4,19 +4,19 @@
  * repeated.
  */
 import { createReadStream } from 'node:fs'
-import { encoder, reencoder } from '../../apiserver/registry/stored.ts'
+import { createEncoder, createReencoder } from '../../apiserver/registry/stored.ts'
 import { objectOf } from '../../apiserver/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { ownBytes } from '../../store/bytes.ts'
 import type { BaseEntry, Entry, Range, Store, Write } from '../../store/contract.ts'
 import { compareKeys } from '../../store/key.ts'
-import { partsOf } from './file.ts'
-import { broken, INTERNAL, type Item } from './format.ts'
-import { broughtBack, survivesRestore, type Manner } from './objects.ts'
+import { readBackup } from './file.ts'
+import { corruptBackupError, INTERNAL_KEY_PREFIX, type BackupItem } from './format.ts'
+import { adaptForRestore, survivesRestore, type RestoreMode } from './objects.ts'
 import { isBase } from './create.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
-export interface Incoming extends Manner {
+export interface RestoreSource extends RestoreMode {
   /** The path of a file with one backup, which has already been validated. */
   readonly file: string
   /** Called after the restore and before any other write. From then on the backup must not be applied again. */
@@ -24,9 +24,9 @@ export interface Incoming extends Manner {
 }
 
 /** The revision bump for a state of which clients may have seen later revisions, as Kubernetes recommends for etcd. */
-const AHEAD = 1_000_000_000
+const REVISION_BUMP = 1_000_000_000
 /** The limits of one transaction. */
-const MOST = { items: 250, bytes: 512 << 10 }
+const TRANSACTION_LIMITS = { items: 250, bytes: 512 << 10 }
 
 export interface Target {
   readonly store: Store
@@ -38,49 +38,50 @@ export interface Target {
 }
 
 /** Returns the restored keyspace. @throws BackupError, StoreError */
-export async function restore(target: Target, incoming: Incoming): Promise<Range> {
-  const parts = partsOf(createReadStream(incoming.file))
+export async function restore(target: Target, incoming: RestoreSource): Promise<Range> {
+  const parts = readBackup(createReadStream(incoming.file))
   const { value: first } = await parts.next()
-  if (first === undefined || !('head' in first)) throw broken('it has no header')
+  if (first === undefined || !('head' in first)) throw corruptBackupError('it has no header')
   const { seed, createdAt, revision } = first.head.state
-  const range = await openFor(target, incoming.copy ? undefined : { seed, createdAt })
+  const range = await openTarget(target, incoming.copy ? undefined : { seed, createdAt })
   const newest = Math.max(target.seen, revision)
-  if (range.revision < newest) range.advance(newest + AHEAD)
-  const restorer = new Return(range, target.base, incoming)
-  for await (const part of parts) if ('item' in part) await restorer.take(part.item)
+  if (range.revision < newest) range.advance(newest + REVISION_BUMP)
+  const restorer = new Restorer(range, target.base, incoming)
+  for await (const part of parts) if ('item' in part) await restorer.add(part.item)
   await restorer.finish()
   return range
 }
 
 /** Opens the existing keyspace if it is the saved one, and otherwise replaces it with an empty one. */
-async function openFor({ store, id, base }: Target, born: { seed: string; createdAt: number } | undefined) {
+async function openTarget({ store, id, base }: Target, born: { seed: string; createdAt: number } | undefined) {
   const range = await store.open(id, { base, ...(born && { born }) })
   if (born === undefined || range.identity.seed === born.seed) return range
   await store.drop(id)
   const created = await store.open(id, { base, born })
-  created.advance(range.revision + AHEAD)
+  created.advance(range.revision + REVISION_BUMP)
   return created
 }
 
-class Return {
+class Restorer {
   readonly #range: Range
   readonly #base: ReadonlyMap<string, BaseEntry>
-  readonly #manner: Manner
-  #items: Item[] = []
+  readonly #mode: RestoreMode
+  #items: BackupItem[] = []
   #bytes = 0
   /** All keys before this one are restored. */
   #next = ''
 
-  constructor(range: Range, base: readonly BaseEntry[], mode: Manner) {
+  constructor(range: Range, base: readonly BaseEntry[], mode: RestoreMode) {
     this.#range = range
     this.#base = new Map(base.map((one) => [one.key, one]))
-    this.#manner = mode
+    this.#mode = mode
   }
 
-  async take(item: Item): Promise<void> {
+  async add(item: BackupItem): Promise<void> {
     this.#items.push(item)
     this.#bytes += item.bytes.length
-    if (this.#items.length >= MOST.items || this.#bytes >= MOST.bytes) await this.#flush(item.key)
+    if (this.#items.length >= TRANSACTION_LIMITS.items || this.#bytes >= TRANSACTION_LIMITS.bytes)
+      await this.#flush(item.key)
   }
 
   async finish(): Promise<void> {
@@ -93,7 +94,7 @@ class Return {
     this.#items = []
     this.#bytes = 0
     for (let isDone = false; !isDone;) {
-      const { entries, remaining } = this.#range.list('', { start: this.#next, limit: MOST.items })
+      const { entries, remaining } = this.#range.list('', { start: this.#next, limit: TRANSACTION_LIMITS.items })
       const stored = last === undefined ? entries : entries.filter(({ key }) => compareKeys(key, last) <= 0)
       isDone = remaining === 0 || stored.length < entries.length
       const until = isDone ? last : stored.at(-1)!.key
@@ -105,8 +106,8 @@ class Return {
       }
       for (const [key, item] of items) {
         if (until !== undefined && compareKeys(key, until) > 0) break
-        const object = broughtBack(item, () => undefined, this.#manner)
-        if (object !== null) writes.push(key.startsWith(INTERNAL) ? asSaved(item) : put(key, object))
+        const object = adaptForRestore(item, () => undefined, this.#mode)
+        if (object !== null) writes.push(key.startsWith(INTERNAL_KEY_PREFIX) ? putVerbatim(item) : put(key, object))
         items.delete(key)
       }
       await this.#range.write(writes)
@@ -114,34 +115,34 @@ class Return {
     }
   }
 
-  #change(entry: Entry, item: Item | undefined): Write | undefined {
+  #change(entry: Entry, item: BackupItem | undefined): Write | undefined {
     const { key } = entry
-    if (key.startsWith(INTERNAL)) return undefined
+    if (key.startsWith(INTERNAL_KEY_PREFIX)) return undefined
     if (item === undefined) {
       if (isBase(entry) || survivesRestore(key, () => objectOf(entry))) return undefined
       const base = this.#base.get(key)
       return base === undefined
-        ? gone(entry)
+        ? deleteEntry(entry)
         : put(key, parseJson(base.render(this.#range.identity).bytes.toString()) as KubeObject)
     }
-    if (item.object === null) return gone(entry)
-    const object = broughtBack(item, () => objectOf(entry), this.#manner)
-    if (object === null) return gone(entry)
+    if (item.object === null) return deleteEntry(entry)
+    const object = adaptForRestore(item, () => objectOf(entry), this.#mode)
+    if (object === null) return deleteEntry(entry)
     if (object === item.object && item.bytes.equals(entry.bytes)) return undefined
-    return encoder(object)(entry.revision).bytes.equals(entry.bytes) ? undefined : put(key, object)
+    return createEncoder(object)(entry.revision).bytes.equals(entry.bytes) ? undefined : put(key, object)
   }
 }
 
 function put(key: string, object: KubeObject): Write {
-  return { type: 'put', key, encode: encoder(object) }
+  return { type: 'put', key, encode: createEncoder(object) }
 }
 
 /** Internal entries are not API objects and have no resourceVersion to update. */
-function asSaved({ key, bytes }: Item): Write {
+function putVerbatim({ key, bytes }: BackupItem): Write {
   const own = ownBytes(bytes.toString())
   return { type: 'put', key, encode: () => ({ bytes: own }) }
 }
 
-function gone(entry: Entry): Write {
-  return { type: 'delete', key: entry.key, expect: entry.revision, encode: reencoder(objectOf(entry)) }
+function deleteEntry(entry: Entry): Write {
+  return { type: 'delete', key: entry.key, expect: entry.revision, encode: createReencoder(objectOf(entry)) }
 }

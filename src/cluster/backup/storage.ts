@@ -1,5 +1,5 @@
 /** Restores claims, volumes and snapshot contents. A restore cannot take the host's storage back in time. */
-import { isShown } from '../../apiserver/allowance/contract.ts'
+import { isMirroredFromHost } from '../../apiserver/allowance/contract.ts'
 import { RETAINABLE, type Retainable } from '../../apiserver/allowance/retained.ts'
 import { prefixOf } from '../../apiserver/registry/key.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -10,7 +10,7 @@ export const findVolumeKind = (key: string): Retainable | undefined =>
 
 /** Whether the tenant has asked the host to keep the data of a volume or content. */
 export const isRetainedVolume = (kind: Retainable, volume: KubeObject): boolean =>
-  isShown(volume) && volume['spec']?.[kind.policyField] === 'Retain'
+  isMirroredFromHost(volume) && volume['spec']?.[kind.policyField] === 'Retain'
 
 /**
  * Returns a saved volume or content, or null if it mirrors data that a copy of the cluster does not have.
@@ -23,7 +23,7 @@ export function restoreVolume(
   current: KubeObject | undefined,
   copy: boolean,
 ): KubeObject | null {
-  if (!isShown(saved)) return saved
+  if (!isMirroredFromHost(saved)) return saved
   // The syncer mirrors the new volumes of a copy. A saved volume stays only to pass its policy on to the one of its claim.
   const isOfItsClaim =
     saved['status']?.phase === 'Bound' && saved.metadata.name === `pvc-${saved['spec'].claimRef?.uid}`

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { X509Certificate } from 'node:crypto'
 import { test } from 'node:test'
 import { memoryStore } from '../../store/memory.ts'
-import { ownCertificates, readIdentity, writeIdentity } from './identity.ts'
+import { createClientCertificates, readIdentity, writeIdentity } from './identity.ts'
 
 const YEAR = 365 * 24 * 3_600_000
 
@@ -16,7 +16,10 @@ test('certificates are renewed years before they expire, and the previous ones s
   const { identity, changed } = at(8.5)
   assert.equal(changed, true)
   const old = first.identity
-  const [before, own] = [ownCertificates(old, () => began), ownCertificates(identity, () => began + 8.5 * YEAR)]
+  const [before, own] = [
+    createClientCertificates(old, () => began),
+    createClientCertificates(identity, () => began + 8.5 * YEAR),
+  ]
   const parse = ({ certificate }: { readonly certificate: string }) => new X509Certificate(certificate)
   for (const [authority, leaves] of [
     [

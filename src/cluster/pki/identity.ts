@@ -19,7 +19,7 @@ import { ownBytes } from '../../store/bytes.ts'
 import type { Range, Write } from '../../store/contract.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
-export const IDENTITY = 'tenantry.internal/identity//cluster'
+export const IDENTITY_KEY = 'tenantry.internal/identity//cluster'
 
 /** The stored format. Certificates and keys are PEM. */
 export interface ClusterIdentity {
@@ -47,7 +47,7 @@ export interface IdentityOptions {
 }
 
 /** How long before its expiry a CA is renewed, with all its certificates. This leaves time to fetch new kubeconfigs. */
-const EARLY = 2 * 365 * 24 * 3_600_000
+const RENEW_BEFORE_MS = 2 * 365 * 24 * 3_600_000
 
 /**
  * Reads or creates the identity of a keyspace. The serving certificate is reissued if it lacks one of the addresses.
@@ -58,16 +58,16 @@ export function readIdentity(
   range: Range,
   options: IdentityOptions,
 ): { readonly identity: ClusterIdentity; readonly changed: boolean } {
-  const entry = range.latest(IDENTITY)
+  const entry = range.latest(IDENTITY_KEY)
   const stored: Stored = entry === undefined ? create(options) : (parseJson(entry.bytes.toString('utf8')) as Stored)
   const whole = {
     ...stored,
     // The stored identity may lack these parts.
     frontProxy: stored.frontProxy ?? frontProxy(options),
-    server: stored.server ?? serverCertificate(loadCa(stored.ca), options),
+    server: stored.server ?? issueServerCertificate(loadCa(stored.ca), options),
     serviceAccountKey: stored.serviceAccountKey ?? newKeyPair().key,
   }
-  if (dueOf(stored) <= options.now) return { identity: renewed(whole, options), changed: true }
+  if (getRenewalTime(stored) <= options.now) return { identity: renewIdentity(whole, options), changed: true }
   const identity = withNames(whole, options)
   return { identity, changed: stored.frontProxy === undefined || identity.server !== stored.server }
 }
@@ -82,32 +82,34 @@ export function readNewIdentity(
   range: Range,
   options: IdentityOptions,
 ): { readonly identity: NewIdentity; readonly changed: boolean } | undefined {
-  const entry = range.latest(IDENTITY)
+  const entry = range.latest(IDENTITY_KEY)
   if (entry === undefined) return range.revision > 1 ? undefined : { identity: create(options), changed: true }
   const identity = parseJson(entry.bytes.toString('utf8')) as Stored
-  return identity.server !== undefined || dueOf(identity) <= options.now ? undefined : { identity, changed: false }
+  return identity.server !== undefined || getRenewalTime(identity) <= options.now
+    ? undefined
+    : { identity, changed: false }
 }
 
 /**
  * Returns when the certificates must be renewed, in milliseconds since the epoch. The CA is the oldest and expires
  * first.
  */
-export function dueOf({ ca }: Pick<ClusterIdentity, 'ca'>): number {
-  return periodIn(derOf(ca.certificate)).notAfter - EARLY
+export function getRenewalTime({ ca }: Pick<ClusterIdentity, 'ca'>): number {
+  return periodIn(derOf(ca.certificate)).notAfter - RENEW_BEFORE_MS
 }
 
 /**
  * Reissues all certificates with a new validity period. The CA keys and the service account key stay, so a client that
  * has the previous CA certificate trusts the new certificates until that one expires.
  */
-export function renewed(identity: ClusterIdentity, options: IdentityOptions): ClusterIdentity {
+export function renewIdentity(identity: ClusterIdentity, options: IdentityOptions): ClusterIdentity {
   const ca = renewCa(identity.ca, options)
   const proxies = renewCa(identity.frontProxy.ca, options)
   return {
     ...identity,
     ca: { certificate: ca.certificate, key: ca.key },
-    server: serverCertificate(ca, options),
-    admin: adminClient(ca, options),
+    server: issueServerCertificate(ca, options),
+    admin: issueAdminCertificate(ca, options),
     frontProxy: { ca: { certificate: proxies.certificate, key: proxies.key } },
   }
 }
@@ -130,7 +132,7 @@ export function checkIdentity(value: unknown): void {
 /** Returns an identity whose serving certificate is valid for all the addresses. */
 export function withNames(identity: ClusterIdentity, options: IdentityOptions): ClusterIdentity {
   if (options.addresses.every((a) => identity.server.addresses.includes(a))) return identity
-  return { ...identity, server: serverCertificate(loadCa(identity.ca), options) }
+  return { ...identity, server: issueServerCertificate(loadCa(identity.ca), options) }
 }
 
 function frontProxy({ name, now }: IdentityOptions): ClusterIdentity['frontProxy'] {
@@ -138,7 +140,7 @@ function frontProxy({ name, now }: IdentityOptions): ClusterIdentity['frontProxy
   return { ca: { certificate: ca.certificate, key: ca.key } }
 }
 
-function adminClient(ca: Ca, { now }: IdentityOptions): Issued {
+function issueAdminCertificate(ca: Ca, { now }: IdentityOptions): Issued {
   return issueCertificate(ca, {
     commonName: 'kubernetes-admin',
     organizations: ['system:masters'],
@@ -148,7 +150,7 @@ function adminClient(ca: Ca, { now }: IdentityOptions): Issued {
 }
 
 /** The API server's client certificates. Each process issues them on first use. */
-export interface OwnCertificates {
+export interface ApiServerClientCertificates {
   /** For aggregated servers. */
   readonly frontProxy: Issued
   /** For kubelets. */
@@ -157,12 +159,15 @@ export interface OwnCertificates {
   renew(): void
 }
 
-export function ownCertificates({ ca, frontProxy: proxy }: ClusterIdentity, now: () => number): OwnCertificates {
-  const frontProxy = new OnDemand(() =>
+export function createClientCertificates(
+  { ca, frontProxy: proxy }: ClusterIdentity,
+  now: () => number,
+): ApiServerClientCertificates {
+  const frontProxy = new LazyCertificate(() =>
     issueCertificate(loadCa(proxy.ca), { commonName: FRONT_PROXY_NAME, usage: 'client', now: now() }),
   )
   // kubeadm uses the same name.
-  const kubelets = new OnDemand(() =>
+  const kubelets = new LazyCertificate(() =>
     issueCertificate(loadCa(ca), {
       commonName: 'kube-apiserver-kubelet-client',
       organizations: ['system:masters'],
@@ -174,13 +179,13 @@ export function ownCertificates({ ca, frontProxy: proxy }: ClusterIdentity, now:
     frontProxy,
     kubelets,
     renew() {
-      frontProxy.forget()
-      kubelets.forget()
+      frontProxy.reset()
+      kubelets.reset()
     },
   }
 }
 
-class OnDemand implements Issued {
+class LazyCertificate implements Issued {
   readonly #issue: () => Issued
   #issued: Issued | undefined
 
@@ -196,7 +201,7 @@ class OnDemand implements Issued {
     return (this.#issued ??= this.#issue()).key
   }
 
-  forget(): void {
+  reset(): void {
     this.#issued = undefined
   }
 }
@@ -204,15 +209,15 @@ class OnDemand implements Issued {
 /** Writes the identity and `more` in one transaction. */
 export async function writeIdentity(range: Range, identity: NewIdentity, more: readonly Write[] = []): Promise<void> {
   const bytes = ownBytes(JSON.stringify(identity))
-  await range.write([{ type: 'put', key: IDENTITY, encode: () => ({ bytes }) }, ...more])
+  await range.write([{ type: 'put', key: IDENTITY_KEY, encode: () => ({ bytes }) }, ...more])
 }
 
 function create(options: IdentityOptions): NewIdentity {
   const ca = createCa({ commonName: `${options.name}-ca`, now: options.now })
-  return { ca: { certificate: ca.certificate, key: ca.key }, admin: adminClient(ca, options), port: 0 }
+  return { ca: { certificate: ca.certificate, key: ca.key }, admin: issueAdminCertificate(ca, options), port: 0 }
 }
 
-const NAMES = [
+const DEFAULT_DNS_NAMES = [
   'localhost',
   'kubernetes',
   'kubernetes.default',
@@ -220,13 +225,13 @@ const NAMES = [
   'kubernetes.default.svc.cluster.local',
 ]
 
-function serverCertificate(ca: Ca, { addresses, now }: IdentityOptions): ClusterIdentity['server'] {
+function issueServerCertificate(ca: Ca, { addresses, now }: IdentityOptions): ClusterIdentity['server'] {
   const ips = addresses.filter((a) => /^[\d.]+$|:/.test(a))
-  const dns = [...NAMES, ...addresses.filter((a) => !ips.includes(a))]
+  const dns = [...DEFAULT_DNS_NAMES, ...addresses.filter((a) => !ips.includes(a))]
   return { ...issueCertificate(ca, { commonName: 'kube-apiserver', usage: 'server', dns, ips, now }), addresses }
 }
 
 /** The key that signs service account tokens. */
-export function serviceAccountKey(identity: ClusterIdentity): KeyObject {
+export function loadServiceAccountKey(identity: ClusterIdentity): KeyObject {
   return createPrivateKey(identity.serviceAccountKey)
 }

@@ -15,7 +15,7 @@ export function withServer(text: string, server: string): string {
   return text.replace(/^( {4}server: ).*$/m, (_, head: string) => head + server)
 }
 
-export function kubeconfig({ name, server, ca, certificate, key }: KubeconfigParts): string {
+export function formatAdminKubeconfig({ name, server, ca, certificate, key }: KubeconfigParts): string {
   const data = (pem: string) => Buffer.from(pem).toString('base64')
   return `apiVersion: v1
 kind: Config

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Rest } from './idle-gc.ts'
+import { IdleGc } from './idle-gc.ts'
 
 test('IdleGc calls onLoad once when many requests arrive together', () => {
-  const rest = new Rest()
+  const rest = new IdleGc()
   let loads = 0
   rest.onLoad = () => loads++
   const ask = (times: number) => {

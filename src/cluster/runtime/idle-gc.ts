@@ -7,22 +7,22 @@
 import { performance, type EventLoopUtilization } from 'node:perf_hooks'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { restDecoded } from '../../store/decoded.ts'
+import { shrinkDecoded } from '../../store/decoded.ts'
 
 /** The interval between checks while requests arrive. */
-const PAUSE = 5000
+const CHECK_INTERVAL_MS = 5000
 /** The number of requests between two checks that counts as a load. */
-const LOAD = 200
+const LOAD_REQUESTS = 200
 /** Below this event-loop utilization the process is idle, so a collection delays no request. */
-const BUSY = 0.05
+const IDLE_UTILIZATION = 0.05
 /** The unused heap that is worth a collection. */
-const SLACK = 24 << 20
+const MIN_RECLAIM_BYTES = 24 << 20
 /** Heap bytes per stored byte of an entry that is cached in decoded form. */
-const DECODED = 3
+const DECODED_FACTOR = 3
 /** Above this used heap, a collection would pause the process for too long. */
-const LARGEST = 256 << 20
+const MAX_HEAP_BYTES = 256 << 20
 
-export class Rest {
+export class IdleGc {
   /** Called when a load starts. */
   onLoad: (() => void) | undefined
   #requests = 0
@@ -32,33 +32,33 @@ export class Rest {
 
   /** Records a request. */
   readonly touch = (): void => {
-    if (++this.#requests === LOAD) this.onLoad?.()
+    if (++this.#requests === LOAD_REQUESTS) this.onLoad?.()
     if (this.#timer !== undefined) return
     this.#requests = 1
     this.#before = performance.eventLoopUtilization()
-    this.#timer = setTimeout(() => this.#look(), PAUSE).unref()
+    this.#timer = setTimeout(() => this.#check(), CHECK_INTERVAL_MS).unref()
   }
 
-  #look(): void {
+  #check(): void {
     this.#timer = undefined
     const now = performance.eventLoopUtilization()
     const { utilization } = performance.eventLoopUtilization(now, this.#before)
-    if (utilization > BUSY) return this.touch()
+    if (utilization > IDLE_UTILIZATION) return this.touch()
     const { total_heap_size: total, used_heap_size: used } = getHeapStatistics()
-    const freed = restDecoded() * DECODED
-    if (total - used + freed < SLACK || used - freed > LARGEST) return
+    const freed = shrinkDecoded() * DECODED_FACTOR
+    if (total - used + freed < MIN_RECLAIM_BYTES || used - freed > MAX_HEAP_BYTES) return
     this.collect()
   }
 
   /** Runs a full collection and shrinks the heap. */
   collect(): void {
-    this.#collect ??= collector()
+    this.#collect ??= exposeGc()
     this.#collect({ type: 'major', flavor: 'last-resort' })
   }
 
   /** Collects garbage under load: unlike `collect`, it keeps compiled code and the heap's size. */
   collectGarbage(): void {
-    this.#collect ??= collector()
+    this.#collect ??= exposeGc()
     this.#collect({ type: 'major' })
     // V8 frees buffers in the background, and counts them as freed when the next collection starts.
     this.#collect({ type: 'minor' })
@@ -69,7 +69,7 @@ export class Rest {
   }
 }
 
-function collector(): (how: object) => void {
+function exposeGc(): (how: object) => void {
   setFlagsFromString('--expose-gc')
   return runInNewContext('gc') as (how: object) => void
 }

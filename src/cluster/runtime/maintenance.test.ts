@@ -13,7 +13,7 @@ import { certificateSigner } from '../../controllers/certificates/signer.ts'
 import { rootCaController } from '../../controllers/root-ca.ts'
 import { memoryStore } from '../../store/memory.ts'
 import { startCluster } from '../cluster.ts'
-import { silent } from '../log.ts'
+import { silentLog } from '../log.ts'
 import { Runtime } from './runtime.ts'
 
 const DAY = 86_400_000
@@ -35,7 +35,7 @@ test('a cluster that runs for years renews its certificates, and existing connec
   // All simulated times are in the past, so that TLS accepts the certificates.
   const clock = new JumpingClock(Date.now() - 9 * YEAR)
   await using ends = new AsyncDisposableStack()
-  const runtime = ends.adopt(new Runtime({ log: silent, store: memoryStore(), clock }), (one) => one.close())
+  const runtime = ends.adopt(new Runtime({ log: silentLog, store: memoryStore(), clock }), (one) => one.close())
   const cluster = await startCluster({
     runtime,
     id: 'old',
@@ -101,7 +101,7 @@ test('a cluster that runs for years renews its certificates, and existing connec
 test('an idle cluster deletes events an hour after they were last seen', async () => {
   const clock = new JumpingClock(Date.now())
   await using ends = new AsyncDisposableStack()
-  const runtime = ends.adopt(new Runtime({ log: silent, store: memoryStore(), clock }), (one) => one.close())
+  const runtime = ends.adopt(new Runtime({ log: silentLog, store: memoryStore(), clock }), (one) => one.close())
   const cluster = ends.use(
     await startCluster({ runtime, id: 'quiet', name: 'quiet', controllers: () => [], logs: () => '' }),
   )

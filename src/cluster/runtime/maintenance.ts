@@ -4,7 +4,7 @@
 import { setImmediate as yieldToOthers } from 'node:timers/promises'
 import type { Log } from '../../controllers/contract.ts'
 
-export interface Chore {
+export interface PeriodicTask {
   /** A verb phrase for log messages, such as `renew certificates`. */
   readonly name: string
   readonly cluster: string
@@ -13,11 +13,11 @@ export interface Chore {
   run(): Promise<void>
 }
 
-export class Upkeep {
-  readonly #chores = new Set<Chore>()
+export class MaintenanceScheduler {
+  readonly #tasks = new Set<PeriodicTask>()
   readonly #log: Log
   /** The time of the latest check. */
-  #looked = 0
+  #checkedAt = 0
   #working: Promise<void> | undefined
 
   constructor(log: Log) {
@@ -25,32 +25,32 @@ export class Upkeep {
   }
 
   /** Returns a function that removes the task. */
-  add(task: Chore): () => void {
-    this.#chores.add(task)
-    return () => void this.#chores.delete(task)
+  add(task: PeriodicTask): () => void {
+    this.#tasks.add(task)
+    return () => void this.#tasks.delete(task)
   }
 
   /** Runs the due tasks one at a time. A later call retries a task that fails. */
-  look(now: number): Promise<void> {
-    this.#looked = now
+  runDue(now: number): Promise<void> {
+    this.#checkedAt = now
     return (this.#working ??= this.#work().finally(() => (this.#working = undefined)))
   }
 
   async #work(): Promise<void> {
-    for (let now = 0; now !== this.#looked;) {
-      now = this.#looked
+    for (let now = 0; now !== this.#checkedAt;) {
+      now = this.#checkedAt
       await this.#round(now)
     }
   }
 
   async #round(now: number): Promise<void> {
-    for (const task of this.#chores) {
+    for (const task of this.#tasks) {
       if (task.due > now) continue
       const { name, cluster } = task
       try {
         await task.run()
       } catch (error) {
-        if (this.#chores.has(task)) this.#log.error(`failed to ${name}; will retry`, { cluster, error: String(error) })
+        if (this.#tasks.has(task)) this.#log.error(`failed to ${name}; will retry`, { cluster, error: String(error) })
       }
       await yieldToOthers()
     }

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Registry } from '../../apiserver/metrics/registry.ts'
 
-export function processMetrics(registry: Registry): void {
+export function registerProcessMetrics(registry: Registry): void {
   const gauge = (name: string, help: string, read: () => number) => void registry.gauge({ name, help }, read)
   const counter = (name: string, help: string, read: () => number) => void registry.counter({ name, help }, read)
   gauge('process_resident_memory_bytes', 'Resident memory size in bytes.', () => process.memoryUsage.rss())
@@ -12,19 +12,21 @@ export function processMetrics(registry: Registry): void {
   })
   const started = Date.now() / 1000 - process.uptime()
   gauge('process_start_time_seconds', 'Start time of the process in seconds since the epoch.', () => started)
-  gauge('process_open_fds', 'Open file descriptors.', openFiles)
-  gauge('process_max_fds', 'Maximum number of open file descriptors.', () => limit('Max open files'))
+  gauge('process_open_fds', 'Open file descriptors.', countOpenFiles)
+  gauge('process_max_fds', 'Maximum number of open file descriptors.', () => readLimit('Max open files'))
   // The 23rd field of the line. The second field is a name in parentheses, which may contain spaces.
   gauge('process_virtual_memory_bytes', 'Virtual memory size in bytes.', () =>
-    number(
+    parseCount(
       read('stat')
         .replace(/^.*\) /s, '')
         .split(' ')[20],
     ),
   )
-  gauge('process_virtual_memory_max_bytes', 'Maximum virtual memory size in bytes.', () => limit('Max address space'))
-  counter('process_network_receive_bytes_total', 'Bytes received over the network.', () => octets('InOctets'))
-  counter('process_network_transmit_bytes_total', 'Bytes sent over the network.', () => octets('OutOctets'))
+  gauge('process_virtual_memory_max_bytes', 'Maximum virtual memory size in bytes.', () =>
+    readLimit('Max address space'),
+  )
+  counter('process_network_receive_bytes_total', 'Bytes received over the network.', () => readOctets('InOctets'))
+  counter('process_network_transmit_bytes_total', 'Bytes sent over the network.', () => readOctets('OutOctets'))
 }
 
 /** Returns the content of a file in /proc/self, or '' on systems without it. */
@@ -37,22 +39,23 @@ function read(name: string): string {
 }
 
 /** Returns -1 if the system does not report the value. */
-const number = (text: string | undefined): number => (text !== undefined && /^[0-9]+$/.test(text) ? Number(text) : -1)
+const parseCount = (text: string | undefined): number =>
+  text !== undefined && /^[0-9]+$/.test(text) ? Number(text) : -1
 
 /** Returns the soft limit. Like Kubernetes, it reports "unlimited" as the largest 64-bit number. */
-function limit(name: string): number {
+function readLimit(name: string): number {
   const text = new RegExp(`^${name} +(\\S+)`, 'm').exec(read('limits'))?.[1]
-  return text === 'unlimited' ? 2 ** 64 : number(text)
+  return text === 'unlimited' ? 2 ** 64 : parseCount(text)
 }
 
-function octets(name: string): number {
+function readOctets(name: string): number {
   const [names = '', values = ''] = read('net/netstat')
     .split('\n')
     .filter((line) => line.startsWith('IpExt:'))
-  return number(values.split(' ')[names.split(' ').indexOf(name)])
+  return parseCount(values.split(' ')[names.split(' ').indexOf(name)])
 }
 
-function openFiles(): number {
+function countOpenFiles(): number {
   try {
     return readdirSync('/proc/self/fd').length
   } catch {

@@ -3,10 +3,12 @@ import type { Registry } from '../../apiserver/metrics/registry.ts'
 import type { EngineMetrics } from '../../controllers/engine.ts'
 
 /** Bucket bounds in seconds, with the rounding errors that client-go's have. */
-const DURATIONS = [1e-8, 1e-7, 1e-6, 9.999999999999999e-6, 9.999999999999999e-5, 1e-3, 1e-2, 1e-1, 1, 10] as const
+const DURATION_BUCKETS = [
+  1e-8, 1e-7, 1e-6, 9.999999999999999e-6, 9.999999999999999e-5, 1e-3, 1e-2, 1e-1, 1, 10,
+] as const
 
 /** @param backlog returns the number of queued keys of all controllers */
-export function queueMetrics(registry: Registry, backlog: () => number): EngineMetrics {
+export function registerQueueMetrics(registry: Registry, backlog: () => number): EngineMetrics {
   const shared = { labels: ['name'], stability: 'BETA' } as const
   const name = (rest: string): string => `workqueue_${rest}`
   const depth = registry.gauge({ name: name('depth'), help: 'Number of queued keys of all controllers.', ...shared })
@@ -22,7 +24,7 @@ export function queueMetrics(registry: Registry, backlog: () => number): EngineM
     ...shared,
   })
   const histogram = (rest: string, help: string) =>
-    registry.histogram({ name: name(rest), help, buckets: DURATIONS, ...shared })
+    registry.histogram({ name: name(rest), help, buckets: DURATION_BUCKETS, ...shared })
   const waits = histogram('queue_duration_seconds', 'Seconds that a key waited in the queue.')
   const works = histogram('work_duration_seconds', 'Seconds that processing a key took.')
   return {

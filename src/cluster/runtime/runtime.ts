@@ -1,20 +1,20 @@
 /** The services that all embedded clusters of a process share. */
 import { DialPools } from '../../apiserver/dial/dialler.ts'
 import { findCgroupGauge } from '../cgroup-memory.ts'
-import { processMetrics } from './process-metrics.ts'
-import { queueMetrics } from './queue-metrics.ts'
+import { registerProcessMetrics } from './process-metrics.ts'
+import { registerQueueMetrics } from './queue-metrics.ts'
 import { FairShare } from '../../apiserver/fairshare/fairshare.ts'
 import { Registry } from '../../apiserver/metrics/registry.ts'
 import { waitMetrics, type WaitMetrics } from '../../apiserver/metrics/waits.ts'
 import { every, systemClock, type Clock } from '../../client/clock.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { ControllerEngine } from '../../controllers/engine.ts'
-import { Rest } from './idle-gc.ts'
-import { Risers } from '../startup/queue.ts'
+import { IdleGc } from './idle-gc.ts'
+import { StartupQueue } from '../startup/queue.ts'
 import type { Store } from '../../store/contract.ts'
-import { restDecoded } from '../../store/decoded.ts'
+import { shrinkDecoded } from '../../store/decoded.ts'
 import { measureProcess, memoryPressure } from '../../store/pressure.ts'
-import { Upkeep } from './maintenance.ts'
+import { MaintenanceScheduler } from './maintenance.ts'
 
 export interface RuntimeOptions {
   readonly log: Log
@@ -26,9 +26,9 @@ export interface RuntimeOptions {
 }
 
 /** Older history is compacted, as kube-apiserver does with etcd. */
-export const HISTORY = 5 * 60_000
+export const HISTORY_RETENTION_MS = 5 * 60_000
 /** The interval of compaction and periodic tasks. */
-const LOOK = 60_000
+const MAINTENANCE_INTERVAL_MS = 60_000
 /** The history that each cluster keeps when memory is short. */
 const SHORT_HISTORY_BYTES = 256 << 10
 /** Memory is short for every process of a cgroup that has used this share of its limit. */
@@ -36,7 +36,7 @@ const CGROUP_SHARE = 0.85
 
 export class Runtime {
   /** Stops the one maintenance timer of the process. */
-  readonly #endLooks: () => void
+  readonly #stopMaintenance: () => void
   #stopMonitor: (() => void) | undefined
   readonly log: Log
   readonly store: Store
@@ -51,11 +51,11 @@ export class Runtime {
   readonly metrics: WaitMetrics = waitMetrics(this.registry)
   readonly fairShare: FairShare
   /** Must be notified of each request. */
-  readonly rest: Rest = new Rest()
+  readonly idleGc: IdleGc = new IdleGc()
   /** Runs the periodic tasks of all clusters. */
-  readonly upkeep: Upkeep
+  readonly maintenance: MaintenanceScheduler
   /** Staggers the start of clusters that an earlier process has used. */
-  readonly risers: Risers
+  readonly startupQueue: StartupQueue
   /** Connections to webhooks and aggregated servers. */
   readonly dials: DialPools
 
@@ -65,19 +65,19 @@ export class Runtime {
     this.clock = options.clock ?? systemClock
     this.now = () => this.clock.now()
     this.random = options.random ?? Math.random
-    const metrics = queueMetrics(this.registry, () => this.engine.backlog())
+    const metrics = registerQueueMetrics(this.registry, () => this.engine.backlog())
     this.engine = new ControllerEngine({ log: options.log, metrics, clock: this.clock, random: this.random })
-    this.upkeep = new Upkeep(options.log)
-    this.risers = new Risers((error) =>
+    this.maintenance = new MaintenanceScheduler(options.log)
+    this.startupQueue = new StartupQueue((error) =>
       options.log.error('failed to start a cluster or controller from the startup queue', { error: String(error) }),
     )
-    this.#endLooks = every(this.clock, LOOK, () => {
-      this.store.compact(HISTORY)
+    this.#stopMaintenance = every(this.clock, MAINTENANCE_INTERVAL_MS, () => {
+      this.store.compact(HISTORY_RETENTION_MS)
       // Periodic resyncs read every object, so they produce garbage even without requests.
-      this.rest.touch()
-      void this.upkeep.look(this.now())
+      this.idleGc.touch()
+      void this.maintenance.runDue(this.now())
     })
-    processMetrics(this.registry)
+    registerProcessMetrics(this.registry)
     this.dials = new DialPools({ clock: this.clock })
     this.fairShare = new FairShare({
       onWait: (cluster, seconds) => this.metrics.waited(cluster, seconds),
@@ -91,10 +91,10 @@ export class Runtime {
     const readCgroupShare = findCgroupGauge()
     const measure = (): number => Math.max(measureProcess(thresholdBytes()), (readCgroupShare?.() ?? 0) / CGROUP_SHARE)
     const stops = [
-      memoryPressure.monitor({ measure, collect: () => this.rest.collectGarbage() }),
+      memoryPressure.monitor({ measure, collect: () => this.idleGc.collectGarbage() }),
       memoryPressure.onShortage(() => {
-        this.store.compact(HISTORY, SHORT_HISTORY_BYTES)
-        restDecoded()
+        this.store.compact(HISTORY_RETENTION_MS, SHORT_HISTORY_BYTES)
+        shrinkDecoded()
       }),
     ]
     this.#stopMonitor = () => stops.forEach((stop) => stop())
@@ -102,9 +102,9 @@ export class Runtime {
 
   /** Stops the controllers and closes the store. All clusters must be stopped first. */
   async close(): Promise<void> {
-    this.#endLooks()
+    this.#stopMaintenance()
     this.#stopMonitor?.()
-    this.rest.close()
+    this.idleGc.close()
     await this.engine.close()
     await this.store.close()
   }

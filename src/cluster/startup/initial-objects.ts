@@ -5,7 +5,7 @@
  */
 import { isIP } from 'node:net'
 import { BOOTSTRAP_NAMESPACES } from '../../apiserver/bootstrap/entries.ts'
-import { TRUST } from '../../apiserver/aggregation/trust.ts'
+import { AUTHENTICATION_CONFIGMAP } from '../../apiserver/aggregation/trust.ts'
 import { rootCaMap } from '../../controllers/root-ca.ts'
 import { mayBeEndpoint } from '../../machinery/kinds/core/endpoint-ip.ts'
 import type { KubeObject, ObjectMeta } from '../../machinery/object.ts'
@@ -13,7 +13,7 @@ import { ownBytes } from '../../store/bytes.ts'
 import type { Write } from '../../store/contract.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
-export interface FurnitureFacts {
+export interface InitialObjectOptions {
   /** The PEM of the cluster's CA. */
   readonly ca: string
   /** The data of the ConfigMap that lists the CAs that the API server trusts. */
@@ -27,7 +27,7 @@ export interface FurnitureFacts {
 }
 
 /** Returns the writes. They fail if one of the objects already exists. */
-export function furniture({ ca, trust, serviceIp, endpoint, now, uuid }: FurnitureFacts): Write[] {
+export function buildInitialObjects({ ca, trust, serviceIp, endpoint, now, uuid }: InitialObjectOptions): Write[] {
   const time = timestamp(now)
   const put = (prefix: string, object: KubeObject, manager?: string, fieldsV1?: object): Write => {
     const { name, namespace, generation, ...more } = object.metadata
@@ -52,30 +52,30 @@ export function furniture({ ca, trust, serviceIp, endpoint, now, uuid }: Furnitu
   }
   const writes = BOOTSTRAP_NAMESPACES.flatMap((namespace) => {
     const account = { kind: 'ServiceAccount', apiVersion: 'v1', metadata: { name: 'default', namespace } }
-    const map = put('core/configmaps', rootCaMap(namespace, ca), CONTROLLERS, MANAGED.rootCa)
+    const map = put('core/configmaps', rootCaMap(namespace, ca), CONTROLLER_FIELD_MANAGER, MANAGED.rootCa)
     return [put('core/serviceaccounts', account), map]
   })
-  const trusted = { kind: 'ConfigMap', apiVersion: 'v1', metadata: { ...TRUST }, data: trust }
+  const trusted = { kind: 'ConfigMap', apiVersion: 'v1', metadata: { ...AUTHENTICATION_CONFIGMAP }, data: trust }
   writes.push(put('core/configmaps', trusted, 'kube-apiserver', managedTrust(trust)))
   const { host, port } = endpoint
-  writes.push(put('core/services', service(serviceIp, port), CONTROLLERS, MANAGED.service))
+  writes.push(put('core/services', buildService(serviceIp, port), CONTROLLER_FIELD_MANAGER, MANAGED.service))
   // The Service gets no endpoints if validation would reject the address.
   if (isIP(host) === 0 || !mayBeEndpoint(host)) return writes
   return [
     ...writes,
-    put('core/endpoints', endpoints(host, port), CONTROLLERS, MANAGED.endpoints),
-    put('discovery.k8s.io/endpointslices', slice(host, port), CONTROLLERS, MANAGED.slice),
+    put('core/endpoints', buildEndpoints(host, port), CONTROLLER_FIELD_MANAGER, MANAGED.endpoints),
+    put('discovery.k8s.io/endpointslices', buildEndpointSlice(host, port), CONTROLLER_FIELD_MANAGER, MANAGED.slice),
   ]
 }
 
-const CONTROLLERS = 'kube-controller-manager'
-const PLACE = { name: 'kubernetes', namespace: 'default' }
+const CONTROLLER_FIELD_MANAGER = 'kube-controller-manager'
+const KUBERNETES_SERVICE = { name: 'kubernetes', namespace: 'default' }
 
-function service(clusterIP: string, port: number): KubeObject {
+function buildService(clusterIP: string, port: number): KubeObject {
   return {
     kind: 'Service',
     apiVersion: 'v1',
-    metadata: { ...PLACE, labels: { component: 'apiserver', provider: 'kubernetes' } },
+    metadata: { ...KUBERNETES_SERVICE, labels: { component: 'apiserver', provider: 'kubernetes' } },
     spec: {
       ports: [{ name: 'https', protocol: 'TCP', port: 443, targetPort: port }],
       clusterIP,
@@ -90,20 +90,20 @@ function service(clusterIP: string, port: number): KubeObject {
   }
 }
 
-function endpoints(ip: string, port: number): KubeObject {
+function buildEndpoints(ip: string, port: number): KubeObject {
   return {
     kind: 'Endpoints',
     apiVersion: 'v1',
-    metadata: { ...PLACE, labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
+    metadata: { ...KUBERNETES_SERVICE, labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
     subsets: [{ addresses: [{ ip }], ports: [{ name: 'https', port, protocol: 'TCP' }] }],
   }
 }
 
-function slice(ip: string, port: number): KubeObject {
+function buildEndpointSlice(ip: string, port: number): KubeObject {
   return {
     kind: 'EndpointSlice',
     apiVersion: 'discovery.k8s.io/v1',
-    metadata: { ...PLACE, generation: 1, labels: { 'kubernetes.io/service-name': 'kubernetes' } },
+    metadata: { ...KUBERNETES_SERVICE, generation: 1, labels: { 'kubernetes.io/service-name': 'kubernetes' } },
     addressType: family(ip),
     endpoints: [{ addresses: [ip], conditions: { ready: true } }],
     ports: [{ name: 'https', protocol: 'TCP', port }],

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Sleeper } from '../../controllers/contract.ts'
+import type { LazyController } from '../../controllers/contract.ts'
 import type { Range } from '../../store/contract.ts'
 import { memoryStore } from '../../store/memory.ts'
 import type { ClusterFacts } from '../contract.ts'
-import { Sleepers } from './lazy-controllers.ts'
+import { LazyControllers } from './lazy-controllers.ts'
 
-type Named = Sleeper<ClusterFacts> & { readonly name: string }
+type Named = LazyController<ClusterFacts> & { readonly name: string }
 
 const sleeper = (name: string, rest: Omit<Named, 'name' | 'of'>): Named => ({ name, of: () => undefined, ...rest })
 const ALL = [
@@ -22,7 +22,7 @@ test('LazyControllers starts a controller once, with the first object that conce
   const range = await memoryStore().open('one')
   await put(range, 'core/pods/a/old')
   const awake: string[] = []
-  const sleepers = new Sleepers(range, ALL, (one) => void awake.push((one as Named).name), range.revision + 1)
+  const sleepers = new LazyControllers(range, ALL, (one) => void awake.push((one as Named).name), range.revision + 1)
   await put(range, 'core/pods/a/known')
   await put(range, 'core/secrets/a/one')
   assert.deepEqual(awake, [])
@@ -31,7 +31,7 @@ test('LazyControllers starts a controller once, with the first object that conce
   assert.deepEqual(awake, ['jobs'])
   await put(range, 'core/secrets/a/two', '{"metadata":{"ownerReferences":[]}}')
   assert.deepEqual(awake, ['jobs', 'garbage'])
-  sleepers.end()
+  sleepers.startAll()
   await put(range, 'core/persistentvolumeclaims/a/one')
   assert.deepEqual(awake, ['jobs', 'garbage', 'claims'])
 })
@@ -41,7 +41,7 @@ test('LazyControllers starts a controller for existing objects, and none after s
   await put(range, 'core/pods/a/old')
   const awake: string[] = []
   const all = [...ALL, sleeper('restores', { kinds: new Set(['core/namespaces/']), restores: true })]
-  const sleepers = new Sleepers(range, all, (one) => void awake.push((one as Named).name), undefined)
+  const sleepers = new LazyControllers(range, all, (one) => void awake.push((one as Named).name), undefined)
   assert.deepEqual(awake, ['jobs', 'restores'])
   sleepers.stop()
   await put(range, 'core/persistentvolumeclaims/a/one')
@@ -52,7 +52,7 @@ test("LazyControllers matches only objects that contain a controller's words, in
   const range = await memoryStore().open('one')
   const seats = [sleeper('seats', { kinds: new Set(['core/nodes/']), words: ['"seats"'] })]
   const awake: string[] = []
-  const begin = () => new Sleepers(range, seats, (one) => void awake.push((one as Named).name), undefined)
+  const begin = () => new LazyControllers(range, seats, (one) => void awake.push((one as Named).name), undefined)
   await put(range, 'core/nodes//a')
   await put(range, 'core/pods/a/one', '{"seats":1}')
   const first = begin()
@@ -74,7 +74,7 @@ test('LazyControllers starts a controller after a restart for written objects, b
     const range = await memoryStore().open('one', { base })
     if (text !== undefined) await put(range, 'core/secrets/a/one', text)
     const names: string[] = []
-    new Sleepers(range, ALL, (one) => void names.push((one as Named).name), undefined).stop()
+    new LazyControllers(range, ALL, (one) => void names.push((one as Named).name), undefined).stop()
     return names
   }
   assert.deepEqual(await awake(), [])

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createCluster } from '../../index.ts'
-import { portsFor } from './ports.ts'
+import { candidatePorts } from './ports.ts'
 
 test("candidatePorts yields the cluster's previous port first", () => {
-  assert.deepEqual([...portsFor(40_123, () => 0.5)].slice(0, 2), [40_123, 25_000])
-  assert.equal([...portsFor(0, () => 0)][0], 20_000)
+  assert.deepEqual([...candidatePorts(40_123, () => 0.5)].slice(0, 2), [40_123, 25_000])
+  assert.equal([...candidatePorts(0, () => 0)][0], 20_000)
 })
 
 test('candidatePorts yields no ephemeral port', async () => {

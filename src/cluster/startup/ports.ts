@@ -5,7 +5,7 @@
 
 /** Below the ephemeral ports and the node ports. */
 const [FIRST, COUNT] = [20_000, 10_000]
-const TRIES = 10
+const MAX_ATTEMPTS = 10
 
 /**
  * Yields the ports to try before falling back to an ephemeral one.
@@ -13,7 +13,7 @@ const TRIES = 10
  * @param before the previous port, or 0 for a new cluster
  * @param random returns a number in [0, 1)
  */
-export function* portsFor(before: number, random: () => number): Generator<number, void> {
+export function* candidatePorts(before: number, random: () => number): Generator<number, void> {
   if (before !== 0) yield before
-  for (let i = 0; i < TRIES; i++) yield FIRST + Math.floor(random() * COUNT)
+  for (let i = 0; i < MAX_ATTEMPTS; i++) yield FIRST + Math.floor(random() * COUNT)
 }

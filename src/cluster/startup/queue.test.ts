@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Risers } from './queue.ts'
+import { StartupQueue } from './queue.ts'
 
 test('StartupQueue runs one task per event-loop tick, and continues after a failure', async () => {
   const errors: unknown[] = []
-  const risers = new Risers((error) => errors.push(error))
+  const risers = new StartupQueue((error) => errors.push(error))
   const risen: string[] = []
   const last = Promise.withResolvers<void>()
   let turns = 0
@@ -37,7 +37,7 @@ function work(milliseconds: number): void {
 }
 
 test('StartupQueue pauses longer while the event loop is busy', async () => {
-  const risers = new Risers((error) => assert.ifError(error))
+  const risers = new StartupQueue((error) => assert.ifError(error))
   const second = Promise.withResolvers<number>()
   let isBusy = true
   const others = (): void => {
@@ -57,13 +57,13 @@ test('StartupQueue pauses longer while the event loop is busy', async () => {
 })
 
 test('StartupQueue starts urgent items at once, and defers the others when starting is slow', async () => {
-  const risers = new Risers((error) => assert.ifError(error))
+  const risers = new StartupQueue((error) => assert.ifError(error))
   const begun: string[] = []
   const all = Promise.withResolvers<void>()
   const ones = [{ name: 'a' }, { name: 'b' }, { name: 'c', urgent: true }, { name: 'd', urgent: true }]
-  risers.begin(ones, ({ name }) => void begun.push(name))
+  risers.startGroup(ones, ({ name }) => void begun.push(name))
   assert.deepEqual(begun.splice(0), ['c', 'd', 'a', 'b'])
-  risers.begin(ones, ({ name }) => {
+  risers.startGroup(ones, ({ name }) => {
     work(30)
     begun.push(name)
     if (begun.length === ones.length) all.resolve()

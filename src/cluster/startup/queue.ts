@@ -6,15 +6,15 @@
 import { setTimeout as pause } from 'node:timers/promises'
 
 /** After a task, the queue pauses for this multiple of the task's duration. */
-const REST = 3
+const PAUSE_FACTOR = 3
 /** The maximum multiple, reached while other work keeps the event loop busy. */
-const LONGEST_REST = 15
+const MAX_PAUSE_FACTOR = 15
 /** The time budget for starting a group of items at once. */
-const QUICK = 50
+const GROUP_BUDGET_MS = 50
 /** The minimum pause between tasks, which lets the event loop poll its sockets. */
-const PAUSE = 1
+const MIN_PAUSE_MS = 1
 
-export class Risers {
+export class StartupQueue {
   readonly #onError: (error: unknown) => void
   readonly #waiting = new Set<() => void>()
   #running = false
@@ -31,12 +31,12 @@ export class Risers {
   }
 
   /** Starts the urgent items, and then the others while the time budget lasts. The remaining items are queued. */
-  begin<T extends { readonly urgent?: boolean }>(items: readonly T[], start: (item: T) => void): void {
+  startGroup<T extends { readonly urgent?: boolean }>(items: readonly T[], start: (item: T) => void): void {
     const startedAt = performance.now()
     for (const item of items) if (item.urgent === true) start(item)
     for (const item of items) {
       if (item.urgent === true) continue
-      if (performance.now() - startedAt < QUICK) start(item)
+      if (performance.now() - startedAt < GROUP_BUDGET_MS) start(item)
       else this.add(() => start(item))
     }
   }
@@ -44,7 +44,7 @@ export class Risers {
   async #run(): Promise<void> {
     this.#running = true
     // Work that was scheduled in this tick goes first.
-    await pause(PAUSE)
+    await pause(MIN_PAUSE_MS)
     for (const task of this.#waiting) {
       this.#waiting.delete(task)
       const start = performance.now()
@@ -53,9 +53,9 @@ export class Risers {
       } catch (error) {
         this.#onError(error)
       }
-      const pauseMs = Math.max(PAUSE, REST * (performance.now() - start))
+      const pauseMs = Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (performance.now() - start))
       let { active } = performance.eventLoopUtilization()
-      for (let paused = 0; paused < LONGEST_REST; paused += REST) {
+      for (let paused = 0; paused < MAX_PAUSE_FACTOR; paused += PAUSE_FACTOR) {
         const before = active
         await pause(pauseMs)
         ;({ active } = performance.eventLoopUtilization())

@@ -7,9 +7,9 @@
  * running. Running this twice is harmless: the syncer binds a pod again if its host pod exists.
  */
 import { objectOf } from '../../apiserver/contract.ts'
-import { isHome } from '../../apiserver/home.ts'
+import { isBoundToOwnNodes } from '../../apiserver/home.ts'
 import { prefixOf } from '../../apiserver/registry/key.ts'
-import { encoder } from '../../apiserver/registry/stored.ts'
+import { createEncoder } from '../../apiserver/registry/stored.ts'
 import type { Pod, PodStatus } from '../../controllers/objects.ts'
 import { isTerminal } from '../../controllers/pods.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
@@ -32,7 +32,7 @@ export async function prepareResume(range: Range, pause: Pause, mixed: boolean):
     return entry && objectOf(entry)
   }
   await rewriteAll(range, prefixOf('', 'pods'), (pod) =>
-    mixed && isHome(pod, getNode) ? undefined : unschedulePod(pod as Pod),
+    mixed && isBoundToOwnNodes(pod, getNode) ? undefined : unschedulePod(pod as Pod),
   )
   await rewriteAll(range, prefixOf('batch', 'jobs'), (job) => extendJobDeadline(job, pause))
 }
@@ -90,7 +90,7 @@ async function rewriteAll(
       const object = rewrite(objectOf(entry))
       // The encoder sets the resourceVersion, and the decoded object is shared with readers.
       return object
-        ? [{ type: 'put', key: entry.key, encode: encoder({ ...object, metadata: { ...object.metadata } }) }]
+        ? [{ type: 'put', key: entry.key, encode: createEncoder({ ...object, metadata: { ...object.metadata } }) }]
         : []
     })
     if (writes.length > 0) await range.write(writes)

@@ -3,14 +3,14 @@
  */
 import type { Range } from '../../store/contract.ts'
 
-export interface Seen {
+export interface ObservedRevision {
   readonly revision: number
   /** Whether an older state is rejected, or accepted and advanced to this revision. */
   readonly older: 'refuse' | 'accept'
 }
 
 /** The stored state is older than a revision that was already observed. */
-export class OutdatedError extends Error {
+export class StaleStateError extends Error {
   constructor(seen: number) {
     super(`the state is older than revision ${seen}, which was seen before`)
     this.name = 'StaleStateError'
@@ -18,16 +18,16 @@ export class OutdatedError extends Error {
 }
 
 /** The exit code of a dedicated control plane whose state is stale. */
-export const OUTDATED_EXIT = 6
+export const STALE_STATE_EXIT_CODE = 6
 
 /**
  * Returns whether the keyspace's revision was advanced. The next write persists the new revision.
  *
  * @throws StaleStateError
  */
-export function catchUp(range: Range, { revision, older }: Seen): boolean {
+export function checkObservedRevision(range: Range, { revision, older }: ObservedRevision): boolean {
   if (range.revision >= revision) return false
-  if (older === 'refuse') throw new OutdatedError(revision)
+  if (older === 'refuse') throw new StaleStateError(revision)
   range.advance(revision)
   return true
 }

@@ -20,7 +20,7 @@ export interface StoreChoice {
  * Identifies the file of an open store and the current boot of its machine. Only one process at a time can have the
  * store open at that location. Returns undefined for a memory store, or if the boot cannot be identified.
  */
-export function placeOf({ store, dataDir }: StoreChoice): string | undefined {
+export function getStoreLocation({ store, dataDir }: StoreChoice): string | undefined {
   if (store === 'memory') return undefined
   const { dev, ino } = statSync(join(dataDir, 'tenantry.db'))
   try {

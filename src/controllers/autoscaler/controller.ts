@@ -18,9 +18,9 @@ import type { Condition, Pod } from '../objects.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import { workloads } from '../resources.ts'
 import type { Autoscaler, AutoscalerStatus, MetricSpec, MetricStatus, Scale } from './objects.ts'
-import { MetricError, propose, type Proposal, type Readings } from './proposal.ts'
-import { readingsOf } from './readings.ts'
-import { limit, newHistory, rescaled, type History } from './stabilization.ts'
+import { MetricError, proposeReplicas, type Proposal, type MetricsClient } from './proposal.ts'
+import { createMetricsClient } from './readings.ts'
+import { limitReplicas, newHistory, recordRescale, type History } from './stabilization.ts'
 import type { Tolerance } from './usage.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
@@ -35,7 +35,7 @@ const CLOCK = '/'
 
 export interface AutoscalerOptions {
   /** @default the metrics APIs of the cluster */
-  readonly readings?: Readings
+  readonly readings?: MetricsClient
 }
 
 export function horizontalPodAutoscaling(options: AutoscalerOptions = {}): (context: ControllerContext) => Controller {
@@ -49,7 +49,7 @@ class AutoscalerController implements Controller {
   readonly name = 'horizontalpodautoscaler'
   readonly #context: ControllerContext
   readonly #client: Client
-  readonly #readings: Readings
+  readonly #readings: MetricsClient
   readonly #autoscalers: Informer<Autoscaler>
   readonly #recorder: EventRecorder
   readonly #histories = new Map<string, History>()
@@ -60,7 +60,7 @@ class AutoscalerController implements Controller {
   constructor(context: ControllerContext, options: AutoscalerOptions) {
     this.#context = context
     this.#client = context.client
-    this.#readings = options.readings ?? readingsOf(context.client, context.signal)
+    this.#readings = options.readings ?? createMetricsClient(context.client, context.signal)
     this.#autoscalers = context.client.informer<Autoscaler>(workloads.horizontalpodautoscalers)
     const regarding = { apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler' }
     this.#recorder = createRecorder(context, 'horizontal-pod-autoscaler', regarding)
@@ -138,7 +138,7 @@ class AutoscalerController implements Controller {
       desired = proposal.replicas
       if (desired > current) why = `${proposal.metric} above target`
       if (desired < current) why = 'All metrics below target'
-      const limited = limit(autoscaler.spec, current, desired, history, now)
+      const limited = limitReplicas(autoscaler.spec, current, desired, history, now)
       turn.condition('AbleToScale', 'True', limited.able.reason, limited.able.message)
       turn.condition('ScalingLimited', limited.limited.status, limited.limited.reason, limited.limited.message)
       desired = limited.replicas
@@ -149,7 +149,7 @@ class AutoscalerController implements Controller {
     }
     if (desired !== current) {
       await this.#rescale(turn, resource, scale, desired, why)
-      rescaled(autoscaler.spec, current, desired, history, now)
+      recordRescale(autoscaler.spec, current, desired, history, now)
       const emptied = desired === 0 && minReplicas === 0 && hasOutsideMetrics
       const [state, reason, did] = emptied
         ? ['True', 'ScaledToZero', 'scaled']
@@ -206,7 +206,7 @@ class AutoscalerController implements Controller {
     let best: Proposal | undefined
     for (const metric of metrics) {
       try {
-        const proposal = await propose(metric, target, this.#readings)
+        const proposal = await proposeReplicas(metric, target, this.#readings)
         statuses.push(proposal.status)
         if (best === undefined || proposal.replicas > best.replicas) best = proposal
       } catch (error) {

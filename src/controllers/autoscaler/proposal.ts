@@ -6,7 +6,7 @@ import { byAmount, byRequests, milliOf, replicasOfPods, replicasOfShare, replica
 import type { PodMetrics, Tolerance } from './usage.ts'
 
 /** The source of metrics. Each method rejects with an error that describes the failure. */
-export interface Readings {
+export interface MetricsClient {
   /** `container`: '' for whole pods. */
   resource(namespace: string, selector: string, resource: string, container: string): Promise<PodMetrics>
   pods(namespace: string, selector: string, metric: MetricIdentifier): Promise<PodMetrics>
@@ -58,7 +58,7 @@ async function saying<T>(what: string, work: () => T | Promise<T>): Promise<T> {
 }
 
 /** @throws MetricError */
-export async function propose(spec: MetricSpec, target: Target, readings: Readings): Promise<Proposal> {
+export async function proposeReplicas(spec: MetricSpec, target: Target, readings: MetricsClient): Promise<Proposal> {
   switch (spec.type) {
     case 'Resource':
       return ofResource(spec.type, { container: '', ...spec.resource! }, target, readings)
@@ -79,7 +79,7 @@ async function ofResource(
   type: 'Resource' | 'ContainerResource',
   { name, container, target }: { name: string; container: string; target: MetricTarget },
   at: Target,
-  readings: Readings,
+  readings: MetricsClient,
 ): Promise<Proposal> {
   const average = milliOf(target.averageValue)
   const percent = target.averageUtilization
@@ -127,7 +127,7 @@ async function ofResource(
 async function ofPods(
   { metric, target }: NonNullable<MetricSpec['pods']>,
   at: Target,
-  readings: Readings,
+  readings: MetricsClient,
 ): Promise<Proposal> {
   try {
     const metrics = await saying(`unable to get metric ${metric.name}`, () =>
@@ -147,7 +147,7 @@ async function ofPods(
 async function ofObject(
   { describedObject, metric, target }: NonNullable<MetricSpec['object']>,
   at: Target,
-  readings: Readings,
+  readings: MetricsClient,
 ): Promise<Proposal> {
   const { kind, name } = describedObject
   const value = target.type === 'Value' ? milliOf(target.value) : undefined
@@ -179,7 +179,7 @@ async function ofObject(
 async function ofExternal(
   { metric, target }: NonNullable<MetricSpec['external']>,
   at: Target,
-  readings: Readings,
+  readings: MetricsClient,
 ): Promise<Proposal> {
   const average = milliOf(target.averageValue)
   const value = milliOf(target.value)

@@ -5,7 +5,7 @@ import { formatLabelSelector, labelSelectorOf } from '../../machinery/selector/l
 import { discoverKind, preferredVersions } from '../discovery.ts'
 import { parseTime } from '../meta.ts'
 import type { LabelSelectorObject } from '../objects.ts'
-import type { Readings } from './proposal.ts'
+import type { MetricsClient } from './proposal.ts'
 import { milliOf, type PodMetric } from './usage.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
@@ -35,7 +35,7 @@ interface MetricValue {
   readonly value: string
 }
 
-export function readingsOf(client: Client, signal: AbortSignal): Readings {
+export function createMetricsClient(client: Client, signal: AbortSignal): MetricsClient {
   async function items<T>(
     api: string,
     what: string,

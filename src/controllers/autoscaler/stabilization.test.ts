@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Autoscaler } from './objects.ts'
-import { limit, newHistory, rescaled, type History } from './stabilization.ts'
+import { limitReplicas, newHistory, recordRescale, type History } from './stabilization.ts'
 
 type Spec = Autoscaler['spec']
 
@@ -21,8 +21,8 @@ function follow(spec: Spec, first: number, proposals: Record<number, number>): s
   let current = first
   return Object.entries(proposals).map(([seconds, proposed]) => {
     const now = Number(seconds) * 1000
-    const { replicas, able, limited } = limit(spec, current, proposed, history, now)
-    if (replicas !== current) rescaled(spec, current, replicas, history, now)
+    const { replicas, able, limited } = limitReplicas(spec, current, proposed, history, now)
+    if (replicas !== current) recordRescale(spec, current, replicas, history, now)
     current = replicas
     return `${replicas} ${able.reason} ${limited.reason}${limited.status === 'True' ? '!' : ''}`
   })
@@ -96,14 +96,14 @@ test('random behaviours: within the bounds, never away from the proposal, histor
     const history: History = newHistory(current, 0)
     for (let second = 0; second < 3000; second += 1 + next(20)) {
       const proposed = next(15)
-      const { replicas } = limit(spec, current, proposed, history, second * 1000)
+      const { replicas } = limitReplicas(spec, current, proposed, history, second * 1000)
       const text = `${JSON.stringify(spec)} from ${current} to ${proposed}: ${replicas}`
       assert.ok(replicas >= 2 && replicas <= 10, text)
       const bounded = Math.min(Math.max(proposed, 2), 10)
       // Without behaviour the highest proposal of five minutes counts, also upwards.
       if (replicas > current && spec.behavior !== undefined) assert.ok(replicas <= bounded, text)
       if (replicas < current) assert.ok(replicas >= bounded, text)
-      if (replicas !== current) rescaled(spec, current, replicas, history, second * 1000)
+      if (replicas !== current) recordRescale(spec, current, replicas, history, second * 1000)
       current = replicas
     }
     assert.ok(history.proposals.length + history.added.length + history.removed.length < 700)

@@ -1,6 +1,6 @@
 /** Stabilization windows and scaling policies of an autoscaler. Pure except for the history that it updates. */
 import type { Autoscaler, ScalingRules } from './objects.ts'
-import { MOST_REPLICAS } from './usage.ts'
+import { MAX_REPLICAS } from './usage.ts'
 
 interface Sample {
   readonly replicas: number
@@ -16,7 +16,7 @@ export interface History {
   removed: Sample[]
 }
 
-export interface Limited {
+export interface LimitedReplicas {
   readonly replicas: number
   /** For the condition `AbleToScale`. */
   readonly able: Reason
@@ -69,13 +69,13 @@ export function newHistory(replicas: number, now: number): History {
 }
 
 /** The replicas that come next, and why. Notes the proposal. */
-export function limit(
+export function limitReplicas(
   { minReplicas = 1, maxReplicas, behavior }: Autoscaler['spec'],
   current: number,
   proposed: number,
   history: History,
   now: number,
-): Limited {
+): LimitedReplicas {
   const bounds = { least: minReplicas, most: maxReplicas }
   if (behavior === undefined || behavior === null) {
     const since = now - SHRINK_WINDOW * 1000
@@ -91,7 +91,7 @@ export function limit(
 }
 
 /** Notes that the number of replicas was changed. */
-export function rescaled(
+export function recordRescale(
   { behavior }: Autoscaler['spec'],
   from: number,
   to: number,
@@ -119,7 +119,7 @@ interface Outcome {
   readonly why: Reason
 }
 
-function result(steady: number, { replicas, why }: Outcome, able: Reason): Limited {
+function result(steady: number, { replicas, why }: Outcome, able: Reason): LimitedReplicas {
   return { replicas, able, limited: { ...why, status: replicas === steady ? 'False' : 'True' } }
 }
 
@@ -199,5 +199,5 @@ function furthest(
   })
   const isFar = selectPolicy !== 'Min'
   const limit = isFar === (direction === 1) ? Math.max(...limits) : Math.min(...limits)
-  return Math.min(limit, MOST_REPLICAS)
+  return Math.min(limit, MAX_REPLICAS)
 }

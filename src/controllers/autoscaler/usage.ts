@@ -25,10 +25,10 @@ export interface Tolerance {
 /** The period after a pod's start in which its CPU usage does not reflect its load. */
 const CPU_INITIALIZATION = 5 * 60_000
 const READINESS_DELAY = 30_000
-export const MOST_REPLICAS = 2 ** 31 - 1
+export const MAX_REPLICAS = 2 ** 31 - 1
 
 const within = (ratio: number, { down, up }: Tolerance): boolean => 1 - down <= ratio && ratio <= 1 + up
-const whole = (replicas: number): number => Math.min(Math.ceil(replicas), MOST_REPLICAS)
+const whole = (replicas: number): number => Math.min(Math.ceil(replicas), MAX_REPLICAS)
 
 interface Groups {
   readonly ready: number
@@ -65,14 +65,14 @@ function isWarmingUp(pod: Pod, metric: PodMetric, now: number): boolean {
 }
 
 /** What pods of a metric are measured by: against their requests, or against an amount for each. */
-export interface Yardstick<Usage> {
+export interface MetricGoal<Usage> {
   /** @throws Error when it cannot be applied to these pods */
   measure(metrics: PodMetrics): { readonly ratio: number; readonly usage: Usage }
   /** What a pod without a metric counts when there may be too many pods. */
   assumed(pod: string): bigint
 }
 
-export interface Situation {
+export interface ScaleState {
   readonly pods: readonly Pod[]
   readonly metrics: PodMetrics
   /** `cpu`, `memory` …; '' for metrics that are none of a resource. */
@@ -87,8 +87,8 @@ export interface Situation {
  * @throws Error when no usable metric exists
  */
 export function replicasOfPods<Usage>(
-  { pods, metrics: all, resource, replicas, tolerance, now }: Situation,
-  yardstick: () => Yardstick<Usage>,
+  { pods, metrics: all, resource, replicas, tolerance, now }: ScaleState,
+  yardstick: () => MetricGoal<Usage>,
 ): { readonly replicas: number; readonly usage: Usage } {
   if (pods.length === 0) throw new Error('no pods returned by selector while calculating replica count')
   const { ready, unready, missing, ignored } = groups(pods, all, resource, now)
@@ -123,7 +123,7 @@ export function byRequests(
   resource: string,
   container: string,
   percent: number,
-): Yardstick<Utilization> {
+): MetricGoal<Utilization> {
   const requests = new Map(pods.map((pod) => [pod.metadata.name!, requestOf(pod, resource, container)]))
   const least = BigInt(Math.max(100, percent))
   return {
@@ -139,7 +139,7 @@ export function byRequests(
         count++
       }
       if (requested === 0n) throw new Error('no metrics returned matched known pods')
-      const current = Math.min(Number((used * 100n) / requested), MOST_REPLICAS)
+      const current = Math.min(Number((used * 100n) / requested), MAX_REPLICAS)
       return { ratio: current / percent, usage: { percent: current, average: used / count } }
     },
     assumed: (pod) => (requests.get(pod)! * least) / 100n,
@@ -147,7 +147,7 @@ export function byRequests(
 }
 
 /** `target`: what each pod may have. */
-export function byAmount(target: bigint): Yardstick<bigint> {
+export function byAmount(target: bigint): MetricGoal<bigint> {
   return {
     measure(metrics) {
       let sum = 0n
@@ -187,7 +187,7 @@ export function milliOf(text: string | number | undefined): bigint | undefined {
 export function replicasOfValue(
   usage: bigint,
   target: bigint,
-  { pods, replicas, tolerance }: Pick<Situation, 'pods' | 'replicas' | 'tolerance'>,
+  { pods, replicas, tolerance }: Pick<ScaleState, 'pods' | 'replicas' | 'tolerance'>,
 ): number {
   const ratio = Number(usage) / Number(target)
   if (replicas === 0) return whole(ratio)
@@ -201,7 +201,7 @@ export function replicasOfValue(
 export function replicasOfShare(
   usage: bigint,
   target: bigint,
-  { replicas, tolerance }: Pick<Situation, 'replicas' | 'tolerance'>,
+  { replicas, tolerance }: Pick<ScaleState, 'replicas' | 'tolerance'>,
 ): { readonly replicas: number; readonly average: bigint } {
   const ratio = Number(usage) / (Number(target) * replicas)
   const average = replicas === 0 ? usage : (usage + BigInt(replicas) - 1n) / BigInt(replicas)

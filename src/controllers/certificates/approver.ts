@@ -1,10 +1,10 @@
 /** Auto-approves kubelet client certificate requests from authorized requesters, so that nodes can join unattended. */
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { readRequest } from '../../machinery/pki/request.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { ControllerContext, ControllerFactory } from '../contract.ts'
 import { workloads } from '../resources.ts'
-import { condition, Refusal, signerOf, type SigningRequest } from './signers.ts'
+import { condition, SigningError, signerOf, type SigningRequest } from './signers.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 const KUBELET_CLIENT = 'kubernetes.io/kube-apiserver-client-kubelet'
@@ -41,7 +41,7 @@ export const certificateApprover: ControllerFactory = (context) => {
         lastTransitionTime: now,
       }
       const status = { ...csr.status, conditions: [...(csr.status?.conditions ?? []), approved] }
-      await ifThere(
+      await ignoreNotFound(
         client.update(workloads.certificatesigningrequests, { ...csr, status }, { subresource: 'approval' }),
       )
     },
@@ -85,7 +85,7 @@ function nodeOf(csr: SigningRequest): string | undefined {
     const request = readRequest(Buffer.from(csr.spec.request, 'base64').toString('latin1'))
     return signerOf(csr)!(request, csr.spec.usages ?? []) ? request.commonName : undefined
   } catch (error) {
-    if (error instanceof Refusal || error instanceof RangeError) return undefined
+    if (error instanceof SigningError || error instanceof RangeError) return undefined
     throw error
   }
 }

@@ -6,7 +6,7 @@ import { requestOf } from '../../machinery/pki/new-request.ts'
 import { StatusError } from '../../machinery/status.ts'
 import { loopCluster, type LoopCluster } from '../fixture.ts'
 import { workloads } from '../resources.ts'
-import { certificateCleaner, goesIn } from './cleaner.ts'
+import { certificateCleaner, timeUntilCleanup } from './cleaner.ts'
 import { certificateSigner } from './signer.ts'
 import type { SigningRequest } from './signers.ts'
 
@@ -125,7 +125,7 @@ test('decided requests are deleted after an hour, and pending ones after a day',
     spec: { request: '', signerName: CLIENT },
     status: { conditions: conditions.map((one) => ({ status: 'True', ...one })) },
   })
-  assert.equal(goesIn(csr(), now), 12 * 3_600_000)
-  assert.equal(goesIn(csr({ type: 'Denied', lastUpdateTime: '2026-01-01T23:30:00Z' }), now), 1_800_000)
-  assert.equal(goesIn(csr({ type: 'Failed', lastUpdateTime: '2026-01-01T22:30:00Z' }), now), 0)
+  assert.equal(timeUntilCleanup(csr(), now), 12 * 3_600_000)
+  assert.equal(timeUntilCleanup(csr({ type: 'Denied', lastUpdateTime: '2026-01-01T23:30:00Z' }), now), 1_800_000)
+  assert.equal(timeUntilCleanup(csr({ type: 'Failed', lastUpdateTime: '2026-01-01T22:30:00Z' }), now), 0)
 })

@@ -1,6 +1,6 @@
 /** Deletes CertificateSigningRequests that are no longer needed. */
 import { X509Certificate } from 'node:crypto'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { parseTime } from '../meta.ts'
 import { workloads } from '../resources.ts'
@@ -11,7 +11,7 @@ const ANSWERED = 60 * 60_000
 const PENDING = 24 * 60 * 60_000
 
 /** Milliseconds until the request may go. */
-export function goesIn(csr: SigningRequest, now: number): number {
+export function timeUntilCleanup(csr: SigningRequest, now: number): number {
   const since = (time: string | undefined): number => parseTime(time ?? csr.metadata.creationTimestamp)
   const certificate = csr.status?.certificate ?? ''
   if (certificate !== '' && hasExpired(certificate, now)) return 0
@@ -47,20 +47,21 @@ export function certificateCleaner(context: ControllerContext): Controller {
     name: 'certificate-cleaner',
     start() {
       requests.onEvent(({ type, object }) => {
-        if (type !== 'delete') context.enqueue(object.metadata.name!, Math.max(1, goesIn(object, context.now())))
+        if (type !== 'delete')
+          context.enqueue(object.metadata.name!, Math.max(1, timeUntilCleanup(object, context.now())))
       })
     },
     async reconcile(name) {
       if (!requests.synced) await requests.ready()
       const csr = requests.get('', name)
       if (csr === undefined) return
-      const wait = goesIn(csr, context.now())
+      const wait = timeUntilCleanup(csr, context.now())
       if (wait > 0) {
         context.enqueue(name, wait)
         return
       }
       const preconditions = { uid: csr.metadata.uid! }
-      await ifThere(client.delete(workloads.certificatesigningrequests, name, { preconditions }))
+      await ignoreNotFound(client.delete(workloads.certificatesigningrequests, name, { preconditions }))
     },
   }
 }

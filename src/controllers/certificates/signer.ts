@@ -1,17 +1,17 @@
 /** Signs approved CertificateSigningRequests of Kubernetes' own signers with the cluster's certificate authority. */
 import { X509Certificate } from 'node:crypto'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { loadCa } from '../../machinery/pki/certificate.ts'
 import { readRequest, signRequest } from '../../machinery/pki/request.ts'
-import type { Authority } from '../authority.ts'
+import type { CertificateAuthority } from '../authority.ts'
 import type { ControllerFactory } from '../contract.ts'
 import type { Condition } from '../objects.ts'
 import { workloads } from '../resources.ts'
-import { condition, Refusal, signerOf, type SigningRequest } from './signers.ts'
+import { condition, SigningError, signerOf, type SigningRequest } from './signers.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface SignerOptions {
-  readonly ca: Pick<Authority, 'certificate' | 'key'>
+  readonly ca: Pick<CertificateAuthority, 'certificate' | 'key'>
   /** The maximum and default validity of certificates in seconds. @default a year */
   readonly longest?: number
 }
@@ -39,7 +39,7 @@ export function certificateSigner({ ca, longest = 365 * 86_400 }: SignerOptions)
         const status = decide(csr, context.now())
         if (status === undefined) return
         const where = { subresource: 'status' }
-        await ifThere(client.update(workloads.certificatesigningrequests, { ...csr, status }, where))
+        await ignoreNotFound(client.update(workloads.certificatesigningrequests, { ...csr, status }, where))
       },
     }
   }
@@ -55,7 +55,7 @@ export function certificateSigner({ ca, longest = 365 * 86_400 }: SignerOptions)
       const made = signRequest(loadCa(ca), request, { usages, notBefore: now - BACKDATE, notAfter })
       return { ...csr.status, certificate: Buffer.from(made).toString('base64') }
     } catch (error) {
-      if (!(error instanceof Refusal) && !(error instanceof RangeError)) throw error
+      if (!(error instanceof SigningError) && !(error instanceof RangeError)) throw error
       const failed: Condition = {
         type: 'Failed',
         status: 'True',

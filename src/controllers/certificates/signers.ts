@@ -19,7 +19,7 @@ export interface SigningRequest extends KubeObject {
 }
 
 /** A request that a signer will never sign. */
-export class Refusal extends Error {}
+export class SigningError extends Error {}
 
 /** Whether the signer signs such a request. @throws SigningError for one that breaks its rules */
 type Signer = (request: CertificateRequest, usages: readonly string[]) => boolean
@@ -43,10 +43,10 @@ function isClient(_request: CertificateRequest, usages: readonly string[]): bool
 
 function isKubeletClient(request: CertificateRequest, usages: readonly string[]): boolean {
   ofNode(request)
-  if (request.dns > 0) throw new Refusal('DNS subjectAltNames are not allowed')
-  if (request.emails > 0) throw new Refusal('Email subjectAltNames are not allowed')
-  if (request.ips > 0) throw new Refusal('IP subjectAltNames are not allowed')
-  if (request.uris > 0) throw new Refusal('URI subjectAltNames are not allowed')
+  if (request.dns > 0) throw new SigningError('DNS subjectAltNames are not allowed')
+  if (request.emails > 0) throw new SigningError('Email subjectAltNames are not allowed')
+  if (request.ips > 0) throw new SigningError('IP subjectAltNames are not allowed')
+  if (request.uris > 0) throw new SigningError('URI subjectAltNames are not allowed')
   nodeName(request)
   exactly(usages, 'client auth')
   return true
@@ -54,9 +54,9 @@ function isKubeletClient(request: CertificateRequest, usages: readonly string[])
 
 function isKubeletServing(request: CertificateRequest, usages: readonly string[]): boolean {
   ofNode(request)
-  if (request.dns + request.ips === 0) throw new Refusal('DNS or IP subjectAltName is required')
-  if (request.emails > 0) throw new Refusal('Email subjectAltNames are not allowed')
-  if (request.uris > 0) throw new Refusal('URI subjectAltNames are not allowed')
+  if (request.dns + request.ips === 0) throw new SigningError('DNS or IP subjectAltName is required')
+  if (request.emails > 0) throw new SigningError('Email subjectAltNames are not allowed')
+  if (request.uris > 0) throw new SigningError('URI subjectAltNames are not allowed')
   exactly(usages, 'server auth')
   nodeName(request)
   return true
@@ -64,13 +64,13 @@ function isKubeletServing(request: CertificateRequest, usages: readonly string[]
 
 function ofNode({ organizations }: CertificateRequest): void {
   if (organizations.length !== 1 || organizations[0] !== 'system:nodes') {
-    throw new Refusal('subject organization is not system:nodes')
+    throw new SigningError('subject organization is not system:nodes')
   }
 }
 
 function nodeName({ commonName }: CertificateRequest): void {
   if (!commonName.startsWith('system:node:')) {
-    throw new Refusal('subject common name does not begin with system:node:')
+    throw new SigningError('subject common name does not begin with system:node:')
   }
 }
 
@@ -80,7 +80,7 @@ function exactly(usages: readonly string[], auth: string): void {
   const has = new Set(usages)
   const needed = [...wanted].filter((usage) => usage !== 'key encipherment')
   if ([...has].every((usage) => wanted.has(usage)) && needed.every((usage) => has.has(usage))) return
-  throw new Refusal(`usages did not match [${[...wanted].toSorted((a, b) => (a < b ? -1 : 1)).join(' ')}]`)
+  throw new SigningError(`usages did not match [${[...wanted].toSorted((a, b) => (a < b ? -1 : 1)).join(' ')}]`)
 }
 
 export function condition({ status }: SigningRequest, type: string): Condition | undefined {

@@ -1,6 +1,6 @@
 /** The CronJob controller: creates Jobs when they are due, and deletes old ones. */
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { isReason } from '../../machinery/status.ts'
 import { isZone } from '../../machinery/schedule/zone.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
@@ -245,7 +245,7 @@ class CronJobController implements Controller {
   }
 
   async #find(cron: CronJob, name: string): Promise<Job | undefined> {
-    return ifThere(this.#context.client.get<Job>(workloads.jobs, name, { namespace: cron.metadata.namespace! }))
+    return ignoreNotFound(this.#context.client.get<Job>(workloads.jobs, name, { namespace: cron.metadata.namespace! }))
   }
 }
 

@@ -1,22 +1,22 @@
 /** The DaemonSet controller: one pod on each node that the set is for. */
-import { NODES, OWN } from '../../apiserver/home.ts'
+import { NODES_LABEL, OWN_NODES } from '../../apiserver/home.ts'
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
-import { claim } from '../claim.ts'
+import { claimObjects } from '../claim.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { Expectations } from '../expectations.ts'
-import { expendable, REVISION_HASH, RevisionHistory, type Revision } from '../history.ts'
+import { findRevisionsToPrune, REVISION_HASH, RevisionHistory, type Revision } from '../history.ts'
 import { controllerOf, controllerReference, keyOf, label, sameValue, splitKey } from '../meta.ts'
 import type { Node, Pod } from '../objects.ts'
-import { availableIn, BY_CONTROLLER, indexPods, isActive, isReady, ORPHANS } from '../pods.ts'
+import { timeUntilAvailable, BY_CONTROLLER, indexPods, isActive, isReady, ORPHANS } from '../pods.ts'
 import { type PodOwner, createPods, deletePods } from '../pod-batches.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import { workloads } from '../resources.ts'
-import { rollingUpdate, statusOf, upkeep, type Step } from './decision.ts'
+import { rollingUpdate, statusOf, planPodChanges, type Step } from './decision.ts'
 import type { DaemonSet, DaemonSetStatus } from './objects.ts'
-import { byNode, daemonPod, nodeOf, placementOn } from './pods.ts'
+import { groupByNode, daemonPod, nodeOf, placementOn } from './pods.ts'
 
 /** Maximum pods created or deleted per reconcile. */
 const BURST = 250
@@ -130,7 +130,7 @@ class DaemonSetController implements Controller {
       pods = this.#pods.byIndex(BY_CONTROLLER, set.metadata.uid!)
     }
     const now = this.#context.now()
-    await this.#write(set, statusOf(set, nodes, byNode(pods), hash, collisionCount, now))
+    await this.#write(set, statusOf(set, nodes, groupByNode(pods), hash, collisionCount, now))
     if (failure !== undefined) throw failure
     await this.#tidy(set, revisions, revision, pods)
     this.#checkAgain(key, set, pods, now)
@@ -145,8 +145,10 @@ class DaemonSetController implements Controller {
     hash: string,
   ): Promise<void> {
     const now = this.#context.now()
-    const placed = byNode(pods)
-    const { create, remove, ended } = upkeep(set, nodes, placed, hash, now, (node) => this.#mayRetry(key, node, now))
+    const placed = groupByNode(pods)
+    const { create, remove, ended } = planPodChanges(set, nodes, placed, hash, now, (node) =>
+      this.#mayRetry(key, node, now),
+    )
     for (const pod of ended) {
       const [word, verb, type] =
         pod.status?.phase === 'Failed'
@@ -184,7 +186,7 @@ class DaemonSetController implements Controller {
     )
     let next = 0
     const by = this.#owner(key, set)
-    const isOwn = (name: string): boolean => this.#nodes.get('', name)?.metadata.labels?.[NODES] === OWN
+    const isOwn = (name: string): boolean => this.#nodes.get('', name)?.metadata.labels?.[NODES_LABEL] === OWN_NODES
     const { error } = await createPods(by, nodes.length, () => {
       const node = nodes[next++]!
       return daemonPod(set, node, hash, isOwn(node))
@@ -203,7 +205,7 @@ class DaemonSetController implements Controller {
       ...this.#pods.byIndex(BY_CONTROLLER, set.metadata.uid!),
       ...this.#pods.byIndex(ORPHANS, set.metadata.namespace!).filter(isActive),
     ]
-    return claim(
+    return claimObjects(
       {
         client: this.#context.client,
         owner: set,
@@ -219,7 +221,7 @@ class DaemonSetController implements Controller {
   async #write(set: DaemonSet, status: DaemonSetStatus): Promise<void> {
     if (sameValue(status, set.status)) return
     const where = { namespace: set.metadata.namespace!, subresource: 'status' }
-    await ifThere(this.#context.client.update(workloads.daemonsets, { ...set, status }, where))
+    await ignoreNotFound(this.#context.client.update(workloads.daemonsets, { ...set, status }, where))
   }
 
   async #tidy(set: DaemonSet, revisions: readonly Revision[], current: Revision, pods: readonly Pod[]): Promise<void> {
@@ -229,14 +231,14 @@ class DaemonSetController implements Controller {
     )
     inUse.add(current.metadata.name!)
     const limit = set.spec.revisionHistoryLimit ?? 10
-    for (const old of expendable(revisions, inUse, limit)) await this.#history.remove(old)
+    for (const old of findRevisionsToPrune(revisions, inUse, limit)) await this.#history.remove(old)
   }
 
   /** With minReadySeconds, a pod becomes available without any event. */
   #checkAgain(key: string, set: DaemonSet, pods: readonly Pod[], now: number): void {
     const minReady = set.spec.minReadySeconds ?? 0
     if (minReady === 0) return
-    const waits = pods.filter(isReady).map((pod) => availableIn(pod, minReady, now))
+    const waits = pods.filter(isReady).map((pod) => timeUntilAvailable(pod, minReady, now))
     const next = Math.min(...waits.filter((wait) => wait > 0))
     if (next !== Infinity) this.#context.enqueue(key, next)
   }

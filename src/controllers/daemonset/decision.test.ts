@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { REVISION_HASH } from '../history.ts'
 import type { Node, Pod, Taint } from '../objects.ts'
-import { limitsOf, rollingUpdate, statusOf, upkeep } from './decision.ts'
+import { limitsOf, rollingUpdate, statusOf, planPodChanges } from './decision.ts'
 import type { DaemonSet } from './objects.ts'
-import { byNode, daemonPod, nodeOf, placementOn } from './pods.ts'
+import { groupByNode, daemonPod, nodeOf, placementOn } from './pods.ts'
 
 const NOW = Date.parse('2026-01-02T00:00:00Z')
 
@@ -45,11 +45,11 @@ function pod(text: string, i: number): Pod {
 const NODES = ['a', 'b', 'c'].map((name) => node(name))
 const names = (pods: readonly Pod[]): string => pods.map(({ metadata }) => metadata.name!).join(' ')
 const keeping = (of: DaemonSet, nodes: Node[], ...pods: string[]): string => {
-  const { create, remove } = upkeep(of, nodes, byNode(pods.map(pod)), 'new', NOW, () => true)
+  const { create, remove } = planPodChanges(of, nodes, groupByNode(pods.map(pod)), 'new', NOW, () => true)
   return `+${create.join(' ')} -${names(remove)}`
 }
 const rolling = (strategy: object, ...pods: string[]): string => {
-  const { create, remove } = rollingUpdate(set(strategy), NODES, byNode(pods.map(pod)), 'new', NOW)
+  const { create, remove } = rollingUpdate(set(strategy), NODES, groupByNode(pods.map(pod)), 'new', NOW)
   return `+${create.join(' ')} -${names(remove)}`
 }
 
@@ -57,7 +57,7 @@ test('one pod on each node; doubles and ended ones go; what ends is waited for',
   assert.equal(keeping(set(), NODES), '+a b c -')
   assert.equal(keeping(set(), NODES, 'a:new', 'b:new', 'b:old'), '+c -b:old')
   assert.equal(keeping(set(), NODES, 'a:new', 'b:new?', 'c:old-'), '+ -b:new?')
-  const { remove } = upkeep(set(), NODES, byNode([pod('b:new?', 0)]), 'new', NOW, () => false)
+  const { remove } = planPodChanges(set(), NODES, groupByNode([pod('b:new?', 0)]), 'new', NOW, () => false)
   assert.equal(names(remove), '')
 })
 
@@ -82,7 +82,14 @@ test('pods are bound to their node by affinity', () => {
   assert.equal(nodeOf(made), 'a')
   assert.equal(made.metadata.labels![REVISION_HASH], 'h')
   assert.equal(made.spec.tolerations!.length, 6)
-  const lost = upkeep(set(), [], byNode([{ ...made, metadata: { ...made.metadata, name: 'x' } }]), 'h', NOW, () => true)
+  const lost = planPodChanges(
+    set(),
+    [],
+    groupByNode([{ ...made, metadata: { ...made.metadata, name: 'x' } }]),
+    'h',
+    NOW,
+    () => true,
+  )
   assert.equal(names(lost.remove), 'x')
 })
 
@@ -108,7 +115,7 @@ test('roll-outs with a surge: the new one first', () => {
 
 test('the status counts nodes', () => {
   const nodes = [...NODES, node('d', [{ key: 'k', effect: 'NoSchedule' }])]
-  const pods = byNode(['a:new', 'b:old!', 'd:new'].map(pod))
+  const pods = groupByNode(['a:new', 'b:old!', 'd:new'].map(pod))
   assert.deepEqual(statusOf(set(), nodes, pods, 'new', 0, NOW), {
     currentNumberScheduled: 2,
     numberMisscheduled: 1,

@@ -13,7 +13,7 @@ export interface Step {
   readonly remove: readonly Pod[]
 }
 
-export interface Upkeep extends Step {
+export interface PodChanges extends Step {
   /** The terminated pods among those to delete, for which an event is recorded. */
   readonly ended: readonly Pod[]
 }
@@ -37,14 +37,14 @@ function allowsSurge(set: DaemonSet): boolean {
 }
 
 /** One pod on each node that should have one. `mayRetry`: whether a node's failed pod may be replaced by now. */
-export function upkeep(
+export function planPodChanges(
   set: DaemonSet,
   nodes: readonly Node[],
   pods: ByNode,
   hash: string,
   now: number,
   mayRetry: (node: string) => boolean,
-): Upkeep {
+): PodChanges {
   const create: string[] = []
   const remove: Pod[] = []
   const ended: Pod[] = []

@@ -1,10 +1,10 @@
 /** Decides which nodes should run a DaemonSet pod, and builds the pod. Pure. */
-import { NODES, OWN } from '../../apiserver/home.ts'
+import { NODES_LABEL, OWN_NODES } from '../../apiserver/home.ts'
 import { REVISION_HASH } from '../history.ts'
 import { annotation, controllerReference, label, parseTime } from '../meta.ts'
 import type { Node, NodeSelectorTerm, Pod, PodSpec, Toleration } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
-import { repellingTaint, selectsNode, tolerates } from '../scheduler/node-affinity.ts'
+import { findUntoleratedTaint, selectsNode, tolerates } from '../scheduler/node-affinity.ts'
 import type { DaemonSet } from './objects.ts'
 
 const GENERATION_LABEL = 'pod-template-generation'
@@ -48,7 +48,7 @@ export function placementOn(node: Node, set: DaemonSet): Placement {
   const elsewhere = (spec.nodeName ?? '') !== '' && spec.nodeName !== node.metadata.name
   if (elsewhere || !selectsNode(spec, node)) return { run: false, keep: false }
   const tolerations = daemonTolerations(spec)
-  if (repellingTaint({ ...spec, tolerations }, node) === undefined) return { run: true, keep: true }
+  if (findUntoleratedTaint({ ...spec, tolerations }, node) === undefined) return { run: true, keep: true }
   const taints = node.spec?.taints ?? []
   return { run: false, keep: taints.every((taint) => taint.effect !== 'NoExecute' || tolerates(tolerations, taint)) }
 }
@@ -81,7 +81,7 @@ export function daemonPod(set: DaemonSet, node: string, hash: string, isOwn = fa
       ...spec,
       tolerations: daemonTolerations(spec),
       affinity: { ...spec.affinity, nodeAffinity },
-      ...(isOwn && { nodeSelector: { ...spec.nodeSelector, [NODES]: OWN } }),
+      ...(isOwn && { nodeSelector: { ...spec.nodeSelector, [NODES_LABEL]: OWN_NODES } }),
     },
   }
 }
@@ -100,7 +100,7 @@ export function nodeOf({ spec }: Pod): string {
 export type ByNode = ReadonlyMap<string, readonly Pod[]>
 
 /** Pods by node, the one that counts first: scheduled before not, older before younger. */
-export function byNode(pods: readonly Pod[]): ByNode {
+export function groupByNode(pods: readonly Pod[]): ByNode {
   const out = new Map<string, Pod[]>()
   for (const pod of pods) {
     if (pod.metadata.deletionTimestamp !== undefined && isTerminal(pod)) continue

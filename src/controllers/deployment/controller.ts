@@ -1,10 +1,10 @@
 /** The Deployment controller: moves pods from one template to the next through ReplicaSets. */
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { isEverything, labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
 import { isReason } from '../../machinery/status.ts'
-import { claim } from '../claim.ts'
+import { claimObjects } from '../claim.ts'
 import { findCondition, withCondition } from '../conditions.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { annotation, controllerOf, controllerReference, keyOf, sameValue, splitKey } from '../meta.ts'
@@ -20,7 +20,7 @@ import {
   byAge,
   DESIRED_REPLICAS,
   desiredReplicas,
-  expendableSets,
+  findSetsToCleanUp,
   HASH_LABEL,
   isRolling,
   isSaturated,
@@ -34,7 +34,7 @@ import {
 import {
   condition,
   countStatus,
-  deadlineIn,
+  timeUntilDeadline,
   isComplete,
   progressDeadline,
   PROGRESSING,
@@ -127,7 +127,7 @@ class DeploymentController implements Controller {
       await this.#writeStatus(deployment, { ...deployment.status, observedGeneration })
       return
     }
-    const sets = await claim(
+    const sets = await claimObjects(
       {
         client: this.#context.client,
         owner: deployment,
@@ -437,8 +437,8 @@ class Rollout {
   }
 
   async #cleanUp(): Promise<void> {
-    for (const set of expendableSets(this.#deployment, this.#old)) {
-      await ifThere(
+    for (const set of findSetsToCleanUp(this.#deployment, this.#old)) {
+      await ignoreNotFound(
         this.#context.client.delete(resources.replicasets, set.metadata.name!, {
           namespace: this.#namespace,
           preconditions: { uid: set.metadata.uid! },
@@ -452,7 +452,7 @@ class Rollout {
     const now = this.#context.now()
     const status = rolloutStatus(this.#deployment, this.#all(), now)
     await this.#write(status)
-    const check = deadlineIn(this.#deployment, status, now)
+    const check = timeUntilDeadline(this.#deployment, status, now)
     if (check !== undefined) this.#context.enqueue(keyOf(this.#deployment), check)
   }
 

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import type { Deployment, ReplicaSet } from '../objects.ts'
 import { podTemplateHash } from './hash.ts'
 import {
-  expendableSets,
+  findSetsToCleanUp,
   fenceposts,
   maxUnavailable,
   newSetReplicas,
@@ -174,7 +174,7 @@ test('the history keeps the newest sets, and any that is not scaled down', () =>
   }
   const d = { ...deployment(1, 1, 0) }
   d.spec = { ...d.spec, revisionHistoryLimit: 1 }
-  const gone = expendableSets(d, [old('c', 3), old('a', 1), old('b', 2, 1)])
+  const gone = findSetsToCleanUp(d, [old('c', 3), old('a', 1), old('b', 2, 1)])
   assert.deepEqual(
     gone.map(({ metadata }) => metadata.name),
     ['a'],

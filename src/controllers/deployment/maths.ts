@@ -203,7 +203,7 @@ function fractionOf(deployment: Deployment, set: ReplicaSet): number {
 }
 
 /** The old ReplicaSets beyond the history limit that are scaled down and observed, oldest revision first. */
-export function expendableSets(deployment: Deployment, old: readonly ReplicaSet[]): ReplicaSet[] {
+export function findSetsToCleanUp(deployment: Deployment, old: readonly ReplicaSet[]): ReplicaSet[] {
   const limit = deployment.spec.revisionHistoryLimit
   if (limit === undefined || limit === 2 ** 31 - 1) return []
   const alive = old.filter((set) => set.metadata.deletionTimestamp === undefined)

@@ -153,7 +153,7 @@ function replicaFailure({ newSet, old }: Sets): Condition | undefined {
 }
 
 /** Milliseconds until the progress deadline has to be checked; `undefined` when there is nothing to check. */
-export function deadlineIn(deployment: Deployment, status: DeploymentStatus, now: number): number | undefined {
+export function timeUntilDeadline(deployment: Deployment, status: DeploymentStatus, now: number): number | undefined {
   const deadline = progressDeadline(deployment)
   const progressing = findCondition(status.conditions, PROGRESSING)
   if (deadline === undefined || progressing === undefined) return undefined

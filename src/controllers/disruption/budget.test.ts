@@ -1,7 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Pod } from '../objects.ts'
-import { budgetStatus, disruptedPods, expectation, failedStatus, healthyPods, staleIn, type Budget } from './budget.ts'
+import {
+  budgetStatus,
+  disruptedPods,
+  expectedCounts,
+  failedStatus,
+  healthyPods,
+  timeUntilStale,
+  type Budget,
+} from './budget.ts'
 
 const NOW = Date.parse('2026-01-02T00:00:00Z')
 const ago = (seconds: number): string => new Date(NOW - seconds * 1000).toISOString().replace('.000', '')
@@ -27,7 +35,7 @@ const expectations: readonly [spec: Budget['spec'], pods: number, scale: number,
   ]
 for (const [spec, pods, scale, expected, desired] of expectations) {
   test(`expected of ${JSON.stringify(spec)} with ${pods} pods and scale ${scale}`, () => {
-    assert.deepEqual(expectation(budget(spec), pods, scale), { expected, desired })
+    assert.deepEqual(expectedCounts(budget(spec), pods, scale), { expected, desired })
   })
 }
 
@@ -89,8 +97,8 @@ test('a disruption that does not come is stale after two minutes', () => {
     ...pod('p', true),
     status: { conditions: [{ type: 'DisruptionTarget', status: 'True', reason, lastTransitionTime: ago(seconds) }] },
   })
-  assert.equal(staleIn(target('EvictionByEvictionAPI', 20), NOW), 100_000)
-  assert.equal(staleIn(target('EvictionByEvictionAPI', 500), NOW), 0)
-  assert.equal(staleIn(target('TerminationByKubelet', 500), NOW), undefined)
-  assert.equal(staleIn(pod('p', true), NOW), undefined)
+  assert.equal(timeUntilStale(target('EvictionByEvictionAPI', 20), NOW), 100_000)
+  assert.equal(timeUntilStale(target('EvictionByEvictionAPI', 500), NOW), 0)
+  assert.equal(timeUntilStale(target('TerminationByKubelet', 500), NOW), undefined)
+  assert.equal(timeUntilStale(pod('p', true), NOW), undefined)
 })

@@ -40,7 +40,7 @@ export function needsScale({ spec = {} }: Budget): boolean {
 }
 
 /** `scale`: what the controllers of the pods want together; only read when {@link needsScale}. */
-export function expectation(budget: Budget, pods: number, scale: number): { expected: number; desired: number } {
+export function expectedCounts(budget: Budget, pods: number, scale: number): { expected: number; desired: number } {
   const { minAvailable, maxUnavailable } = budget.spec ?? {}
   if (maxUnavailable !== undefined) {
     return { expected: scale, desired: Math.max(0, scale - scaledValue(maxUnavailable, scale, true)) }
@@ -132,7 +132,7 @@ function allowedCondition(
 }
 
 /** Milliseconds until the pod's `DisruptionTarget` is stale; undefined when it has none that can become so. */
-export function staleIn(pod: Pod, now: number): number | undefined {
+export function timeUntilStale(pod: Pod, now: number): number | undefined {
   if (pod.metadata.deletionTimestamp !== undefined || isTerminal(pod)) return undefined
   const condition = findCondition(pod.status?.conditions, 'DisruptionTarget')
   if (condition?.status !== 'True' || condition.reason === 'TerminationByKubelet') return undefined

@@ -1,5 +1,5 @@
 /** The disruption controller: keeps the status of PodDisruptionBudgets, from which evictions are allowed. */
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { labelSelectorOf, matchesLabels, nothing, type LabelSelector } from '../../machinery/selector/labels.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
@@ -9,11 +9,11 @@ import { createRecorder } from '../recorder.ts'
 import {
   budgetStatus,
   disruptedPods,
-  expectation,
+  expectedCounts,
   failedStatus,
   healthyPods,
   needsScale,
-  staleIn,
+  timeUntilStale,
   withoutDisruption,
   type Budget,
   type BudgetStatus,
@@ -41,7 +41,7 @@ export function disruptionController(context: ControllerContext): Controller {
         enqueueFor(pod)
         if (event.type === 'update' && !sameValue(event.old.metadata.labels, pod.metadata.labels)) enqueueFor(event.old)
         if (event.type === 'delete') return
-        const stale = staleIn(pod, context.now())
+        const stale = timeUntilStale(pod, context.now())
         if (stale !== undefined) context.enqueue(`stale/${keyOf(pod)}`, Math.max(1, stale))
       })
     },
@@ -79,7 +79,7 @@ export function disruptionController(context: ControllerContext): Controller {
       await write(budget, failedStatus(budget, message, now))
       throw error
     }
-    const { expected, desired } = expectation(budget, selected.length, scale)
+    const { expected, desired } = expectedCounts(budget, selected.length, scale)
     const { awaited, forgotten, recheck } = disruptedPods(budget, selected, now)
     const healthy = healthyPods(selected, awaited)
     for (const pod of forgotten) {
@@ -106,20 +106,20 @@ export function disruptionController(context: ControllerContext): Controller {
     if (sameValue(status, budget.status)) return
     const namespace = budget.metadata.namespace!
     const where = { namespace, subresource: 'status' }
-    await ifThere(client.update(resources.poddisruptionbudgets, { ...budget, status }, where))
+    await ignoreNotFound(client.update(resources.poddisruptionbudgets, { ...budget, status }, where))
   }
 
   async function takeBack(pod: Pod | undefined): Promise<void> {
     if (pod === undefined) return
     const now = context.now()
-    const stale = staleIn(pod, now)
+    const stale = timeUntilStale(pod, now)
     if (stale === undefined) return
     if (stale > 0) {
       context.enqueue(`stale/${keyOf(pod)}`, stale)
       return
     }
     const where = { namespace: pod.metadata.namespace!, subresource: 'status' }
-    await ifThere(client.update(resources.pods, { ...pod, status: withoutDisruption(pod, now) }, where))
+    await ignoreNotFound(client.update(resources.pods, { ...pod, status: withoutDisruption(pod, now) }, where))
   }
 }
 

@@ -1,6 +1,6 @@
 /** Finds the expected scale of the controllers that own a set of pods. */
 import type { Client, Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
 import { discover } from '../discovery.ts'
@@ -103,5 +103,7 @@ async function find(
   namespace: string,
   subresource?: string,
 ): Promise<KubeObject | undefined> {
-  return ifThere(client.get(resource, name, { namespace, ...(subresource === undefined ? {} : { subresource }) }))
+  return ignoreNotFound(
+    client.get(resource, name, { namespace, ...(subresource === undefined ? {} : { subresource }) }),
+  )
 }

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { annotation, keyOf, label, sameValue, splitKey } from '../meta.ts'
-import { createUnlessEnding } from '../service-account.ts'
+import { createUnlessTerminating } from '../service-account.ts'
 import { labelsFrom, selectsPods } from './endpoint.ts'
 import { subsetsOf, type Subset } from './subsets.ts'
 import { podsOf, type ServiceSource, watchServices } from './watch.ts'
@@ -56,7 +56,7 @@ export function endpointsController(context: ControllerContext): Controller {
           },
           subsets,
         }
-        await createUnlessEnding(() => context.client.create(resources.endpoints, object, { namespace }))
+        await createUnlessTerminating(() => context.client.create(resources.endpoints, object, { namespace }))
         return
       }
       const capacityRight = (annotation(current, OVER_CAPACITY) === 'truncated') === truncated

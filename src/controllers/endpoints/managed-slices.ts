@@ -1,12 +1,12 @@
 /** The EndpointSlices that one controller manages. Keys are those of the services that they belong to. */
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { ControllerContext } from '../contract.ts'
 import { Expectations } from '../expectations.ts'
 import { label, splitKey } from '../meta.ts'
-import { createUnlessEnding } from '../service-account.ts'
+import { createUnlessTerminating } from '../service-account.ts'
 import { MANAGED_BY, SERVICE_NAME } from './slices.ts'
 
 interface Changes<T> {
@@ -62,7 +62,7 @@ export class ManagedSlices<T extends KubeObject> {
     for (const slice of changes.create) {
       let made = false
       try {
-        await createUnlessEnding(async () => {
+        await createUnlessTerminating(async () => {
           await client.create(resources.endpointslices, slice, { namespace })
           made = true
         })
@@ -75,7 +75,7 @@ export class ManagedSlices<T extends KubeObject> {
     for (const slice of changes.update) await client.update(resources.endpointslices, slice, { namespace })
     for (const { metadata } of changes.delete) {
       const preconditions = { uid: metadata.uid! }
-      await ifThere(client.delete(resources.endpointslices, metadata.name!, { namespace, preconditions }))
+      await ignoreNotFound(client.delete(resources.endpointslices, metadata.name!, { namespace, preconditions }))
     }
   }
 

@@ -1,5 +1,5 @@
 /** The EndpointSlice controller. */
-import { isHome } from '../../apiserver/home.ts'
+import { isBoundToOwnNodes } from '../../apiserver/home.ts'
 import { resources } from '../../client/resources.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { label, splitKey } from '../meta.ts'
@@ -49,7 +49,7 @@ export function endpointSliceController(context: ControllerContext, mixed = fals
         return known === undefined ? undefined : label(known, ZONE)
       }
       const pods = podsOf(service, source.pods)
-      const isAway = (pod: Pod): boolean => mixed && !isHome(pod, (name) => nodes.get('', name))
+      const isAway = (pod: Pod): boolean => mixed && !isBoundToOwnNodes(pod, (name) => nodes.get('', name))
       const changes = sliceChanges(service, pods, slices.of(key), zoneOf, isAway)
       await slices.write(key, changes)
     },

@@ -1,5 +1,5 @@
 /** Computes the EndpointSlices of a Service and the fewest writes that produce them. Pure. */
-import { NODES } from '../../apiserver/home.ts'
+import { NODES_LABEL } from '../../apiserver/home.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { controllerReference, sameValue } from '../meta.ts'
 import type { Pod, Service } from '../objects.ts'
@@ -19,7 +19,7 @@ export const SERVICE_NAME = 'kubernetes.io/service-name'
 export const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by'
 export const MANAGER = 'endpointslice-controller.k8s.io'
 /** Slices that kube-proxy passes over, as it does those of headless services. */
-const AWAY = { [HEADLESS]: '', [NODES]: 'host' }
+const AWAY = { [HEADLESS]: '', [NODES_LABEL]: 'host' }
 /** Endpoints in one slice at most. */
 export const MAX_ENDPOINTS = 100
 
@@ -100,7 +100,7 @@ function changeType(
   const unwanted: EndpointSlice[] = []
   const byPorts = new Map<string, EndpointSlice[]>()
   for (const slice of existing) {
-    const key = groupKey(slice.ports ?? [], slice.metadata.labels?.[NODES] === AWAY[NODES])
+    const key = groupKey(slice.ports ?? [], slice.metadata.labels?.[NODES_LABEL] === AWAY[NODES_LABEL])
     if (!isOwned(slice, service) || !groups.has(key)) unwanted.push(slice)
     else byPorts.set(key, [...(byPorts.get(key) ?? []), slice])
   }

@@ -9,7 +9,7 @@ import type { Node, Pod } from '../objects.ts'
 import { BY_NODE, indexByNode } from '../pods.ts'
 import { createRecorder } from '../recorder.ts'
 import { evict } from './evict.ts'
-import { expellingTaints, toleratedFor } from './toleration.ts'
+import { noExecuteTaints, toleratedFor } from './toleration.ts'
 
 const DISRUPTION = {
   reason: 'DeletionByTaintManager',
@@ -31,8 +31,8 @@ export function taintEvictionController(context: ControllerContext): Controller 
       indexByNode(pods)
       nodes.onEvent((event) => {
         if (event.type === 'delete') return
-        const before = event.type === 'update' ? expellingTaints(event.old) : []
-        if (!sameValue(before, expellingTaints(event.object))) context.enqueue(`node/${event.object.metadata.name!}`)
+        const before = event.type === 'update' ? noExecuteTaints(event.old) : []
+        if (!sameValue(before, noExecuteTaints(event.object))) context.enqueue(`node/${event.object.metadata.name!}`)
       })
       pods.onEvent((event) => {
         const pod = event.object
@@ -41,7 +41,7 @@ export function taintEvictionController(context: ControllerContext): Controller 
           return
         }
         const { nodeName, tolerations } = pod.spec
-        if (nodeName === undefined || expellingTaints(nodes.get('', nodeName)).length === 0) return
+        if (nodeName === undefined || noExecuteTaints(nodes.get('', nodeName)).length === 0) return
         const old = event.type === 'update' ? event.old.spec : undefined
         if (old?.nodeName === nodeName && sameValue(old.tolerations, tolerations)) return
         context.enqueue(`pod/${keyOf(pod)}`)
@@ -57,7 +57,7 @@ export function taintEvictionController(context: ControllerContext): Controller 
       const pod = pods.get(namespace, name)
       if (pod?.spec.nodeName === undefined || pod.metadata.deletionTimestamp !== undefined) return
       const uid = pod.metadata.uid!
-      const time = toleratedFor(pod.spec.tolerations, expellingTaints(nodes.get('', pod.spec.nodeName)))
+      const time = toleratedFor(pod.spec.tolerations, noExecuteTaints(nodes.get('', pod.spec.nodeName)))
       if (time === Infinity) {
         if (since.delete(uid)) tellSpared(pod)
         return

@@ -7,7 +7,7 @@ import { FACTS, loopCluster } from '../fixture.ts'
 import type { Node, Pod, Taint, Toleration } from '../objects.ts'
 import { isReady } from '../pods.ts'
 import { hostControllers } from '../sets.ts'
-import { expellingTaints, toleratedFor } from './toleration.ts'
+import { noExecuteTaints, toleratedFor } from './toleration.ts'
 
 const taint = (key: string, effect = 'NoExecute'): Taint => ({ key, value: 'yes', effect })
 const toleration = (key: string, tolerationSeconds?: number): Toleration => ({
@@ -36,8 +36,8 @@ for (const [what, tolerations, taints, ms] of cases) {
 
 test('only NoExecute drives pods away', () => {
   const node = (taints: Taint[]): Node => ({ metadata: { name: 'n' }, spec: { taints } })
-  assert.deepEqual(expellingTaints(node([taint('a', 'NoSchedule'), taint('b')])), [taint('b')])
-  assert.equal(expellingTaints(node([])), expellingTaints(undefined))
+  assert.deepEqual(noExecuteTaints(node([taint('a', 'NoSchedule'), taint('b')])), [taint('b')])
+  assert.equal(noExecuteTaints(node([])), noExecuteTaints(undefined))
 })
 
 test('pods go from a tainted node, each in its time; who tolerates it or is spared stays', async () => {

@@ -2,14 +2,14 @@
 import type { Node, Taint } from '../objects.ts'
 
 /** `key:effect`, with commas between them. */
-export const HOST_TAINTS = 'tenantry.dev/host-taints'
+export const HOST_TAINTS_ANNOTATION = 'tenantry.dev/host-taints'
 
 const text = ({ key, effect }: Taint): string => `${key}:${effect}`
 
-export function givenTaints(taints: readonly Taint[]): string {
+export function formatHostTaints(taints: readonly Taint[]): string {
   return taints.map(text).sort().join()
 }
 
-export function isGiven({ metadata }: Node, taint: Taint): boolean {
-  return metadata.annotations?.[HOST_TAINTS]?.split(',').includes(text(taint)) === true
+export function isHostTaint({ metadata }: Node, taint: Taint): boolean {
+  return metadata.annotations?.[HOST_TAINTS_ANNOTATION]?.split(',').includes(text(taint)) === true
 }

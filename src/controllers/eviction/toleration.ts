@@ -1,13 +1,13 @@
 /** How long pods tolerate the `NoExecute` taints of their nodes. Pure. */
 import type { Node, Taint, Toleration } from '../objects.ts'
-import { isGiven } from './given.ts'
+import { isHostTaint } from './given.ts'
 import { tolerates } from '../scheduler/node-affinity.ts'
 
 /** The taints that drive pods away here. The same empty list when there are none. */
-export function expellingTaints(node: Node | undefined): readonly Taint[] {
+export function noExecuteTaints(node: Node | undefined): readonly Taint[] {
   const taints = node?.spec?.taints
   if (taints === undefined) return NONE
-  const expelling = taints.filter((taint) => taint.effect === 'NoExecute' && !isGiven(node!, taint))
+  const expelling = taints.filter((taint) => taint.effect === 'NoExecute' && !isHostTaint(node!, taint))
   return expelling.length === 0 ? NONE : expelling
 }
 

@@ -1,6 +1,6 @@
 /** Reports in the status of a FlowSchema whether its priority level exists. */
 import type { Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import type { Condition } from '../objects.ts'
@@ -77,7 +77,7 @@ export function flowSchemaStatusController(context: ControllerContext): Controll
         status: { conditions: [{ ...condition(schema), lastTransitionTime }] },
       }
       const query = { subresource: 'status', fieldManager: MANAGER }
-      await ifThere(client.patch(SCHEMAS, name, { type: 'apply', body, force: true }, query))
+      await ignoreNotFound(client.patch(SCHEMAS, name, { type: 'apply', body, force: true }, query))
     },
   }
 }

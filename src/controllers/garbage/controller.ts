@@ -1,6 +1,6 @@
 /** The garbage collector: background, foreground and orphan deletion of dependents. */
 import type { Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
@@ -240,6 +240,6 @@ class GarbageCollector implements Controller {
   }
 
   async #read(resource: Resource, namespace: string, name: string): Promise<KubeObject | undefined> {
-    return ifThere(this.#context.client.get(resource, name, { namespace }))
+    return ignoreNotFound(this.#context.client.get(resource, name, { namespace }))
   }
 }

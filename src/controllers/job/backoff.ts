@@ -26,14 +26,14 @@ export function failuresAfter(known: Failures, succeeded: readonly Pod[], failed
 }
 
 /** Milliseconds to wait. */
-export function remaining({ count, last }: Failures, now: number): number {
+export function remainingBackoff({ count, last }: Failures, now: number): number {
   if (count === 0) return 0
   const wait = Math.min(FIRST * 2 ** Math.min(count - 1, 10), LONGEST)
   return Math.max(0, last + wait - now)
 }
 
 /** Milliseconds to wait before the pod of an index is replaced. */
-export function remainingForIndex(failed: Pod | undefined, now: number): number {
+export function remainingBackoffForIndex(failed: Pod | undefined, now: number): number {
   if (failed === undefined) return 0
-  return remaining({ count: absoluteFailureCount(failed) + 1, last: finishedAt(failed) }, now)
+  return remainingBackoff({ count: absoluteFailureCount(failed) + 1, last: finishedAt(failed) }, now)
 }

@@ -2,12 +2,12 @@
  * The Job controller: creates pods until enough have succeeded or too many have failed, and counts each exactly once.
  */
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
 import { isReason } from '../../machinery/status.ts'
 import { forEachLimited } from '../batches.ts'
-import { claim } from '../claim.ts'
+import { claimObjects } from '../claim.ts'
 import { findCondition } from '../conditions.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { Expectations } from '../expectations.ts'
@@ -21,7 +21,7 @@ import { workloads } from '../resources.ts'
 import { NO_FAILURES, type Failures } from './backoff.ts'
 import {
   isFinished,
-  isManagedElsewhere,
+  isManagedExternally,
   isSuspended,
   isTracked,
   TRACKING_FINALIZER,
@@ -31,7 +31,7 @@ import {
 import { planFor } from './plan.ts'
 import { jobPod } from './template.ts'
 import { finished, settle, track } from './tracking.ts'
-import { jobCondition, viewOf, type View } from './view.ts'
+import { jobCondition, summarizeJob, type JobSummary } from './view.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 const POD_KEY = 'pod:'
@@ -135,7 +135,7 @@ class JobController implements Controller {
     const { namespace, name } = splitKey(key)
     const job = this.#jobs.get(namespace, name)
     if (job === undefined || isFinished(job)) return this.#forget(key)
-    if (isManagedElsewhere(job)) return
+    if (isManagedExternally(job)) return
     const { completionMode = 'NonIndexed' } = job.spec
     if (completionMode !== 'NonIndexed' && completionMode !== 'Indexed') {
       const text = 'Skipped Job sync because completion mode is unknown'
@@ -147,7 +147,7 @@ class JobController implements Controller {
     const pods = await this.#claim(job)
     const now = this.#context.now()
     const released = this.#released.get(key) ?? NONE
-    const view = viewOf(job, pods, released, this.#failures.get(key) ?? NO_FAILURES, now)
+    const view = summarizeJob(job, pods, released, this.#failures.get(key) ?? NO_FAILURES, now)
     if (view.deadlineIn !== undefined) this.#context.enqueue(key, view.deadlineIn)
     await this.#advance(key, view, wait === 0, now)
   }
@@ -161,7 +161,7 @@ class JobController implements Controller {
     if (owner !== undefined) {
       if (owner.kind !== 'Job' || owner.apiVersion !== 'batch/v1') return
       const job = this.#ownerOf(pod)
-      if (job !== undefined && (isManagedElsewhere(job) || !isFinished(job))) return
+      if (job !== undefined && (isManagedExternally(job) || !isFinished(job))) return
     }
     await this.#removeFinalizer(pod)
   }
@@ -172,7 +172,7 @@ class JobController implements Controller {
       ...this.#pods.byIndex(BY_CONTROLLER, job.metadata.uid!),
       ...this.#pods.byIndex(ORPHANS, job.metadata.namespace!),
     ]
-    const claimed = await claim(
+    const claimed = await claimObjects(
       {
         client: this.#context.client,
         owner: job,
@@ -191,7 +191,7 @@ class JobController implements Controller {
     })
   }
 
-  async #advance(key: string, view: View, cacheIsCurrent: boolean, now: number): Promise<void> {
+  async #advance(key: string, view: JobSummary, cacheIsCurrent: boolean, now: number): Promise<void> {
     const { job } = view
     let { finish } = view
     let status: JobStatus = { ...job.status }
@@ -221,7 +221,7 @@ class JobController implements Controller {
   /** Notes, frees and counts the pods that have finished, and ends the job when all are counted. */
   async #count(
     key: string,
-    view: View,
+    view: JobSummary,
     base: JobStatus,
     finish: Condition | undefined,
     terminating: number,
@@ -261,7 +261,7 @@ class JobController implements Controller {
   /** A conflict means that the cache was stale, so the next reconcile handles it. */
   async #write(job: Job, status: JobStatus): Promise<Job | undefined> {
     const where = { namespace: job.metadata.namespace!, subresource: 'status' }
-    return ifThere(this.#context.client.update<Job>(workloads.jobs, { ...job, status }, where))
+    return ignoreNotFound(this.#context.client.update<Job>(workloads.jobs, { ...job, status }, where))
   }
 
   #announce(job: Job, finish: Condition): void {
@@ -291,7 +291,7 @@ class JobController implements Controller {
     return { ...others, conditions: [...rest, condition], ...(suspended ? {} : { startTime: timestamp(now) }) }
   }
 
-  async #manage(key: string, view: View, now: number): Promise<Moved> {
+  async #manage(key: string, view: JobSummary, now: number): Promise<Moved> {
     const still = { active: view.active.length, ready: view.ready, terminating: view.terminating }
     const plan = planFor(view, now)
     switch (plan.do) {
@@ -311,7 +311,7 @@ class JobController implements Controller {
 
   async #create(
     key: string,
-    { job, delayed }: View,
+    { job, delayed }: JobSummary,
     count: number,
     indexes: readonly number[] | undefined,
   ): Promise<{ made: number; error?: unknown }> {
@@ -332,12 +332,12 @@ class JobController implements Controller {
   }
 
   /** Pods of a job that ends keep their finalizer until they are counted. */
-  #endAll(key: string, view: View): Promise<Moved> {
+  #endAll(key: string, view: JobSummary): Promise<Moved> {
     return this.#deletePods(key, view, view.active, false)
   }
 
   /** With `release`, the pods count for nothing. */
-  async #deletePods(key: string, view: View, pods: readonly Pod[], release: boolean): Promise<Moved> {
+  async #deletePods(key: string, view: JobSummary, pods: readonly Pod[], release: boolean): Promise<Moved> {
     const { namespace } = splitKey(key)
     let [gone, ready] = [0, 0]
     let error: unknown

@@ -2,15 +2,15 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import type { Pod } from '../objects.ts'
-import { failuresAfter, NO_FAILURES, remaining } from './backoff.ts'
-import { verdictOn } from './failure-policy.ts'
+import { failuresAfter, NO_FAILURES, remainingBackoff } from './backoff.ts'
+import { matchFailurePolicy } from './failure-policy.ts'
 import { Indexes } from './indexes.ts'
 import { COMPLETION_INDEX, TRACKING_FINALIZER, type Job, type JobSpec } from './objects.ts'
 import { planFor } from './plan.ts'
 import { metSuccessPolicy } from './success-policy.ts'
 import { finished, settle, track } from './tracking.ts'
 import { jobPod } from './template.ts'
-import { viewOf } from './view.ts'
+import { summarizeJob } from './view.ts'
 
 const NOW = Date.parse('2026-01-02T00:00:00Z')
 const ago = (seconds: number): string => `${new Date(NOW - seconds * 1000).toISOString().slice(0, 19)}Z`
@@ -33,7 +33,7 @@ function pod(name: string, phase: string, index?: number, more: object = {}): Po
   }
 }
 
-const view = (of: Job, pods: Pod[]) => viewOf(of, pods, new Set(), NO_FAILURES, NOW)
+const view = (of: Job, pods: Pod[]) => summarizeJob(of, pods, new Set(), NO_FAILURES, NOW)
 
 test('indexes: text and set are the same thing', () => {
   const sets = fc.uniqueArray(fc.integer({ min: 0, max: 40 }))
@@ -55,9 +55,9 @@ test('indexes: text and set are the same thing', () => {
 test('back-off: doubles, ends with a success, has a longest', () => {
   const failures = failuresAfter(NO_FAILURES, [], [pod('a', 'Failed'), pod('b', 'Failed')])
   assert.deepEqual(failures, { count: 2, last: NOW - 30_000 })
-  assert.equal(remaining(failures, NOW), 0)
-  assert.equal(remaining(failures, NOW - 25_000), 15_000)
-  assert.equal(remaining({ count: 40, last: NOW }, NOW), 600_000)
+  assert.equal(remainingBackoff(failures, NOW), 0)
+  assert.equal(remainingBackoff(failures, NOW - 25_000), 15_000)
+  assert.equal(remainingBackoff({ count: 40, last: NOW }, NOW), 600_000)
   assert.deepEqual(failuresAfter(failures, [pod('c', 'Succeeded')], []), NO_FAILURES)
 })
 
@@ -84,17 +84,17 @@ test('failure policies: the first rule that matches decides', () => {
     job({ podFailurePolicy: { rules } })
   const codes = { action: 'FailJob', onExitCodes: { operator: 'In', values: [42] } }
   const disrupted = { action: 'Ignore', onPodConditions: [{ type: 'DisruptionTarget', status: 'True' }] }
-  assert.deepEqual(verdictOn(exited(42), policy(codes, disrupted)), {
+  assert.deepEqual(matchFailurePolicy(exited(42), policy(codes, disrupted)), {
     action: 'FailJob',
     counts: true,
     jobFailure: 'Container c for pod n/p failed with exit code 42 matching FailJob rule at index 0',
   })
-  assert.deepEqual(verdictOn(exited(1), policy(codes, disrupted)), { action: 'Ignore', counts: false })
-  assert.deepEqual(verdictOn(exited(1), policy(codes)), { counts: true })
+  assert.deepEqual(matchFailurePolicy(exited(1), policy(codes, disrupted)), { action: 'Ignore', counts: false })
+  assert.deepEqual(matchFailurePolicy(exited(1), policy(codes)), { counts: true })
   const other = { action: 'Count', onExitCodes: { containerName: 'd', operator: 'NotIn', values: [3] } }
-  assert.deepEqual(verdictOn(exited(1), policy(other)), { counts: true })
-  assert.deepEqual(verdictOn(exited(1, 'd'), policy(other)), { action: 'Count', counts: true })
-  assert.deepEqual(verdictOn(exited(3, 'd'), policy(other)), { counts: true })
+  assert.deepEqual(matchFailurePolicy(exited(1), policy(other)), { counts: true })
+  assert.deepEqual(matchFailurePolicy(exited(1, 'd'), policy(other)), { action: 'Count', counts: true })
+  assert.deepEqual(matchFailurePolicy(exited(3, 'd'), policy(other)), { counts: true })
 })
 
 test('success policies', () => {
@@ -131,7 +131,7 @@ test('plans: never more than is left to do, doubles go, suspended jobs have none
 
 test('replacement waits: of all after failures, and for pods that are ending when only failed ones are replaced', () => {
   const failed = pod('a', 'Failed')
-  const fresh = viewOf(job({}), [failed], new Set(), { count: 3, last: NOW - 5000 }, NOW)
+  const fresh = summarizeJob(job({}), [failed], new Set(), { count: 3, last: NOW - 5000 }, NOW)
   assert.deepEqual(planFor(fresh, NOW), { do: 'wait', milliseconds: 50_000 })
   const ending = pod('b', 'Running', undefined, { deletionTimestamp: ago(1) })
   assert.deepEqual(planFor(view(job({ podReplacementPolicy: 'Failed' }), [ending]), NOW), { do: 'create', count: 1 })
@@ -153,7 +153,7 @@ test('a pod is noted, freed and counted, each once', () => {
   assert.deepEqual(track(again, first.status, undefined, NOW).status, first.status)
   const counted = settle(first.status, new Set(['runs']))
   assert.deepEqual([counted.succeeded, counted.failed, counted.uncountedTerminatedPods], [1, 1, {}])
-  const released = viewOf(job({}, counted), pods, new Set(['won', 'lost']), NO_FAILURES, NOW)
+  const released = summarizeJob(job({}, counted), pods, new Set(['won', 'lost']), NO_FAILURES, NOW)
   assert.deepEqual([released.succeeded, released.failed], [1, 1])
 })
 

@@ -2,7 +2,7 @@
 import type { ContainerStatus, Pod } from '../objects.ts'
 import type { FailureRule, Job } from './objects.ts'
 
-export interface Verdict {
+export interface FailurePolicyMatch {
   /** The action of the rule that matched; absent when none did. */
   readonly action?: string
   /** Whether the failure counts towards the back-off limit. */
@@ -12,7 +12,7 @@ export interface Verdict {
 }
 
 /** The first rule that matches decides. */
-export function verdictOn(pod: Pod, job: Job): Verdict {
+export function matchFailurePolicy(pod: Pod, job: Job): FailurePolicyMatch {
   for (const [i, rule] of (job.spec.podFailurePolicy?.rules ?? []).entries()) {
     const why = match(rule, pod)
     if (why === undefined) continue

@@ -74,7 +74,7 @@ export function finishedCondition(job: Job): Condition | undefined {
   )
 }
 
-export function isManagedElsewhere(job: Job): boolean {
+export function isManagedExternally(job: Job): boolean {
   const { managedBy } = job.spec
   return managedBy !== undefined && managedBy !== OWN_NAME
 }

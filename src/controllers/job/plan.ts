@@ -2,10 +2,10 @@
 import type { Pod } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
 import { podsToDelete } from '../replicaset/ranking.ts'
-import { remaining, remainingForIndex } from './backoff.ts'
+import { remainingBackoff, remainingBackoffForIndex } from './backoff.ts'
 import { isIndexed, isSuspended, replacesFailedOnly } from './objects.ts'
 import { indexOf } from './pods.ts'
-import type { View } from './view.ts'
+import type { JobSummary } from './view.ts'
 
 /** Maximum pods created or deleted per reconcile. */
 const BURST = 500
@@ -20,7 +20,7 @@ export type Plan =
 const NOTHING: Plan = { do: 'nothing' }
 
 /** Deletion takes precedence; one reconcile never does both. */
-export function planFor(view: View, now: number): Plan {
+export function planFor(view: JobSummary, now: number): Plan {
   const { job, active } = view
   if (isSuspended(job)) return active.length === 0 ? NOTHING : { do: 'delete', pods: active }
   const wanted = wantedPods(view)
@@ -30,17 +30,17 @@ export function planFor(view: View, now: number): Plan {
   const missing = Math.min(wanted - ending - active.length, BURST)
   if (missing <= 0) return NOTHING
   const perIndex = job.spec.backoffLimitPerIndex !== undefined
-  const wait = perIndex ? 0 : remaining(view.failures, now)
+  const wait = perIndex ? 0 : remainingBackoff(view.failures, now)
   if (wait > 0) return { do: 'wait', milliseconds: wait }
   if (!isIndexed(job)) return { do: 'create', count: missing }
   const pending = pendingIndexes(view, missing)
-  const waits = pending.map((index) => (perIndex ? remainingForIndex(view.delayed.get(index), now) : 0))
+  const waits = pending.map((index) => (perIndex ? remainingBackoffForIndex(view.delayed.get(index), now) : 0))
   const indexes = pending.filter((_, i) => waits[i] === 0)
   if (indexes.length > 0) return { do: 'create', count: indexes.length, indexes }
   return waits.length === 0 ? NOTHING : { do: 'wait', milliseconds: Math.min(...waits) }
 }
 
-function wantedPods({ job, active, succeeded }: View): number {
+function wantedPods({ job, active, succeeded }: JobSummary): number {
   const { completions, parallelism = 1 } = job.spec
   // Without a number of completions, the first success ends the making of pods.
   if (completions === undefined) return succeeded > 0 ? active.length : parallelism
@@ -48,7 +48,7 @@ function wantedPods({ job, active, succeeded }: View): number {
 }
 
 /** Pods of an indexed Job that have no valid index, and duplicates of an index; then as many more as requested. */
-function surplusPods({ job, active }: View, least: number, now: number): Pod[] {
+function surplusPods({ job, active }: JobSummary, least: number, now: number): Pod[] {
   if (!isIndexed(job)) return podsToDelete(active, [], least, now)
   const surplus: Pod[] = []
   const left: Pod[] = []
@@ -68,7 +68,7 @@ function surplusPods({ job, active }: View, least: number, now: number): Pod[] {
 }
 
 /** The lowest indexes that nothing works on and that are neither done nor given up. */
-function pendingIndexes(view: View, count: number): number[] {
+function pendingIndexes(view: JobSummary, count: number): number[] {
   const { job, pods, active, succeededIndexes, failedIndexes } = view
   const busy = [...active]
   if (replacesFailedOnly(job)) {

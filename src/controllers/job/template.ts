@@ -1,7 +1,7 @@
 /** The pods of a Job. */
 import { controllerReference } from '../meta.ts'
 import type { Container, Pod, PodSpec } from '../objects.ts'
-import { verdictOn } from './failure-policy.ts'
+import { matchFailurePolicy } from './failure-policy.ts'
 import { COMPLETION_INDEX, TRACKING_FINALIZER, type Job } from './objects.ts'
 import { FAILURE_COUNT, failureCount, IGNORED_FAILURE_COUNT, ignoredFailureCount } from './pods.ts'
 
@@ -59,7 +59,7 @@ function indexedPrefix(name: string, number: string): string {
 function failureCounts(job: Job, replaced: Pod | undefined): Record<string, string> {
   if (job.spec.backoffLimitPerIndex === undefined) return {}
   if (replaced === undefined) return { [FAILURE_COUNT]: '0' }
-  const { counts } = verdictOn(replaced, job)
+  const { counts } = matchFailurePolicy(replaced, job)
   const failures = failureCount(replaced) + (counts ? 1 : 0)
   const ignored = ignoredFailureCount(replaced) + (counts ? 0 : 1)
   return {

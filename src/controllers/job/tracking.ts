@@ -3,11 +3,11 @@
  * removed, then the uid moves into the counter. If a step fails, the next reconcile resumes there. Pure.
  */
 import type { Condition, Pod } from '../objects.ts'
-import { verdictOn } from './failure-policy.ts'
+import { matchFailurePolicy } from './failure-policy.ts'
 import type { Indexes } from './indexes.ts'
 import { isFailed, isIndexed, isTracked, type JobStatus } from './objects.ts'
 import { indexOf, validIndexOf } from './pods.ts'
-import { jobCondition, type View } from './view.ts'
+import { jobCondition, type JobSummary } from './view.ts'
 
 /** Maximum pods added to `uncountedTerminatedPods` per reconcile, which keeps the status small. */
 const MOST_NOTED = 500
@@ -27,7 +27,7 @@ export interface Tracking {
  * `base` is the status with this reconcile's counts. `finish` is why the Job ends, once all its pods are gone or
  * terminating.
  */
-export function track(view: View, base: JobStatus, finish: Condition | undefined, now: number): Tracking {
+export function track(view: JobSummary, base: JobStatus, finish: Condition | undefined, now: number): Tracking {
   const { job, uncounted, released } = view
   const indexed = isIndexed(job)
   const tracked = new Set<string>()
@@ -54,7 +54,7 @@ export function track(view: View, base: JobStatus, finish: Condition | undefined
     } else if (failed || (finish !== undefined && finish.type !== 'SuccessCriteriaMet')) {
       // Of a job that has failed, every pod that has not ended counts as failed.
       const counts = !uncounted.failed.has(uid) && (!indexed || validIndexOf(pod, job) !== undefined)
-      if (counts && verdictOn(pod, job).counts) lost.push(uid)
+      if (counts && matchFailurePolicy(pod, job).counts) lost.push(uid)
     }
     if (indexes.length + won.length + lost.length >= MOST_NOTED) {
       full = true
@@ -99,7 +99,7 @@ export function finished(status: JobStatus, finish: Condition, terminating: numb
   return { ...status, conditions, ...(finish.type === 'Complete' ? { completionTime } : {}) }
 }
 
-function mayRelease({ job, delayed }: View, pod: Pod, failed: boolean, finish: Condition | undefined): boolean {
+function mayRelease({ job, delayed }: JobSummary, pod: Pod, failed: boolean, finish: Condition | undefined): boolean {
   if (job.metadata.deletionTimestamp !== undefined || finish !== undefined) return true
   if (pod.status?.phase === 'Succeeded') return true
   if (!failed) return false

@@ -6,7 +6,7 @@ import { workloads } from '../resources.ts'
 import { finishedCondition, type Job } from './objects.ts'
 
 /** Milliseconds until the job may go; undefined when it stays. */
-export function expiresIn(job: Job, now: number): number | undefined {
+export function timeUntilExpiry(job: Job, now: number): number | undefined {
   const { ttlSecondsAfterFinished } = job.spec
   if (ttlSecondsAfterFinished === undefined || job.metadata.deletionTimestamp !== undefined) return undefined
   const finish = finishedCondition(job)
@@ -19,7 +19,7 @@ export function ttlAfterFinishedController(context: ControllerContext): Controll
   const { client } = context
   const jobs = client.informer<Job>(workloads.jobs)
   const schedule = (job: Job): void => {
-    const wait = expiresIn(job, context.now())
+    const wait = timeUntilExpiry(job, context.now())
     if (wait !== undefined) context.enqueue(keyOf(job), wait)
   }
   return {
@@ -34,7 +34,7 @@ export function ttlAfterFinishedController(context: ControllerContext): Controll
       try {
         // The cache may lag behind a longer time to live.
         const job = await client.get<Job>(workloads.jobs, name, { namespace })
-        const wait = expiresIn(job, context.now())
+        const wait = timeUntilExpiry(job, context.now())
         if (wait === undefined) return
         if (wait > 0) {
           context.enqueue(key, wait)

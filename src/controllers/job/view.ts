@@ -4,14 +4,14 @@ import { parseTime } from '../meta.ts'
 import type { Condition, Pod } from '../objects.ts'
 import { isActive, isReady, isTerminal } from '../pods.ts'
 import { failuresAfter, type Failures } from './backoff.ts'
-import { verdictOn } from './failure-policy.ts'
+import { matchFailurePolicy } from './failure-policy.ts'
 import { Indexes } from './indexes.ts'
 import { isFailed, isIndexed, isSuspended, isTracked, type Job } from './objects.ts'
 import { absoluteFailureCount, failureCount, finishedAt, indexOf, restarts, validIndexOf } from './pods.ts'
 import { metSuccessPolicy } from './success-policy.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
-export interface View {
+export interface JobSummary {
   readonly job: Job
   readonly pods: readonly Pod[]
   readonly active: readonly Pod[]
@@ -45,18 +45,18 @@ export function jobCondition(type: string, status: string, reason: string, messa
 }
 
 /** Whether the pod has finished and is in no count yet. */
-export function isUncounted(pod: Pod, { job, released }: Pick<View, 'job' | 'released'>): boolean {
+export function isUncounted(pod: Pod, { job, released }: Pick<JobSummary, 'job' | 'released'>): boolean {
   if (!isTracked(pod) || released.has(pod.metadata.uid!)) return false
   return !isIndexed(job) || validIndexOf(pod, job) !== undefined
 }
 
-export function viewOf(
+export function summarizeJob(
   job: Job,
   pods: readonly Pod[],
   released: ReadonlySet<string>,
   known: Failures,
   now: number,
-): View {
+): JobSummary {
   const active = pods.filter(isActive)
   const noted = job.status?.uncountedTerminatedPods
   const uncounted = { succeeded: new Set(noted?.succeeded), failed: new Set(noted?.failed) }
@@ -64,7 +64,7 @@ export function viewOf(
   const won = fresh.filter((pod) => pod.status?.phase === 'Succeeded' && !uncounted.succeeded.has(pod.metadata.uid!))
   const lost = fresh.filter((pod) => isFailed(pod, job) && !uncounted.failed.has(pod.metadata.uid!))
   const failed =
-    (job.status?.failed ?? 0) + lost.filter((pod) => verdictOn(pod, job).counts).length + uncounted.failed.size
+    (job.status?.failed ?? 0) + lost.filter((pod) => matchFailurePolicy(pod, job).counts).length + uncounted.failed.size
   const base = {
     job,
     pods,
@@ -95,7 +95,7 @@ interface IndexView {
   readonly delayed: ReadonlyMap<number, Pod>
 }
 
-function indexesOf({ job, active }: Pick<View, 'job' | 'active'>, fresh: readonly Pod[]): IndexView {
+function indexesOf({ job, active }: Pick<JobSummary, 'job' | 'active'>, fresh: readonly Pod[]): IndexView {
   const { completions = 0, backoffLimitPerIndex } = job.spec
   const previous = Indexes.parse(job.status?.completedIndexes, completions)
   const numbers = (list: readonly Pod[]): number[] => list.flatMap((pod) => validIndexOf(pod, job) ?? [])
@@ -103,7 +103,7 @@ function indexesOf({ job, active }: Pick<View, 'job' | 'active'>, fresh: readonl
   if (backoffLimitPerIndex === undefined) return { previous, succeededIndexes, delayed: new Map<number, Pod>() }
   const beyond = fresh.filter((pod) => {
     if (!isFailed(pod, job)) return false
-    const { action, counts } = verdictOn(pod, job)
+    const { action, counts } = matchFailurePolicy(pod, job)
     return action === 'FailIndex' || (counts && failureCount(pod) >= backoffLimitPerIndex)
   })
   const failedIndexes = Indexes.parse(job.status?.failedIndexes, completions).with(numbers(beyond))
@@ -139,7 +139,7 @@ function ending(
     jobCondition('FailureTarget', 'True', reason, message, now)
   if (job.spec.podFailurePolicy !== undefined && job.spec.podFailurePolicy !== null) {
     for (const pod of pods) {
-      const message = isFailed(pod, job) ? verdictOn(pod, job).jobFailure : undefined
+      const message = isFailed(pod, job) ? matchFailurePolicy(pod, job).jobFailure : undefined
       if (message !== undefined) return fail('PodFailurePolicy', message)
     }
   }

@@ -10,7 +10,7 @@ import type { Controller, ControllerContext } from '../contract.ts'
 import { parseTime } from '../meta.ts'
 import { workloads } from '../resources.ts'
 import type { Migration, Progress } from './status.ts'
-import { byAge, isOver, isTrue, runningMessage, withStatus } from './status.ts'
+import { byAge, isFinished, isTrue, runningMessage, withStatus } from './status.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
@@ -218,8 +218,8 @@ export function storageVersionMigrator(context: ControllerContext): Controller {
     async reconcile(key) {
       if (!migrations.synced) await migrations.ready()
       const all = migrations.list().filter((migration) => keyOf(migration) === key)
-      for (const migration of all) if (isOver(migration) && isTrue(migration, 'Running')) await finish(migration)
-      const open = all.filter((migration) => !isOver(migration))
+      for (const migration of all) if (isFinished(migration) && isTrue(migration, 'Running')) await finish(migration)
+      const open = all.filter((migration) => !isFinished(migration))
       const running = open.find((migration) => isTrue(migration, 'Running'))
       if (running !== undefined) return run(running)
       const [oldest] = open.toSorted(byAge)

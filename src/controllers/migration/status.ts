@@ -14,7 +14,8 @@ export function isTrue({ status }: Migration, type: ConditionType): boolean {
   return findCondition(status?.conditions, type)?.status === 'True'
 }
 
-export const isOver = (migration: Migration): boolean => isTrue(migration, 'Succeeded') || isTrue(migration, 'Failed')
+export const isFinished = (migration: Migration): boolean =>
+  isTrue(migration, 'Succeeded') || isTrue(migration, 'Failed')
 
 /** Objects that are still to be migrated, of how many. */
 export interface Progress {

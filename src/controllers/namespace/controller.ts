@@ -1,6 +1,6 @@
 /** Deletion of namespaces: after a while the pods, then everything else, then the namespace. */
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { apiVersionOf, type KubeList } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'
@@ -8,7 +8,7 @@ import type { Controller, ControllerContext } from '../contract.ts'
 import { discover, type DiscoveredResource } from '../discovery.ts'
 import { parseTime } from '../meta.ts'
 import { type Findings, namespaceConditions } from './conditions.ts'
-import { Lull } from './lull.ts'
+import { QuietPeriod } from './lull.ts'
 import type { Namespace, Pod } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
 import { messageOf } from '../problems.ts'
@@ -25,7 +25,7 @@ const PAGE_SIZE = 16
 export function namespaceController(context: ControllerContext): Controller {
   const namespaces = context.client.informer<Namespace>(resources.namespaces)
   const pods = context.client.informer<Pod>(resources.pods)
-  const lull = new Lull()
+  const lull = new QuietPeriod()
   /** Namespaces whose contents are going. */
   const begun = new Set<string>()
   return {
@@ -93,7 +93,7 @@ class Deletion {
   }
 
   async #read(): Promise<Namespace | undefined> {
-    return ifThere(this.#context.client.get<Namespace>(resources.namespaces, this.#name))
+    return ignoreNotFound(this.#context.client.get<Namespace>(resources.namespaces, this.#name))
   }
 
   /** The namespace as it then is; `undefined` when it is gone. */
@@ -102,13 +102,15 @@ class Deletion {
     if (status?.phase === 'Terminating' && (status.conditions ?? []) === conditions) return namespace
     if (status?.phase === 'Terminating' && conditions.length === 0) return namespace
     const changed: Namespace = { ...namespace, status: { ...status, phase: 'Terminating', conditions } }
-    return ifThere(this.#context.client.update<Namespace>(resources.namespaces, changed, { subresource: 'status' }))
+    return ignoreNotFound(
+      this.#context.client.update<Namespace>(resources.namespaces, changed, { subresource: 'status' }),
+    )
   }
 
   async #finalize(namespace: Namespace): Promise<void> {
     const finalizers = (namespace.spec?.finalizers ?? []).filter((one) => one !== FINALIZER)
     const changed: Namespace = { ...namespace, spec: { ...namespace.spec, finalizers } }
-    await ifThere(this.#context.client.update(resources.namespaces, changed, { subresource: 'finalize' }))
+    await ignoreNotFound(this.#context.client.update(resources.namespaces, changed, { subresource: 'finalize' }))
   }
 
   /** Whether nothing is left. */

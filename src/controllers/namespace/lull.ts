@@ -14,7 +14,7 @@ interface Seen {
   readonly at: number
 }
 
-export class Lull {
+export class QuietPeriod {
   /** Namespaces that are waited for, with the last change that was seen. */
   readonly #seen = new Map<string, Seen>()
 

@@ -3,24 +3,24 @@ import { test } from 'node:test'
 import { resources } from '../../client/resources.ts'
 import { loopCluster } from '../fixture.ts'
 import type { Node } from '../objects.ts'
-import { freeRange, nodeRanges } from './ranges.ts'
+import { findFreeCidr, podCidrAllocator } from './ranges.ts'
 
 test('a node gets the first free CIDR', () => {
   const none = new Set<string>()
-  assert.equal(freeRange('10.244.0.0/16', none), '10.244.0.0/24')
-  assert.equal(freeRange('10.244.0.0/16', new Set(['10.244.0.0/24', '10.244.2.0/24'])), '10.244.1.0/24')
+  assert.equal(findFreeCidr('10.244.0.0/16', none), '10.244.0.0/24')
+  assert.equal(findFreeCidr('10.244.0.0/16', new Set(['10.244.0.0/24', '10.244.2.0/24'])), '10.244.1.0/24')
   // CIDRs of another size, assigned by another allocator.
-  assert.equal(freeRange('10.244.0.0/16', new Set(['10.244.0.0/23', '10.244.2.128/25'])), '10.244.3.0/24')
-  assert.equal(freeRange('10.244.7.0/24', none), '10.244.7.0/24')
-  assert.equal(freeRange('10.244.7.0/24', new Set(['10.244.7.0/24'])), undefined)
-  assert.equal(freeRange('10.244.7.0/25', none), undefined)
-  assert.equal(freeRange('10.0.0.0/8', new Set(['10.0.0.0/16'])), '10.1.0.0/24')
-  assert.equal(freeRange('fd44::/56', new Set(['fd44::/64'])), 'fd44:0:0:1::/64')
-  assert.equal(freeRange('nonsense', none), undefined)
+  assert.equal(findFreeCidr('10.244.0.0/16', new Set(['10.244.0.0/23', '10.244.2.128/25'])), '10.244.3.0/24')
+  assert.equal(findFreeCidr('10.244.7.0/24', none), '10.244.7.0/24')
+  assert.equal(findFreeCidr('10.244.7.0/24', new Set(['10.244.7.0/24'])), undefined)
+  assert.equal(findFreeCidr('10.244.7.0/25', none), undefined)
+  assert.equal(findFreeCidr('10.0.0.0/8', new Set(['10.0.0.0/16'])), '10.1.0.0/24')
+  assert.equal(findFreeCidr('fd44::/56', new Set(['fd44::/64'])), 'fd44:0:0:1::/64')
+  assert.equal(findFreeCidr('nonsense', none), undefined)
 })
 
 test('nodes get CIDRs of both families once kubeadm is configured with them', async () => {
-  await using cluster = await loopCluster([nodeRanges])
+  await using cluster = await loopCluster([podCidrAllocator])
   const ranges = async (name: string) => ((await cluster.find(resources.nodes, '', name)) as Node).spec?.podCIDRs
   await cluster.create(resources.nodes, { metadata: { name: 'early' } })
   await cluster.create(resources.namespaces, { metadata: { name: 'kube-system' } }).catch(() => {})

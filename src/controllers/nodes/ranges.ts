@@ -2,7 +2,7 @@
  * Allocates `spec.podCIDRs` to nodes, for network plug-ins. The CIDRs come from the pod subnet in kubeadm's
  * configuration; without that subnet, nodes get none.
  */
-import { isView } from '../../apiserver/home.ts'
+import { isMirroredNode } from '../../apiserver/home.ts'
 import { resources } from '../../client/resources.ts'
 import { contains, formatAddress, maskAddress, parsePrefix } from '../../machinery/ip.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -15,11 +15,11 @@ import { isSimulated } from '../simulation/annotations.ts'
 const NODES = 'nodes'
 
 /** The only key is `nodes`: they get their ranges one after the other. */
-export function nodeRanges(context: ControllerContext): Controller {
+export function podCidrAllocator(context: ControllerContext): Controller {
   const { client } = context
   const nodes = client.informer<Node>(resources.nodes)
   const recorder = createRecorder(context, 'cidrAllocator', { apiVersion: 'v1', kind: 'Node' })
-  const wants = (node: Node): boolean => node.spec?.podCIDR === undefined && !isSimulated(node) && !isView(node)
+  const wants = (node: Node): boolean => node.spec?.podCIDR === undefined && !isSimulated(node) && !isMirroredNode(node)
   return {
     name: 'node-ranges',
     start() {
@@ -36,7 +36,7 @@ export function nodeRanges(context: ControllerContext): Controller {
       const { items } = await client.list<Node>(resources.nodes)
       const taken = new Set(items.flatMap(({ spec }) => spec?.podCIDRs ?? []))
       for (const node of items.filter(wants)) {
-        const given = all.split(',').map((range) => freeRange(range.trim(), taken))
+        const given = all.split(',').map((range) => findFreeCidr(range.trim(), taken))
         const podCIDRs = given.filter((range) => range !== undefined)
         if (podCIDRs.length < given.length) {
           recorder.event(node, 'Normal', 'CIDRNotAvailable', `No range of pod addresses is left in ${all}`)
@@ -52,7 +52,9 @@ export function nodeRanges(context: ControllerContext): Controller {
 
 async function podRange({ client, log }: ControllerContext): Promise<string | undefined> {
   try {
-    return await toldRange(await client.get(resources.configmaps, 'kubeadm-config', { namespace: 'kube-system' }))
+    return await configuredPodCidr(
+      await client.get(resources.configmaps, 'kubeadm-config', { namespace: 'kube-system' }),
+    )
   } catch (error) {
     if (isReason(error, 'NotFound')) return undefined
     // The configuration is not valid YAML, so nodes wait until it is fixed.
@@ -62,7 +64,7 @@ async function podRange({ client, log }: ControllerContext): Promise<string | un
 }
 
 /** The range of pod addresses in the ConfigMap `kubeadm-config`. @throws Error when it is no YAML */
-export async function toldRange(map: KubeObject): Promise<string | undefined> {
+export async function configuredPodCidr(map: KubeObject): Promise<string | undefined> {
   const { load } = await import('js-yaml')
   const { ClusterConfiguration = '' } = (map['data'] ?? {}) as Record<string, string>
   const found = load(ClusterConfiguration) as { networking?: { podSubnet?: unknown } } | undefined
@@ -71,7 +73,7 @@ export async function toldRange(map: KubeObject): Promise<string | undefined> {
 }
 
 /** The first unallocated node CIDR, with 256 or 2^64 addresses. */
-export function freeRange(all: string, taken: ReadonlySet<string>): string | undefined {
+export function findFreeCidr(all: string, taken: ReadonlySet<string>): string | undefined {
   const whole = parsePrefix(all)
   if (whole === undefined) return undefined
   const { bytes } = whole.address

@@ -7,14 +7,14 @@ import { loopCluster, type LoopCluster } from '../fixture.ts'
 import { microTimestamp } from '../meta.ts'
 import type { Node, Pod } from '../objects.ts'
 import { isReady } from '../pods.ts'
-import { mayExpel, silentNodes } from './silence.ts'
+import { mayEvict, nodeLifecycleController } from './silence.ts'
 
 /** The controller with a clock of its own: `pass` lets time go by, in which the nodes of `alive` renew their leases. */
 function watched(cluster: LoopCluster) {
   let now = Date.parse('2026-01-01T00:00:00Z')
   const { signal } = new AbortController()
   const log = { debug() {}, info() {}, warn() {}, error() {} }
-  const controller = silentNodes({
+  const controller = nodeLifecycleController({
     client: cluster.client,
     enqueue() {},
     now: () => now,
@@ -103,7 +103,7 @@ test('a node whose kubelet is silent is lost, its pods are not ready, and it com
 
 test('pods stay where most nodes are lost', () => {
   assert.deepEqual(
-    [[0, 1], [1, 2], [1, 3], [1, 4], [2, 5], [3, 6]].map(([some, all]) => mayExpel(some!, all!)), // prettier-ignore
+    [[0, 1], [1, 2], [1, 3], [1, 4], [2, 5], [3, 6]].map(([some, all]) => mayEvict(some!, all!)), // prettier-ignore
     [false, true, true, false, false, true],
   )
 })

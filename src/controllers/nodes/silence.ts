@@ -36,7 +36,7 @@ interface Heard {
 }
 
 /** The only key is `look`: at all nodes. There is a timer only where there are kubelets. */
-export function silentNodes(context: ControllerContext): Controller {
+export function nodeLifecycleController(context: ControllerContext): Controller {
   const { client } = context
   const nodes = client.informer<Node>(resources.nodes)
   const pods = client.informer<Pod>(resources.pods)
@@ -73,7 +73,7 @@ export function silentNodes(context: ControllerContext): Controller {
       if (kubelets.length === 0) return
       context.enqueue(LOOK, INTERVAL)
       const ready = kubelets.filter((node) => !isSilent(node) && readiness(node) === 'True').length
-      const expels = mayExpel(ready, kubelets.length)
+      const expels = mayEvict(ready, kubelets.length)
       await forEachLimited(kubelets, async (node) => {
         const told = isSilent(node) ? await lose(node) : node
         const taints = withExpelling(told, expels, context.now())
@@ -127,7 +127,7 @@ const isNeverSilent = (node: Node): boolean => isSimulated(node) && annotation(n
 const readiness = (node: Node): string | undefined => findCondition(node.status?.conditions, 'Ready')?.status
 
 /** When all or most nodes are unreachable, the network is the likely cause, so their pods are not evicted. */
-export function mayExpel(ready: number, all: number): boolean {
+export function mayEvict(ready: number, all: number): boolean {
   const lost = all - ready
   return ready > 0 && (lost <= 2 || lost / all < 0.55)
 }

@@ -1,7 +1,7 @@
 /** Reports type-checking results in the status of ValidatingAdmissionPolicies. */
-import { drive } from '../../apiserver/registry/steps.ts'
+import { runSteps } from '../../apiserver/registry/steps.ts'
 import type { Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { parseApiVersion } from '../../machinery/object.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
@@ -49,7 +49,7 @@ export function policyStatusController(context: ControllerContext): Controller {
         },
       }
       const query = { subresource: 'status', fieldManager: MANAGER }
-      await ifThere(client.patch(POLICIES, name, { type: 'apply', body, force: true }, query))
+      await ignoreNotFound(client.patch(POLICIES, name, { type: 'apply', body, force: true }, query))
     },
   }
 }
@@ -66,5 +66,5 @@ async function warningsOf({ client }: ControllerContext, spec: CheckedSpec): Pro
   await kinds.load(new Set([...rules.flat().map(({ group }) => group), ...(of === undefined ? [] : [of.group])]))
   const params = of === undefined ? undefined : kinds.ofKind(of.group, of.version, kind)
   const known = kindsToCheck(rules, (resource) => kinds.ofResource(resource))
-  return drive(checkTypes(spec, known, params))
+  return runSteps(checkTypes(spec, known, params))
 }

@@ -3,7 +3,7 @@ import { resources } from '../../client/resources.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { Protection } from './finalizer.ts'
 import type { Claim, Pod } from './uses.ts'
-import { claimsOf, holds } from './uses.ts'
+import { claimsOf, isHoldingClaims } from './uses.ts'
 
 const BY_CLAIM = 'claim'
 const keyOf = (namespace: string | undefined, name: string | undefined): string => `${namespace}/${name}`
@@ -33,7 +33,7 @@ export function claimProtection(context: ControllerContext): Controller {
       const slash = key.indexOf('/')
       const claim = claims.get(key.slice(0, slash), key.slice(slash + 1))
       if (claim === undefined) return
-      await protection.settle(claim, () => pods.byIndex(BY_CLAIM, key).some((pod) => holds(pod, claim)))
+      await protection.settle(claim, () => pods.byIndex(BY_CLAIM, key).some((pod) => isHoldingClaims(pod, claim)))
     },
   }
 }

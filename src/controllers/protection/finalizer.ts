@@ -1,6 +1,6 @@
 /** Puts a finalizer on objects and takes it off again. */
 import type { Client, Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 
 /** A finalizer that keeps objects of a resource while they are in use. */
@@ -38,6 +38,6 @@ export class Protection {
   async #write(object: KubeObject, finalizers: string[]): Promise<void> {
     const { namespace = '' } = object.metadata
     const changed = { ...object, metadata: { ...object.metadata, finalizers } }
-    await ifThere(this.#client.update(this.#resource, changed, { namespace }))
+    await ignoreNotFound(this.#client.update(this.#resource, changed, { namespace }))
   }
 }

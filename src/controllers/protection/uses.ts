@@ -27,7 +27,7 @@ export function claimsOf({ metadata, spec }: Pod): readonly string[] {
  * Whether a pod keeps a claim in use: while the pod exists for a named claim, and until it terminates for an ephemeral
  * one. An unscheduled pod holds no claim, because its kubelet will see that the claim is being deleted.
  */
-export function holds({ metadata, spec, status }: Pod, claim: Claim): boolean {
+export function isHoldingClaims({ metadata, spec, status }: Pod, claim: Claim): boolean {
   if ((spec?.nodeName ?? '') === '') return false
   const { name, ownerReferences = [] } = claim.metadata
   const isOver = status?.phase === 'Succeeded' || status?.phase === 'Failed'

@@ -4,12 +4,12 @@ import { resources } from '../../client/resources.ts'
 import type { OwnerReference } from '../../machinery/object.ts'
 import { isEverything, labelSelectorOf, type LabelSelector, matchesLabels } from '../../machinery/selector/labels.ts'
 import { isReason } from '../../machinery/status.ts'
-import { claim } from '../claim.ts'
+import { claimObjects } from '../claim.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { Expectations } from '../expectations.ts'
 import { controllerOf, controllerReference, keyOf, sameValue, splitKey } from '../meta.ts'
 import type { Pod, ReplicaSet } from '../objects.ts'
-import { availableIn, BY_CONTROLLER, indexPods, isActive, isReady, isTerminal, ORPHANS } from '../pods.ts'
+import { timeUntilAvailable, BY_CONTROLLER, indexPods, isActive, isReady, isTerminal, ORPHANS } from '../pods.ts'
 import { type PodOwner, createPods, deletePods } from '../pod-batches.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import { podsToDelete } from './ranking.ts'
@@ -183,7 +183,7 @@ class ReplicaController implements Controller {
   }
 
   #claim(set: ReplicaSet, selector: LabelSelector, candidates: Pod[]): Promise<Pod[]> {
-    return claim(
+    return claimObjects(
       {
         client: this.#context.client,
         owner: set,
@@ -240,7 +240,7 @@ class ReplicaController implements Controller {
   #checkAgain(key: string, set: ReplicaSet, active: readonly Pod[], now: number): void {
     const minReady = set.spec.minReadySeconds ?? 0
     if (minReady === 0) return
-    const waits = active.filter((pod) => isReady(pod)).map((pod) => availableIn(pod, minReady, now))
+    const waits = active.filter((pod) => isReady(pod)).map((pod) => timeUntilAvailable(pod, minReady, now))
     const next = Math.min(...waits.filter((wait) => wait > 0))
     if (next !== Infinity) this.#context.enqueue(key, next)
   }

@@ -1,7 +1,7 @@
 /** Which pods of a ReplicaSet go first when it has too many. */
 import { annotation, parseTime } from '../meta.ts'
 import type { Pod } from '../objects.ts'
-import { isActive, isReady, mostRestarts, readySince } from '../pods.ts'
+import { isActive, isReady, maxRestarts, readySince } from '../pods.ts'
 
 const PHASES: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, Running: 2 }
 
@@ -36,7 +36,7 @@ export function podsToDelete(pods: readonly Pod[], related: readonly Pod[], coun
     cost: deletionCost(pod),
     crowd: crowds.get(pod.spec.nodeName ?? '') ?? 0,
     readySince: readySince(pod),
-    restarts: mostRestarts(pod),
+    restarts: maxRestarts(pod),
     created: parseTime(pod.metadata.creationTimestamp),
   }))
   ranked.sort((a, b) => compare(a, b, now))

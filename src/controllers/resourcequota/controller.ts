@@ -2,9 +2,9 @@
  * The ResourceQuota controller: recomputes usage from all objects. Admission charges each write; this controller
  * releases the usage of deleted and finished objects and computes the initial usage of a new quota.
  */
-import { isShown } from '../../apiserver/allowance/contract.ts'
+import { isMirroredFromHost } from '../../apiserver/allowance/contract.ts'
 import type { Informer, Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { written } from '../../machinery/quota/charge.ts'
@@ -68,7 +68,7 @@ export function resourceQuotaController(context: ControllerContext): Controller 
       if (!quotas.synced) await quotas.ready()
       const { namespace, name } = splitKey(key)
       const quota = quotas.get(namespace, name)
-      if (quota === undefined || isShown(quota)) return
+      if (quota === undefined || isMirroredFromHost(quota)) return
       context.enqueue(key, RESYNC)
       const hard = quota.spec?.hard ?? {}
       if (!sameValue(quota.status?.hard ?? {}, hard)) settling.set(key, context.steady())
@@ -77,7 +77,7 @@ export function resourceQuotaController(context: ControllerContext): Controller 
       if (sameValue(status, quota.status)) return
       settling.set(key, context.steady())
       const where = { namespace, subresource: 'status' }
-      await ifThere(client.update(workloads.resourcequotas, { ...quota, status }, where))
+      await ignoreNotFound(client.update(workloads.resourcequotas, { ...quota, status }, where))
     },
   }
 

@@ -1,5 +1,5 @@
 /** The scheduler: gives pods their nodes. */
-import { staysHome } from '../../apiserver/home.ts'
+import { runsOnOwnNodes } from '../../apiserver/home.ts'
 import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { labelSelectorOf } from '../../machinery/selector/labels.ts'
@@ -13,14 +13,14 @@ import { claimsOf } from '../protection/uses.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import type { Budget } from '../disruption/budget.ts'
 import { evict } from '../eviction/evict.ts'
-import { chooseNode, type Choice, type Surroundings } from './decision.ts'
-import { failed, Line, type Waiting } from './line.ts'
+import { chooseNode, type Choice, type SchedulingContext } from './decision.ts'
+import { failed, SchedulingQueue, type QueuedPod } from './line.ts'
 import { NodeState } from './node-state.ts'
-import { askedOf, OWN_RESOURCES, ownResourcesOf } from './own-resources.ts'
-import { factsOf, type PodFacts } from './pod-facts.ts'
+import { requestedOwnResources, OWN_RESOURCES, ownResourcesOf } from './own-resources.ts'
+import { getPodInfo, type PodInfo } from './pod-facts.ts'
 import { unschedulable } from './unschedulable.ts'
 import { Volumes } from './volumes.ts'
-import { type Guard, makeRoom, mayPreempt, type Nomination, type Preemption } from './preemption.ts'
+import { type Guard, planPreemption, mayPreempt, type Nomination, type Preemption } from './preemption.ts'
 
 export interface SchedulerOptions {
   /** Pods that name another scheduler are left to it. @default default-scheduler */
@@ -68,13 +68,13 @@ class Scheduler implements Controller {
   #present: NodeState[] = []
   /** Node by pod, for pods on nodes, decided ones included. */
   readonly #placed = new Map<string, NodeState>()
-  readonly #line = new Line()
+  readonly #line = new SchedulingQueue()
   /** Decided, and not yet seen on their nodes. */
   readonly #assumed = new Set<string>()
   /** Decided, and waiting for their volumes there; by uid. */
   readonly #awaiting = new Map<
     string,
-    { readonly waiting: Waiting; readonly state: NodeState; readonly until: number }
+    { readonly waiting: QueuedPod; readonly state: NodeState; readonly until: number }
   >()
   /** The nominated nodes of waiting pods, by pod uid. */
   readonly #nominations = new Map<string, Nomination>()
@@ -159,7 +159,7 @@ class Scheduler implements Controller {
       this.#tidy(before)
     }
     const old = state.pods.get(uid)
-    state.add(factsOf(pod))
+    state.add(getPodInfo(pod))
     this.#placed.set(uid, state)
     // A new pod may satisfy another pod's affinity, and a terminating pod may resolve an anti-affinity.
     if (!this.#line.waitsForChange) return
@@ -187,7 +187,7 @@ class Scheduler implements Controller {
   #podPending(pod: Pod): void {
     const uid = pod.metadata.uid!
     if ((pod.spec.schedulerName ?? 'default-scheduler') !== this.#schedulerName || this.#assumed.has(uid)) return
-    const isOthers = this.#own !== undefined && !this.#isHome(pod) && askedOf(pod, this.#own).length === 0
+    const isOthers = this.#own !== undefined && !this.#isHome(pod) && requestedOwnResources(pod, this.#own).length === 0
     if (isOthers || pod.metadata.deletionTimestamp !== undefined || (pod.spec.schedulingGates ?? []).length > 0) {
       this.#line.leave(uid)
       if (this.#forgetNomination(uid)) this.#somethingChanged()
@@ -200,14 +200,14 @@ class Scheduler implements Controller {
       return
     }
     const told = pod.status?.nominatedNodeName
-    if (waiting === undefined && told !== undefined) this.#nominate(factsOf(pod), this.#state(told), new Set())
-    else this.#nominations.get(uid)?.node.nominated.set(uid, factsOf(pod))
+    if (waiting === undefined && told !== undefined) this.#nominate(getPodInfo(pod), this.#state(told), new Set())
+    else this.#nominations.get(uid)?.node.nominated.set(uid, getPodInfo(pod))
     this.#line.enter(pod)
     this.#context.enqueue(SCHEDULE)
   }
 
   #isHome(pod: Pod): boolean {
-    return this.#mixed && staysHome(pod)
+    return this.#mixed && runsOnOwnNodes(pod)
   }
 
   #somethingChanged(): void {
@@ -239,10 +239,10 @@ class Scheduler implements Controller {
     }
   }
 
-  #schedule(waiting: Waiting): void {
+  #schedule(waiting: QueuedPod): void {
     const { pod } = waiting
     const uid = pod.metadata.uid!
-    const facts = factsOf(pod)
+    const facts = getPodInfo(pod)
     this.#line.leave(uid)
     const nomination = this.#nominations.get(uid)
     const around = this.#surroundings()
@@ -260,7 +260,7 @@ class Scheduler implements Controller {
       const states =
         volumes === undefined ? around.states : around.states.filter(({ node }) => reachable(node!) === undefined)
       const isHelped = !isAway && states.length > 0 && mayPreempt(facts, nomination)
-      const room = isHelped ? makeRoom(facts, { ...around, states }, () => this.#guards()) : undefined
+      const room = isHelped ? planPreemption(facts, { ...around, states }, () => this.#guards()) : undefined
       if (room === undefined) this.#track(this.#tellUnfit(pod, choice.message))
       else this.#preempt(pod, facts, room, choice.message)
       return
@@ -273,7 +273,7 @@ class Scheduler implements Controller {
     this.#track(volumes === undefined ? this.#bind(waiting, choice.node) : this.#askForVolumes(waiting, choice.node))
   }
 
-  async #askForVolumes(waiting: Waiting, state: NodeState): Promise<void> {
+  async #askForVolumes(waiting: QueuedPod, state: NodeState): Promise<void> {
     const { uid } = waiting.pod.metadata
     try {
       await this.#volumes!.ask(waiting.pod, state.node!)
@@ -308,11 +308,11 @@ class Scheduler implements Controller {
     if (next !== Infinity) this.#context.enqueue(VOLUMES, next - now)
   }
 
-  #tryLater(waiting: Waiting): void {
+  #tryLater(waiting: QueuedPod): void {
     this.#context.enqueue(keyOf(waiting.pod), failed(waiting))
   }
 
-  #nominate(facts: PodFacts, node: NodeState, victims: ReadonlySet<string>): void {
+  #nominate(facts: PodInfo, node: NodeState, victims: ReadonlySet<string>): void {
     this.#forgetNomination(facts.uid)
     this.#nominations.set(facts.uid, { node, victims })
     node.nominated.set(facts.uid, facts)
@@ -343,7 +343,7 @@ class Scheduler implements Controller {
   }
 
   /** Evict the victims. The pod waits for the node, and no lower-priority pod may take its place there. */
-  #preempt(pod: Pod, facts: PodFacts, { node, victims }: Preemption, message: string): void {
+  #preempt(pod: Pod, facts: PodInfo, { node, victims }: Preemption, message: string): void {
     const overtaken = [...node.nominated.values()].filter(({ priority }) => priority < facts.priority)
     for (const { uid } of overtaken) this.#forgetNomination(uid)
     const going = new Set(victims.map(({ uid }) => uid))
@@ -381,7 +381,7 @@ class Scheduler implements Controller {
     this.#recorder.event(victim, 'Normal', 'Preempted', message)
   }
 
-  #surroundings(): Surroundings {
+  #surroundings(): SchedulingContext {
     const states = this.#present
     return {
       states,
@@ -399,7 +399,7 @@ class Scheduler implements Controller {
     this.#inFlight.add(tracked)
   }
 
-  async #bind(waiting: Waiting, state: NodeState): Promise<void> {
+  async #bind(waiting: QueuedPod, state: NodeState): Promise<void> {
     const { pod } = waiting
     const { name, namespace, uid } = pod.metadata
     const binding = {
@@ -410,7 +410,7 @@ class Scheduler implements Controller {
         namespace: namespace!,
         uid: uid!,
         ...(this.#own !== undefined &&
-          !this.#isHome(pod) && { annotations: { [OWN_RESOURCES]: askedOf(pod, this.#own).join() } }),
+          !this.#isHome(pod) && { annotations: { [OWN_RESOURCES]: requestedOwnResources(pod, this.#own).join() } }),
       },
       target: { kind: 'Node', name: state.name },
     }

@@ -4,7 +4,7 @@ import { slowness } from '../../machinery/time-fixture.ts'
 import type { Node, Pod, PodSpec } from '../objects.ts'
 import { chooseNode } from './decision.ts'
 import { NodeState } from './node-state.ts'
-import { factsOf } from './pod-facts.ts'
+import { getPodInfo } from './pod-facts.ts'
 
 interface NodeShape {
   readonly cpu?: string
@@ -32,10 +32,10 @@ function decide(incoming: Pod, shapes: readonly NodeShape[]): string {
     const state = new NodeState(`n${i}`)
     const allocatable = { cpu, memory: '8Gi', pods, 'ephemeral-storage': '10Gi' }
     state.setNode({ metadata: { name: `n${i}`, labels: { host: `n${i}`, ...labels } }, spec, status: { allocatable } })
-    for (const one of running) state.add(factsOf(one))
+    for (const one of running) state.add(getPodInfo(one))
     return state
   })
-  const choice = chooseNode(factsOf(incoming), {
+  const choice = chooseNode(getPodInfo(incoming), {
     states,
     antiAffinity: states.some(({ withAntiAffinity }) => withAntiAffinity.size > 0),
     preferences: states.some(({ withPreferences }) => withPreferences.size > 0),
@@ -233,7 +233,7 @@ test('one decision over 20 nodes takes well under a millisecond', () => {
   // CPU time of this process only, because other processes may compete for the CPU.
   const start = process.cpuUsage()
   for (let i = 0; i < count; i++) {
-    const facts = factsOf(pod(asking('10m')))
+    const facts = getPodInfo(pod(asking('10m')))
     const choice = chooseNode(facts, around)
     assert.ok(choice.fits)
     choice.node.add(facts)

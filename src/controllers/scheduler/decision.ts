@@ -1,8 +1,8 @@
 /** Where a pod goes: filters, then scores. Pure. */
-import { isCordoned, preference, repellingTaint, selectsNode, tolerates } from './node-affinity.ts'
+import { isCordoned, preference, findUntoleratedTaint, selectsNode, tolerates } from './node-affinity.ts'
 import type { Node } from '../objects.ts'
 import type { NodeState } from './node-state.ts'
-import type { PodFacts } from './pod-facts.ts'
+import type { PodInfo } from './pod-facts.ts'
 import { type NamespaceLabels, topologyView, type TopologyView } from './topology.ts'
 
 export type Choice =
@@ -10,7 +10,7 @@ export type Choice =
   /** `message` is worded as upstream's event. */
   | { readonly fits: false; readonly message: string }
 
-export interface Surroundings {
+export interface SchedulingContext {
   readonly states: readonly NodeState[]
   /** Whether any pod that runs has such rules. */
   readonly antiAffinity: boolean
@@ -24,7 +24,7 @@ export interface Surroundings {
   random(): number
 }
 
-export function chooseNode(facts: PodFacts, around: Surroundings): Choice {
+export function chooseNode(facts: PodInfo, around: SchedulingContext): Choice {
   const { states } = around
   if (states.length === 0) return { fits: false, message: 'no nodes available to schedule pods' }
   const view = topologyView(facts, states, around, around.namespaceLabels)
@@ -48,17 +48,17 @@ export function chooseNode(facts: PodFacts, around: Surroundings): Choice {
 }
 
 /** Pods that are nominated for a node and that this pod may not overtake. */
-export function rivalsOf(facts: PodFacts, { nominated, pods }: NodeState): readonly PodFacts[] {
+export function rivalsOf(facts: PodInfo, { nominated, pods }: NodeState): readonly PodInfo[] {
   if (nominated.size === 0) return NOBODY
   return [...nominated.values()].filter(
     ({ uid, priority }) => uid !== facts.uid && priority >= facts.priority && !pods.has(uid),
   )
 }
 
-const NOBODY: readonly PodFacts[] = []
+const NOBODY: readonly PodInfo[] = []
 
 /** Counts the nominated pods as if they were already on the node. */
-function problemsBesideRivals(facts: PodFacts, state: NodeState, view: TopologyView): string[] {
+function problemsBesideRivals(facts: PodInfo, state: NodeState, view: TopologyView): string[] {
   const rivals = rivalsOf(facts, state)
   for (const rival of rivals) state.add(rival)
   const problems = problemsOf(facts, state, view)
@@ -67,7 +67,7 @@ function problemsBesideRivals(facts: PodFacts, state: NodeState, view: TopologyV
 }
 
 /** Why a pod does not fit a node: the reasons of the first failing filter. */
-export function problemsOf(facts: PodFacts, state: NodeState, view: TopologyView): string[] {
+export function problemsOf(facts: PodInfo, state: NodeState, view: TopologyView): string[] {
   const never = unsuitable(facts, state)
   if (never !== undefined) return [never]
   if (facts.hostPorts.some((port) => state.hasPort(port))) {
@@ -80,18 +80,18 @@ export function problemsOf(facts: PodFacts, state: NodeState, view: TopologyView
 }
 
 /** Why a pod cannot go to a node whatever else runs there. */
-export function unsuitable(facts: PodFacts, state: NodeState): string | undefined {
+export function unsuitable(facts: PodInfo, state: NodeState): string | undefined {
   const { spec } = facts.pod
   const node = state.node!
   if (spec.nodeName !== undefined && spec.nodeName !== state.name) return "node(s) didn't match the requested node name"
   if (isCordoned(spec, node)) return 'node(s) were unschedulable'
-  if (node.spec?.taints !== undefined && repellingTaint(spec, node) !== undefined) {
+  if (node.spec?.taints !== undefined && findUntoleratedTaint(spec, node) !== undefined) {
     return 'node(s) had untolerated taint(s)'
   }
   return selectsNode(spec, node) ? undefined : "node(s) didn't match Pod's node affinity/selector"
 }
 
-function insufficient(facts: PodFacts, state: NodeState): string[] {
+function insufficient(facts: PodInfo, state: NodeState): string[] {
   const out: string[] = []
   if (state.pods.size + 1 > (state.allocatable.get('pods') ?? 0)) out.push('Too many pods')
   for (const [name, wanted] of facts.requests) {
@@ -105,7 +105,7 @@ function insufficient(facts: PodFacts, state: NodeState): string[] {
 const WEIGHTS = { taints: 3, nodeAffinity: 2, podAffinity: 2, spread: 2, owner: 2, resources: 1, balance: 1 } as const
 
 /** The node with the highest weighted sum of scores from 0 to 100; equals are drawn. */
-function best(facts: PodFacts, states: readonly NodeState[], view: TopologyView, around: Surroundings): NodeState {
+function best(facts: PodInfo, states: readonly NodeState[], view: TopologyView, around: SchedulingContext): NodeState {
   if (states.length === 1) return states[0]!
   const { spec } = facts.pod
   const totals = new Float64Array(states.length)
@@ -152,7 +152,7 @@ function usedShare(used: number, of: number | undefined): number {
   return of === undefined || of === 0 ? 1 : Math.min(1, used / of)
 }
 
-function softTaints({ pod }: PodFacts, { node }: NodeState): number {
+function softTaints({ pod }: PodInfo, { node }: NodeState): number {
   let count = 0
   for (const taint of node!.spec?.taints ?? []) {
     if (taint.effect === 'PreferNoSchedule' && !tolerates(pod.spec.tolerations, taint)) count++

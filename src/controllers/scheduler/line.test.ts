@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Pod } from '../objects.ts'
-import { Line } from './line.ts'
+import { SchedulingQueue } from './line.ts'
 
 const pod = (uid: string, priority = 0, second = 0): Pod =>
   ({
@@ -9,17 +9,17 @@ const pod = (uid: string, priority = 0, second = 0): Pod =>
     spec: { priority, containers: [] },
   }) as unknown as Pod
 
-const order = (line: Line): string[] => line.inOrder().map((one) => one.pod.metadata.uid!)
+const order = (line: SchedulingQueue): string[] => line.inOrder().map((one) => one.pod.metadata.uid!)
 
 /** Takes a pod out of the line and finds no place for it. */
-function tryInVain(line: Line, uid: string, now: number): void {
+function tryInVain(line: SchedulingQueue, uid: string, now: number): void {
   const waiting = line.ready(uid)!
   line.leave(uid)
   line.park(waiting, now)
 }
 
 test('higher priorities go first, then who came first', () => {
-  const line = new Line()
+  const line = new SchedulingQueue()
   for (const one of [pod('late', 5, 2), pod('low', 0, 0), pod('early', 5, 1)]) line.enter(one)
   assert.deepEqual(order(line), ['early', 'late', 'low'])
   line.leave('early')
@@ -27,7 +27,7 @@ test('higher priorities go first, then who came first', () => {
 })
 
 test('who fits nowhere is ready after a change, and each time later', () => {
-  const line = new Line()
+  const line = new SchedulingQueue()
   line.enter(pod('a'))
   tryInVain(line, 'a', 0)
   assert.equal(line.bringBack(10_000), undefined)
@@ -42,7 +42,7 @@ test('who fits nowhere is ready after a change, and each time later', () => {
 })
 
 test('a new state keeps the place, another wish need not wait', () => {
-  const line = new Line()
+  const line = new SchedulingQueue()
   line.enter(pod('a'))
   line.enter(pod('b'))
   line.renew(pod('a', 0, 9))

@@ -6,7 +6,7 @@ import type { Pod } from '../objects.ts'
 const FIRST_RETRY = 100
 const LAST_RETRY = 10_000
 
-export interface Waiting {
+export interface QueuedPod {
   readonly pod: Pod
   attempts: number
   /** Not before, in milliseconds of the steady clock. */
@@ -14,15 +14,15 @@ export interface Waiting {
 }
 
 /** Counts a failed attempt, and returns the backoff in milliseconds. */
-export function failed(waiting: Waiting): number {
+export function failed(waiting: QueuedPod): number {
   waiting.attempts++
   return Math.min(LAST_RETRY, FIRST_RETRY * 2 ** (waiting.attempts - 1))
 }
 
 /** Invariant: a pod is queued at most once, by its uid. */
-export class Line {
-  readonly #ready = new Map<string, Waiting>()
-  readonly #unfit = new Map<string, Waiting>()
+export class SchedulingQueue {
+  readonly #ready = new Map<string, QueuedPod>()
+  readonly #unfit = new Map<string, QueuedPod>()
   /** Whether those that did not fit may fit now. */
   #changed = false
 
@@ -31,12 +31,12 @@ export class Line {
     return this.#unfit.size > 0
   }
 
-  get(uid: string): Waiting | undefined {
+  get(uid: string): QueuedPod | undefined {
     return this.#unfit.get(uid) ?? this.#ready.get(uid)
   }
 
   /** The same, if the pod may be scheduled now. */
-  ready(uid: string): Waiting | undefined {
+  ready(uid: string): QueuedPod | undefined {
     return this.#ready.get(uid)
   }
 
@@ -61,7 +61,7 @@ export class Line {
   }
 
   /** A pod that has left the line fits nowhere. */
-  park(waiting: Waiting, now: number): void {
+  park(waiting: QueuedPod, now: number): void {
     waiting.notBefore = now + failed(waiting)
     this.#unfit.set(waiting.pod.metadata.uid!, waiting)
   }
@@ -91,11 +91,11 @@ export class Line {
   }
 
   /** Those that are ready: higher priority first, then older. */
-  inOrder(): Waiting[] {
+  inOrder(): QueuedPod[] {
     const all = [...this.#ready.values()]
-    const priority = ({ pod }: Waiting): number => pod.spec.priority ?? 0
+    const priority = ({ pod }: QueuedPod): number => pod.spec.priority ?? 0
     if (all.some((one) => priority(one) !== priority(all[0]!))) {
-      const age = ({ pod }: Waiting): number => parseTime(pod.metadata.creationTimestamp)
+      const age = ({ pod }: QueuedPod): number => parseTime(pod.metadata.creationTimestamp)
       all.sort((a, b) => priority(b) - priority(a) || age(a) - age(b))
     }
     return all

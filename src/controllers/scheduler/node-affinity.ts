@@ -72,7 +72,7 @@ export function tolerates(tolerations: readonly Toleration[] | undefined, taint:
 }
 
 /** A taint that keeps the pod off a node. */
-export function repellingTaint(spec: PodSpec, node: Node): Taint | undefined {
+export function findUntoleratedTaint(spec: PodSpec, node: Node): Taint | undefined {
   return node.spec?.taints?.find(
     (taint) => (taint.effect === 'NoSchedule' || taint.effect === 'NoExecute') && !tolerates(spec.tolerations, taint),
   )

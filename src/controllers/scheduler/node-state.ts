@@ -2,7 +2,7 @@
 import type { Node } from '../objects.ts'
 import { type Amounts, amountsOf } from './amounts.ts'
 import { ownResourcesOf } from './own-resources.ts'
-import { conflict, type HostPort, type PodFacts } from './pod-facts.ts'
+import { conflict, type HostPort, type PodInfo } from './pod-facts.ts'
 
 const UNTOLD = ['pods', 'cpu', 'memory', 'ephemeral-storage']
 
@@ -11,17 +11,17 @@ export class NodeState {
   /** Absent: pods name this node, which is not (yet) there. */
   node: Node | undefined
   allocatable: Amounts = new Map()
-  readonly pods = new Map<string, PodFacts>()
+  readonly pods = new Map<string, PodInfo>()
   readonly requested = new Map<string, number>()
   scoredCpu = 0
   scoredMemory = 0
   /** Pods that keep others away. */
-  readonly withAntiAffinity = new Map<string, PodFacts>()
+  readonly withAntiAffinity = new Map<string, PodInfo>()
   /** Pods that prefer company or solitude. */
-  readonly withPreferences = new Map<string, PodFacts>()
-  readonly withHostPorts = new Map<string, PodFacts>()
+  readonly withPreferences = new Map<string, PodInfo>()
+  readonly withHostPorts = new Map<string, PodInfo>()
   /** Pods that are nominated for this node. Lower-priority pods may not use their resources. */
-  readonly nominated = new Map<string, PodFacts>()
+  readonly nominated = new Map<string, PodInfo>()
   readonly #priorities = new Map<number, number>()
   /** Pods by the uid of their controller. */
   readonly owners = new Map<string, number>()
@@ -39,7 +39,7 @@ export class NodeState {
     this.allocatable = allocatable
   }
 
-  add(facts: PodFacts): void {
+  add(facts: PodInfo): void {
     this.remove(facts.uid)
     this.pods.set(facts.uid, facts)
     this.#count(facts, 1)
@@ -71,7 +71,7 @@ export class NodeState {
     return false
   }
 
-  #count(facts: PodFacts, sign: 1 | -1): void {
+  #count(facts: PodInfo, sign: 1 | -1): void {
     for (const [name, value] of facts.requests) this.requested.set(name, (this.requested.get(name) ?? 0) + sign * value)
     this.scoredCpu += sign * facts.scoredCpu
     this.scoredMemory += sign * facts.scoredMemory

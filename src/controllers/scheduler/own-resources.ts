@@ -15,7 +15,7 @@ export function ownResourcesOf({ metadata }: KubeObject): readonly string[] {
 }
 
 /** The subset of the resources that a pod requests. */
-export function askedOf({ spec }: KubeObject, names: ReadonlySet<string>): string[] {
+export function requestedOwnResources({ spec }: KubeObject, names: ReadonlySet<string>): string[] {
   if (names.size === 0) return []
   const asked = new Set<string>()
   for (const { resources } of [...(spec.initContainers ?? []), ...spec.containers])

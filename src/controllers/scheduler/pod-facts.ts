@@ -30,7 +30,7 @@ export interface HostPort {
   readonly port: number
 }
 
-export interface PodFacts {
+export interface PodInfo {
   readonly pod: Pod
   readonly uid: string
   readonly namespace: string
@@ -48,9 +48,9 @@ export interface PodFacts {
   readonly spread: readonly SpreadConstraint[]
 }
 
-const known = new WeakMap<Pod, PodFacts>()
+const known = new WeakMap<Pod, PodInfo>()
 
-export function factsOf(pod: Pod): PodFacts {
+export function getPodInfo(pod: Pod): PodInfo {
   let facts = known.get(pod)
   if (facts === undefined) {
     facts = workOut(pod)
@@ -59,7 +59,7 @@ export function factsOf(pod: Pod): PodFacts {
   return facts
 }
 
-function workOut(pod: Pod): PodFacts {
+function workOut(pod: Pod): PodInfo {
   const { affinity } = pod.spec
   const requests = requestsOf(pod)
   const weighted = (
@@ -149,7 +149,7 @@ export function conflict(a: HostPort, b: HostPort): boolean {
 /** Whether a term is about this pod. `labelsOf` gives a namespace's labels. */
 export function termMatches(
   term: PodTerm,
-  facts: PodFacts,
+  facts: PodInfo,
   labelsOf: (namespace: string) => StringMap | undefined,
 ): boolean {
   const inside =

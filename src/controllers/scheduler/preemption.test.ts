@@ -3,10 +3,10 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { labelSelectorOf } from '../../machinery/selector/labels.ts'
 import type { Pod, PodSpec } from '../objects.ts'
-import { chooseNode, type Surroundings } from './decision.ts'
+import { chooseNode, type SchedulingContext } from './decision.ts'
 import { NodeState } from './node-state.ts'
-import { factsOf } from './pod-facts.ts'
-import { type Guard, makeRoom, mayPreempt } from './preemption.ts'
+import { getPodInfo } from './pod-facts.ts'
+import { type Guard, planPreemption, mayPreempt } from './preemption.ts'
 
 interface Shape {
   readonly priority?: number
@@ -36,12 +36,12 @@ function statesOf(nodes: Shapes): NodeState[] {
     const state = new NodeState(`n${i}`)
     const allocatable = { cpu: '4', memory: '8Gi', pods: '110' }
     state.setNode({ metadata: { name: `n${i}`, labels: { host: `n${i}` } }, spec: {}, status: { allocatable } })
-    for (const [name, shape] of Object.entries(pods)) state.add(factsOf(pod(name, shape)))
+    for (const [name, shape] of Object.entries(pods)) state.add(getPodInfo(pod(name, shape)))
     return state
   })
 }
 
-function surroundings(states: readonly NodeState[]): Surroundings {
+function surroundings(states: readonly NodeState[]): SchedulingContext {
   return {
     states,
     antiAffinity: states.some(({ withAntiAffinity }) => withAntiAffinity.size > 0),
@@ -60,7 +60,7 @@ const guard = (app: string, allowed: number, disrupted = ''): Guard => ({
 
 function decide(incoming: Shape, nodes: Shapes, guards: readonly Guard[] = []): string {
   const states = statesOf(nodes)
-  const room = makeRoom(factsOf(pod('incoming', incoming)), surroundings(states), () => guards)
+  const room = planPreemption(getPodInfo(pod('incoming', incoming)), surroundings(states), () => guards)
   return room === undefined ? 'none' : `${room.node.name}: ${room.victims.map(({ uid }) => uid).join(' ')}`
 }
 
@@ -160,10 +160,10 @@ for (const [what, incoming, nodes, guards, answer] of cases) {
 test('lower-priority pods do not take capacity that is freed for a nominated pod', () => {
   const [state] = statesOf([{ a: { cpu: '2' } }])
   const around = surroundings([state!])
-  const waiting = factsOf(pod('waiting', { priority: 5, cpu: '2' }))
+  const waiting = getPodInfo(pod('waiting', { priority: 5, cpu: '2' }))
   state!.nominated.set('waiting', waiting)
   const fits = (name: string, priority: number): boolean =>
-    chooseNode(factsOf(pod(name, { priority, cpu: '1' })), around).fits
+    chooseNode(getPodInfo(pod(name, { priority, cpu: '1' })), around).fits
   assert.equal(fits('low', 4), false)
   assert.equal(fits('alike', 5), false)
   assert.equal(fits('high', 6), true)
@@ -172,13 +172,13 @@ test('lower-priority pods do not take capacity that is freed for a nominated pod
 })
 
 test('a pod does not preempt again while its first victims terminate', () => {
-  const facts = factsOf(pod('incoming', { priority: 5, cpu: '4' }))
+  const facts = getPodInfo(pod('incoming', { priority: 5, cpu: '4' }))
   const [asked, going, other] = statesOf([{ a: {} }, { b: { going: true } }, { c: {} }])
   assert.equal(mayPreempt(facts, undefined), true)
   assert.equal(mayPreempt(facts, { node: asked!, victims: new Set(['a']) }), false)
   assert.equal(mayPreempt(facts, { node: going!, victims: new Set() }), false)
   assert.equal(mayPreempt(facts, { node: other!, victims: new Set() }), true)
-  const never = factsOf(pod('never', { priority: 5, spec: { preemptionPolicy: 'Never' } }))
+  const never = getPodInfo(pod('never', { priority: 5, spec: { preemptionPolicy: 'Never' } }))
   assert.equal(mayPreempt(never, undefined), false)
 })
 
@@ -189,10 +189,10 @@ test('any preemption: the victims are less important, all are needed, the pod fi
     fc.property(shape, nodes, (incoming, drawn) => {
       const states = statesOf(drawn.map((pods, n) => Object.fromEntries(pods.map((one, i) => [`${n}-${i}`, one]))))
       const around = surroundings(states)
-      const facts = factsOf(pod('incoming', incoming))
+      const facts = getPodInfo(pod('incoming', incoming))
       const before = states.map(({ requested, pods }) => [requested.get('cpu') ?? 0, [...pods.keys()].toSorted()])
       if (chooseNode(facts, around).fits) return
-      const room = makeRoom(facts, around, () => [])
+      const room = planPreemption(facts, around, () => [])
       assert.deepEqual(
         states.map(({ requested, pods }) => [requested.get('cpu') ?? 0, [...pods.keys()].toSorted()]),
         before,

@@ -9,9 +9,9 @@
 import { type LabelSelector, matchesLabels } from '../../machinery/selector/labels.ts'
 import { findCondition } from '../conditions.ts'
 import { parseTime } from '../meta.ts'
-import { problemsOf, rivalsOf, type Surroundings, unsuitable } from './decision.ts'
+import { problemsOf, rivalsOf, type SchedulingContext, unsuitable } from './decision.ts'
 import type { NodeState } from './node-state.ts'
-import type { PodFacts } from './pod-facts.ts'
+import type { PodInfo } from './pod-facts.ts'
 import { topologyView } from './topology.ts'
 
 /** What of a PodDisruptionBudget counts here. Budgets are kept where possible, and broken rather than nothing done. */
@@ -33,7 +33,7 @@ export interface Nomination {
 export interface Preemption {
   readonly node: NodeState
   /** The most important first. */
-  readonly victims: readonly PodFacts[]
+  readonly victims: readonly PodInfo[]
   /** How many of them break a budget. */
   readonly violations: number
 }
@@ -44,7 +44,7 @@ const CANDIDATES = 100
 const EFFORT = 1_000_000
 
 /** Whether a pod may push others out: not while those that it pushed out are still going. */
-export function mayPreempt(facts: PodFacts, nomination: Nomination | undefined): boolean {
+export function mayPreempt(facts: PodInfo, nomination: Nomination | undefined): boolean {
   if (facts.pod.spec.preemptionPolicy === 'Never') return false
   if (nomination === undefined || nomination.node.node === undefined) return true
   if (unsuitable(facts, nomination.node) !== undefined) return true
@@ -55,7 +55,7 @@ export function mayPreempt(facts: PodFacts, nomination: Nomination | undefined):
 }
 
 /** Whether the pod is terminating because it was preempted. */
-function isGoing({ pod }: PodFacts): boolean {
+function isGoing({ pod }: PodInfo): boolean {
   if (pod.metadata.deletionTimestamp === undefined) return false
   const condition = findCondition(pod.status?.conditions, 'DisruptionTarget')
   return condition?.status === 'True' && condition.reason === 'PreemptionByScheduler'
@@ -67,9 +67,9 @@ function isGoing({ pod }: PodFacts): boolean {
  *
  * @param guards called only when some node has pods of lower priority
  */
-export function makeRoom(
-  facts: PodFacts,
-  around: Surroundings,
+export function planPreemption(
+  facts: PodInfo,
+  around: SchedulingContext,
   guards: () => readonly Guard[],
 ): Preemption | undefined {
   const { states } = around
@@ -92,9 +92,9 @@ export function makeRoom(
 
 /** Takes all less important pods away, then lets stay who may: those with budgets first, the important first. */
 function victimsOn(
-  facts: PodFacts,
+  facts: PodInfo,
   state: NodeState,
-  around: Surroundings,
+  around: SchedulingContext,
   guards: readonly Guard[],
   effort: { left: number },
 ): Preemption | undefined {
@@ -110,7 +110,7 @@ function victimsOn(
     for (const rival of rivals) state.add(rival)
     if (!fits()) return undefined
     const breaking = brokenBy(lower, guards)
-    const victims = new Set<PodFacts>()
+    const victims = new Set<PodInfo>()
     let violations = 0
     for (const guarded of [true, false]) {
       for (const pod of lower) {
@@ -133,8 +133,8 @@ function victimsOn(
 }
 
 /** Pods whose going would break a budget, when they go in this order. */
-function brokenBy(pods: readonly PodFacts[], guards: readonly Guard[]): ReadonlySet<PodFacts> {
-  const out = new Set<PodFacts>()
+function brokenBy(pods: readonly PodInfo[], guards: readonly Guard[]): ReadonlySet<PodInfo> {
+  const out = new Set<PodInfo>()
   if (guards.length === 0) return out
   const left = guards.map(({ allowed }) => allowed)
   for (const one of pods) {
@@ -147,12 +147,12 @@ function brokenBy(pods: readonly PodFacts[], guards: readonly Guard[]): Readonly
   return out
 }
 
-function startOf({ pod }: PodFacts): number {
+function startOf({ pod }: PodInfo): number {
   return pod.status?.startTime === undefined ? Infinity : parseTime(pod.status.startTime)
 }
 
 /** Higher priority first, then what runs longer. */
-function byImportance(a: PodFacts, b: PodFacts): number {
+function byImportance(a: PodInfo, b: PodInfo): number {
   if (a.priority !== b.priority) return b.priority - a.priority
   const [first, second] = [startOf(a), startOf(b)]
   return first === second ? 0 : first < second ? -1 : 1

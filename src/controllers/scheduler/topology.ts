@@ -1,9 +1,9 @@
 /** Placement relative to other pods: affinity, anti-affinity and spreading over topology domains. Pure. */
 import type { StringMap } from '../../machinery/object.ts'
 import { matchesLabels } from '../../machinery/selector/labels.ts'
-import { repellingTaint, selectsNode } from './node-affinity.ts'
+import { findUntoleratedTaint, selectsNode } from './node-affinity.ts'
 import type { NodeState } from './node-state.ts'
-import { type PodFacts, type PodTerm, type SpreadConstraint, termMatches } from './pod-facts.ts'
+import { type PodInfo, type PodTerm, type SpreadConstraint, termMatches } from './pod-facts.ts'
 
 export type NamespaceLabels = (namespace: string) => StringMap | undefined
 
@@ -36,7 +36,7 @@ const NONE: TopologyView = {
 
 /** `others`: whether any pod on any node has (anti-)affinity rules of its own. */
 export function topologyView(
-  facts: PodFacts,
+  facts: PodInfo,
   states: readonly NodeState[],
   others: { readonly antiAffinity: boolean; readonly preferences: boolean },
   labelsOf: NamespaceLabels,
@@ -115,7 +115,7 @@ function domainsWith(term: PodTerm, states: readonly NodeState[], labelsOf: Name
 }
 
 /** Domains from which pods that are there keep the incoming one away. */
-function forbiddenDomains(facts: PodFacts, states: readonly NodeState[], labelsOf: NamespaceLabels) {
+function forbiddenDomains(facts: PodInfo, states: readonly NodeState[], labelsOf: NamespaceLabels) {
   const out: [key: string, domain: string][] = []
   for (const state of states) {
     for (const other of state.withAntiAffinity.values()) {
@@ -136,7 +136,7 @@ interface Pull {
 
 /** Preferences of the incoming pod about others, and of others about it; a required affinity pulls a little too. */
 function pullsOf(
-  facts: PodFacts,
+  facts: PodInfo,
   states: readonly NodeState[],
   labelsOf: NamespaceLabels,
   othersPrefer: boolean,
@@ -166,7 +166,7 @@ function pullsOf(
 /** Matching pods per domain, over the nodes that count for a constraint. */
 function spreadCounts(
   { source, selector }: SpreadConstraint,
-  facts: PodFacts,
+  facts: PodInfo,
   states: readonly NodeState[],
   all: readonly SpreadConstraint[],
 ): Map<string, number> {
@@ -176,7 +176,7 @@ function spreadCounts(
     if (state.node === undefined) continue
     if (all.some((one) => domainOf(state, one.source.topologyKey) === undefined)) continue
     if (source.nodeAffinityPolicy !== 'Ignore' && !selectsNode(spec, state.node)) continue
-    if (source.nodeTaintsPolicy === 'Honor' && repellingTaint(spec, state.node) !== undefined) continue
+    if (source.nodeTaintsPolicy === 'Honor' && findUntoleratedTaint(spec, state.node) !== undefined) continue
     const domain = domainOf(state, source.topologyKey)!
     let count = counts.get(domain) ?? 0
     for (const other of state.pods.values()) {

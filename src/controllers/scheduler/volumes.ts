@@ -6,8 +6,15 @@ import type { Node, Pod } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
 import { claimsOf } from '../protection/uses.ts'
 import { candidates, indexByClaim, ofClaim } from '../volumes/lookup.ts'
-import { findVolume, reaches } from '../volumes/matching.ts'
-import { classNameOf, NOTE, waitsForPod, type Claim, type StorageClass, type Volume } from '../volumes/objects.ts'
+import { findVolume, isAccessibleFrom } from '../volumes/matching.ts'
+import {
+  classNameOf,
+  VOLUME_ANNOTATIONS,
+  waitsForPod,
+  type Claim,
+  type StorageClass,
+  type Volume,
+} from '../volumes/objects.ts'
 
 const quoted = (text: string | undefined): string => JSON.stringify(text ?? '')
 
@@ -54,7 +61,8 @@ export class Volumes {
       const claim = this.#claims.get(pod.metadata.namespace!, name)
       const why = this.#refusal(pod, name, claim)
       if (why !== undefined) return { refusal: why, problem: () => why }
-      if (annotation(claim!, NOTE.bound) !== undefined) bound.push(this.#volumes.get('', claim!.spec.volumeName!)!)
+      if (annotation(claim!, VOLUME_ANNOTATIONS.bound) !== undefined)
+        bound.push(this.#volumes.get('', claim!.spec.volumeName!)!)
       else if (claim!.spec.volumeName === undefined && waitsForPod(this.#classes.get('', classNameOf(claim!))))
         free.push(claim!)
       else isLeft = true
@@ -71,7 +79,7 @@ export class Volumes {
     return {
       refusal: undefined,
       problem: (node) => {
-        if (!bound.every((volume) => reaches(volume, node)))
+        if (!bound.every((volume) => isAccessibleFrom(volume, node)))
           return "node(s) didn't match PersistentVolume's node affinity"
         return this.#plan(free, node) === undefined
           ? "node(s) didn't find available persistent volumes to bind"
@@ -89,7 +97,8 @@ export class Volumes {
     if (claim === undefined) return `persistentvolumeclaim ${quoted(name)} not found`
     if (claim.metadata.deletionTimestamp !== undefined) return `persistentvolumeclaim ${quoted(name)} is being deleted`
     const { volumeName = '' } = claim.spec
-    const isLost = annotation(claim, NOTE.bound) !== undefined && this.#volumes.get('', volumeName) === undefined
+    const isLost =
+      annotation(claim, VOLUME_ANNOTATIONS.bound) !== undefined && this.#volumes.get('', volumeName) === undefined
     if (isLost)
       return `persistentvolumeclaim ${quoted(name)} bound to non-existent persistentvolume ${quoted(volumeName)}`
     return undefined
@@ -109,7 +118,7 @@ export class Volumes {
     const plan = new Map<Claim, Volume | 'new'>()
     const taken = new Set<string>()
     for (const claim of claims) {
-      const selected = annotation(claim, NOTE.node)
+      const selected = annotation(claim, VOLUME_ANNOTATIONS.node)
       // It is being provisioned for another node.
       if (selected !== undefined && selected !== node.metadata.name) return undefined
       const volume = findVolume(claim, candidates(this.#volumes, claim), { node, taken })
@@ -131,7 +140,7 @@ export class Volumes {
   #free(pod: Pod): readonly Claim[] {
     return claimsOf(pod).flatMap((name) => {
       const claim = this.#claims.get(pod.metadata.namespace!, name)
-      return claim === undefined || annotation(claim, NOTE.bound) !== undefined ? [] : [claim]
+      return claim === undefined || annotation(claim, VOLUME_ANNOTATIONS.bound) !== undefined ? [] : [claim]
     })
   }
 
@@ -142,12 +151,12 @@ export class Volumes {
     for (const [claim, volume] of plan) {
       const { namespace = '', name = '', uid = '' } = claim.metadata
       if (volume === 'new') {
-        const body = { metadata: { uid, annotations: { [NOTE.node]: node.metadata.name! } } }
-        if (annotation(claim, NOTE.node) === undefined)
+        const body = { metadata: { uid, annotations: { [VOLUME_ANNOTATIONS.node]: node.metadata.name! } } }
+        if (annotation(claim, VOLUME_ANNOTATIONS.node) === undefined)
           await this.#client.patch(resources.persistentvolumeclaims, name, { type: 'merge', body }, { namespace })
       } else if (volume.spec.claimRef === undefined) {
         const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid }
-        const annotations = { ...volume.metadata.annotations, [NOTE.chosen]: 'yes' }
+        const annotations = { ...volume.metadata.annotations, [VOLUME_ANNOTATIONS.chosen]: 'yes' }
         await this.#client.update(resources.persistentvolumes, {
           ...volume,
           metadata: { ...volume.metadata, annotations },
@@ -169,6 +178,6 @@ export class Volumes {
   /** The provisioner removes the selected node when it cannot provision there. */
   #isGivenUp(claim: Claim): boolean {
     const isMeant = ofClaim(this.#volumes, keyOf(claim)).length > 0
-    return !isMeant && annotation(claim, NOTE.node) === undefined
+    return !isMeant && annotation(claim, VOLUME_ANNOTATIONS.node) === undefined
   }
 }

@@ -1,6 +1,6 @@
 /** The simulated kubelet: what happens to pods on simulated nodes, without any program running. */
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
 import type { Controller, ControllerContext, ControllerFactory } from '../contract.ts'
@@ -201,7 +201,7 @@ class SimulatedKubelet implements Controller {
 
   async #write(pod: Pod, status: PodStatus): Promise<void> {
     const where = { namespace: pod.metadata.namespace!, subresource: 'status', unmanaged: true }
-    await ifThere(this.#context.client.update(resources.pods, { ...pod, status }, where))
+    await ignoreNotFound(this.#context.client.update(resources.pods, { ...pod, status }, where))
   }
 
   #reportMounts(pod: Pod, errors: readonly string[]): void {

@@ -1,5 +1,5 @@
 /** Simulated nodes: Node objects that look alive, with leases. Their pods are the simulated kubelet's. */
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
@@ -104,12 +104,12 @@ export function simulatedNodes(simulator: Simulator, options: SimulatedNodesOpti
       const patience = context.steady() - begun < FIRST ? Infinity : STATUS_INTERVAL
       const status = nodeStatus(node, index, options, context.now(), patience)
       if (sameValue(status, node.status)) return
-      await ifThere(client.update(resources.nodes, { ...node, status }, { subresource: 'status' }))
+      await ignoreNotFound(client.update(resources.nodes, { ...node, status }, { subresource: 'status' }))
     }
 
     async function remove(node: Node): Promise<void> {
       const { name, uid } = node.metadata
-      await ifThere(client.delete(resources.nodes, name!, { preconditions: { uid: uid! } }))
+      await ignoreNotFound(client.delete(resources.nodes, name!, { preconditions: { uid: uid! } }))
     }
 
     async function beat(name: string): Promise<void> {

@@ -8,7 +8,7 @@ import { BY, isSimulatedBy, NODE, RANGE } from './annotations.ts'
 import { behaviourOf, tagOf } from './behaviour.ts'
 import { HostPorts } from './host-ports.ts'
 import { statusAt, terminationTime } from './status.ts'
-import { momentOf } from './timeline.ts'
+import { containerStateAt } from './timeline.ts'
 
 const START = Date.parse('2026-01-01T00:00:00Z')
 
@@ -160,7 +160,7 @@ test('long crash loops are counted without walking through them', () => {
     fc.property(fc.integer({ min: 0, max: 700 }), fc.integer({ min: 1, max: 400_000 }), (seconds, moment) => {
       const behaviour = { type: 'exits', after: seconds * 1000, code: 1 } as const
       const now = START + moment * 1000
-      const found = momentOf(behaviour, START, 'Always', now)
+      const found = containerStateAt(behaviour, START, 'Always', now)
       let [begin, restarts, pause] = [START, 0, 0]
       for (;;) {
         const end = begin + behaviour.after

@@ -4,7 +4,7 @@ import type { Condition, Container, ContainerState, ContainerStatus, Pod, PodSta
 import { flagAnnotation, numberAnnotation } from './annotations.ts'
 import { behaviourOf } from './behaviour.ts'
 import type { ConfigState } from './config-waits.ts'
-import { type Moment, momentOf, type Restart, type Run } from './timeline.ts'
+import { type ContainerSnapshot, containerStateAt, type Restart, type Run } from './timeline.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 export interface Placement {
@@ -25,7 +25,7 @@ export interface Simulated {
 interface One {
   readonly status: ContainerStatus
   /** Running, or a sidecar that is. */
-  readonly moment: Moment | undefined
+  readonly moment: ContainerSnapshot | undefined
   readonly next: number
 }
 
@@ -128,7 +128,7 @@ function containerAt(
   // The kubelet pulls the image before it builds the environment.
   if (typeof environment === 'string' && behaviour.type !== 'unpullable')
     return waiting(container, 'CreateContainerConfigError', environment)
-  const moment = momentOf(
+  const moment = containerStateAt(
     behaviour,
     typeof environment === 'string' ? start : Math.max(start, environment),
     restart,

@@ -23,7 +23,7 @@ export interface Run {
 }
 
 /** What a container does at a moment. Times are milliseconds since the epoch. */
-export interface Moment {
+export interface ContainerSnapshot {
   readonly state:
     | { readonly type: 'unpullable'; readonly backOff: boolean }
     | { readonly type: 'running'; readonly since: number }
@@ -37,7 +37,12 @@ export interface Moment {
 }
 
 /** What a container that starts at `start` does at `now` (not before `start`). */
-export function momentOf(behaviour: Behaviour, start: number, restart: Restart, now: number): Moment {
+export function containerStateAt(
+  behaviour: Behaviour,
+  start: number,
+  restart: Restart,
+  now: number,
+): ContainerSnapshot {
   if (behaviour.type === 'unpullable') {
     const backOff = now >= start + PULL
     return {

@@ -1,16 +1,16 @@
 /** The StatefulSet controller: pods with names, order and storage of their own. */
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
 import { isReason } from '../../machinery/status.ts'
 import { forEachLimited } from '../batches.ts'
-import { claim } from '../claim.ts'
+import { claimObjects } from '../claim.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
-import { expendable, RevisionHistory, templateOf, type Revision } from '../history.ts'
+import { findRevisionsToPrune, RevisionHistory, templateOf, type Revision } from '../history.ts'
 import { controllerOf, controllerReference, keyOf, label, sameValue, splitKey } from '../meta.ts'
 import type { Pod } from '../objects.ts'
-import { availableIn, BY_CONTROLLER, indexPods, isReady, isTerminal, ORPHANS } from '../pods.ts'
+import { timeUntilAvailable, BY_CONTROLLER, indexPods, isReady, isTerminal, ORPHANS } from '../pods.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import { workloads } from '../resources.ts'
 import { claimOwners, mustWaitFor } from './claims.ts'
@@ -101,7 +101,7 @@ class StatefulSetController implements Controller {
     if (failure !== undefined) throw failure
     const inUse = new Set([names.current, names.update, ...pods.map(revisionOf)])
     const limit = set.spec.revisionHistoryLimit ?? 10
-    for (const old of expendable(revisions, inUse, limit)) await this.#history.remove(old)
+    for (const old of findRevisionsToPrune(revisions, inUse, limit)) await this.#history.remove(old)
     this.#checkAgain(key, set, pods, now)
   }
 
@@ -110,7 +110,7 @@ class StatefulSetController implements Controller {
       ...this.#pods.byIndex(BY_CONTROLLER, set.metadata.uid!),
       ...this.#pods.byIndex(ORPHANS, set.metadata.namespace!),
     ]
-    return claim(
+    return claimObjects(
       {
         client: this.#context.client,
         owner: set,
@@ -126,14 +126,14 @@ class StatefulSetController implements Controller {
   async #write(set: StatefulSet, status: StatefulSetStatus): Promise<void> {
     if (sameValue(status, set.status)) return
     const where = { namespace: set.metadata.namespace!, subresource: 'status' }
-    await ifThere(this.#context.client.update(workloads.statefulsets, { ...set, status }, where))
+    await ignoreNotFound(this.#context.client.update(workloads.statefulsets, { ...set, status }, where))
   }
 
   /** With minReadySeconds, a pod becomes available without any event. */
   #checkAgain(key: string, set: StatefulSet, pods: readonly Pod[], now: number): void {
     const minReady = set.spec.minReadySeconds ?? 0
     if (minReady === 0) return
-    const waits = pods.filter(isReady).map((pod) => availableIn(pod, minReady, now))
+    const waits = pods.filter(isReady).map((pod) => timeUntilAvailable(pod, minReady, now))
     const next = Math.min(...waits.filter((wait) => wait > 0))
     if (next !== Infinity) this.#context.enqueue(key, next)
   }
@@ -308,7 +308,7 @@ class Turn {
 
   async #findClaim({ metadata }: Claim): Promise<Claim | undefined> {
     const where = { namespace: metadata.namespace! }
-    return ifThere(this.#context.client.get<Claim>(resources.persistentvolumeclaims, metadata.name!, where))
+    return ignoreNotFound(this.#context.client.get<Claim>(resources.persistentvolumeclaims, metadata.name!, where))
   }
 
   #tell(verb: 'Create' | 'Update' | 'Delete', pod: string, error?: unknown): void {

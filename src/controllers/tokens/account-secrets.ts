@@ -2,7 +2,7 @@
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import type { Authority } from '../authority.ts'
+import type { CertificateAuthority } from '../authority.ts'
 import type { ControllerFactory } from '../contract.ts'
 import { keyOf, splitKey } from '../meta.ts'
 
@@ -12,7 +12,7 @@ const UID = 'kubernetes.io/service-account.uid'
 
 export interface AccountSecretsOptions {
   /** For the Secret's `ca.crt`. */
-  readonly ca: Pick<Authority, 'certificate' | 'onRenewal'>
+  readonly ca: Pick<CertificateAuthority, 'certificate' | 'onRenewal'>
   /** The token of an account for one Secret. */
   sign(account: { namespace: string; name: string; uid: string; secret: string }): string
 }

@@ -1,8 +1,8 @@
 /** Binds claims to volumes, and requests provisioning when no volume matches. Upstream: persistentvolume-binder. */
-import { newestDefault } from '../../apiserver/admission/defaults/class.ts'
-import { SHOWN } from '../../apiserver/allowance/contract.ts'
+import { findNewestDefault } from '../../apiserver/admission/defaults/class.ts'
+import { VIEW_ANNOTATION } from '../../apiserver/allowance/contract.ts'
 import type { Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
@@ -10,8 +10,16 @@ import { annotation, keyOf, sameValue, splitKey } from '../meta.ts'
 import type { Pod } from '../protection/uses.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import { candidates, indexByClaim, ofClaim } from './lookup.ts'
-import { findVolume, isFor, mismatch } from './matching.ts'
-import { classNameOf, IS_DEFAULT, NOTE, waitsForPod, type Claim, type StorageClass, type Volume } from './objects.ts'
+import { findVolume, isReservedFor, findMismatch } from './matching.ts'
+import {
+  classNameOf,
+  IS_DEFAULT_CLASS_ANNOTATION,
+  VOLUME_ANNOTATIONS,
+  waitsForPod,
+  type Claim,
+  type StorageClass,
+  type Volume,
+} from './objects.ts'
 
 /** Index of claims that wait. */
 const WAITING = 'waiting'
@@ -33,7 +41,7 @@ export function ownVolumeBinder(context: ControllerContext): Controller {
 
 /** Whether it shows something of the host. */
 const isView = (object: KubeObject | undefined): boolean =>
-  object !== undefined && annotation(object, SHOWN) !== undefined
+  object !== undefined && annotation(object, VIEW_ANNOTATION) !== undefined
 
 class Binder implements Controller {
   readonly name = 'persistentvolume-binder'
@@ -57,7 +65,9 @@ class Binder implements Controller {
     this.#classes = client.informer<StorageClass>(resources.storageclasses)
     this.#pods = client.informer<Pod>(resources.pods)
     indexByClaim(this.#volumes, this.#pods)
-    this.#claims.addIndex(WAITING, (claim) => (annotation(claim, NOTE.bound) === undefined ? ['yes'] : []))
+    this.#claims.addIndex(WAITING, (claim) =>
+      annotation(claim, VOLUME_ANNOTATIONS.bound) === undefined ? ['yes'] : [],
+    )
     this.#aboutClaims = createRecorder(context, this.name, { apiVersion: 'v1', kind: 'PersistentVolumeClaim' })
     this.#aboutVolumes = createRecorder(context, this.name, { apiVersion: 'v1', kind: 'PersistentVolume' })
   }
@@ -99,11 +109,11 @@ class Binder implements Controller {
     const isClaim = key.slice(0, colon) === 'claim'
     const object = isClaim ? this.#claims.get(namespace, name) : this.#volumes.get('', name)
     if (object === undefined) return
-    await ifThere(isClaim ? this.#syncClaim(object as Claim) : this.#syncVolume(object as Volume))
+    await ignoreNotFound(isClaim ? this.#syncClaim(object as Claim) : this.#syncVolume(object as Volume))
   }
 
   async #syncClaim(claim: Claim): Promise<void> {
-    const isBound = annotation(claim, NOTE.bound) !== undefined
+    const isBound = annotation(claim, VOLUME_ANNOTATIONS.bound) !== undefined
     const { volumeName = '' } = claim.spec
     const volume = volumeName === '' ? undefined : this.#volumes.get('', volumeName)
     if (this.#shared) {
@@ -113,10 +123,10 @@ class Binder implements Controller {
     if (isBound) return this.#syncBound(claim, volume)
     if (volumeName === '') return this.#syncFree(claim)
     if (volume === undefined) return this.#writeClaim(claim, 'Pending')
-    const why = volume.spec.claimRef === undefined ? mismatch(volume, claim) : undefined
+    const why = volume.spec.claimRef === undefined ? findMismatch(volume, claim) : undefined
     if (why !== undefined)
       this.#tell(claim, 'Warning', 'VolumeMismatch', `Cannot bind to requested volume ${quoted(volumeName)}: ${why}`)
-    else if (volume.spec.claimRef === undefined || isFor(volume, claim)) return this.#bind(volume, claim)
+    else if (volume.spec.claimRef === undefined || isReservedFor(volume, claim)) return this.#bind(volume, claim)
     else
       this.#tell(claim, 'Warning', 'FailedBinding', `volume ${quoted(volumeName)} already bound to a different claim.`)
     await this.#writeClaim(claim, 'Pending')
@@ -155,7 +165,7 @@ class Binder implements Controller {
     const volume = findVolume(claim, candidates(this.#volumes, claim), { meant: waits })
     if (volume !== undefined) return this.#bind(volume, claim)
     if (await this.#chooseClass(claim)) return
-    if (waits && annotation(claim, NOTE.node) === undefined) this.#tellWaiting(claim)
+    if (waits && annotation(claim, VOLUME_ANNOTATIONS.node) === undefined) this.#tellWaiting(claim)
     else if (className !== '') await this.#askFor(claim, className, storageClass)
     else {
       const message = 'no persistent volumes available for this claim and no storage class is set'
@@ -167,7 +177,7 @@ class Binder implements Controller {
   /** A claim from before there was a default class gets it. */
   async #chooseClass(claim: Claim): Promise<boolean> {
     if (claim.spec.storageClassName !== undefined || classNameOf(claim) !== '') return false
-    const storageClassName = newestDefault(this.#classes.list(), IS_DEFAULT)
+    const storageClassName = findNewestDefault(this.#classes.list(), IS_DEFAULT_CLASS_ANNOTATION)
     if (storageClassName === undefined) return false
     await this.#patch(claim, { spec: { storageClassName } })
     return true
@@ -197,9 +207,14 @@ class Binder implements Controller {
     const { provisioner } = storageClass
     // Volumes of such classes are created manually.
     if (provisioner === 'kubernetes.io/no-provisioner') return
-    if (annotation(claim, NOTE.provisioner) !== provisioner)
+    if (annotation(claim, VOLUME_ANNOTATIONS.provisioner) !== provisioner)
       await this.#patch(claim, {
-        metadata: { annotations: { [NOTE.provisioner]: provisioner, [NOTE.formerProvisioner]: provisioner } },
+        metadata: {
+          annotations: {
+            [VOLUME_ANNOTATIONS.provisioner]: provisioner,
+            [VOLUME_ANNOTATIONS.formerProvisioner]: provisioner,
+          },
+        },
       })
     const message = `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually by the system administrator. If volume creation is delayed, please verify that the provisioner is running and correctly registered.`
     this.#tell(claim, 'Normal', 'ExternalProvisioning', message)
@@ -217,7 +232,7 @@ class Binder implements Controller {
         apiVersion: 'v1',
         resourceVersion: metadata.resourceVersion!,
       }
-      const notes = isFor(volume, claim) ? {} : { [NOTE.chosen]: 'yes' }
+      const notes = isReservedFor(volume, claim) ? {} : { [VOLUME_ANNOTATIONS.chosen]: 'yes' }
       // Over the state that was read: another claim may be faster.
       volume = await this.#context.client.update<Volume>(resources.persistentvolumes, {
         ...volume,
@@ -227,9 +242,9 @@ class Binder implements Controller {
     }
     await this.#writeVolume(volume, 'Bound')
     const volumeName = volume.metadata.name!
-    if (claim.spec.volumeName !== volumeName || annotation(claim, NOTE.bound) === undefined) {
-      const annotations: StringMap = { [NOTE.bound]: 'yes' }
-      if (claim.spec.volumeName !== volumeName) annotations[NOTE.chosen] = 'yes'
+    if (claim.spec.volumeName !== volumeName || annotation(claim, VOLUME_ANNOTATIONS.bound) === undefined) {
+      const annotations: StringMap = { [VOLUME_ANNOTATIONS.bound]: 'yes' }
+      if (claim.spec.volumeName !== volumeName) annotations[VOLUME_ANNOTATIONS.chosen] = 'yes'
       await this.#patch(claim, { metadata: { annotations }, spec: { volumeName } })
     }
     await this.#writeClaim(claim, 'Bound', volume)
@@ -245,9 +260,9 @@ class Binder implements Controller {
     if (volumeName === volume.metadata.name) return this.#writeVolume(volume, 'Bound')
     if (volumeName === '') return this.#lookAtClaim(keyOf(claim))
     // The claim has got another one.
-    if (annotation(volume, NOTE.maker) !== undefined && policy === 'Delete') return this.#release(volume)
+    if (annotation(volume, VOLUME_ANNOTATIONS.maker) !== undefined && policy === 'Delete') return this.#release(volume)
     const { claimRef: _, ...spec } = volume.spec
-    const { [NOTE.chosen]: chosen, ...annotations } = volume.metadata.annotations ?? {}
+    const { [VOLUME_ANNOTATIONS.chosen]: chosen, ...annotations } = volume.metadata.annotations ?? {}
     const { uid: __, resourceVersion: ___, ...meant } = claimRef!
     await this.#context.client.update(resources.persistentvolumes, {
       ...volume,
@@ -262,7 +277,8 @@ class Binder implements Controller {
     if (volume.status?.phase === 'Failed') return
     const { persistentVolumeReclaimPolicy: policy } = volume.spec
     const isOthers =
-      policy === 'Delete' && (annotation(volume, NOTE.maker) !== undefined || volume.spec['csi'] !== undefined)
+      policy === 'Delete' &&
+      (annotation(volume, VOLUME_ANNOTATIONS.maker) !== undefined || volume.spec['csi'] !== undefined)
     if (policy === undefined || policy === 'Retain' || isOthers) return this.#writeVolume(volume, 'Released')
     const name = quoted(volume.metadata.name)
     const [reason, message] =

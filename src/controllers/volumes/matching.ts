@@ -6,7 +6,7 @@ import { matchesTerm } from '../scheduler/node-affinity.ts'
 import { classNameOf, type Claim, type Volume } from './objects.ts'
 
 /** Whether a volume is bound to a claim, or meant for it. */
-export function isFor({ spec: { claimRef } }: Volume, { metadata }: Claim): boolean {
+export function isReservedFor({ spec: { claimRef } }: Volume, { metadata }: Claim): boolean {
   return (
     claimRef !== undefined &&
     claimRef.name === metadata.name &&
@@ -16,7 +16,8 @@ export function isFor({ spec: { claimRef } }: Volume, { metadata }: Claim): bool
 }
 
 export const sizeOf = ({ spec }: Volume): number => amountOf('storage', spec.capacity?.['storage'] ?? '0')
-export const sizeAsked = ({ spec }: Claim): number => amountOf('storage', spec.resources?.requests?.['storage'] ?? '0')
+export const requestedSize = ({ spec }: Claim): number =>
+  amountOf('storage', spec.resources?.requests?.['storage'] ?? '0')
 
 const modeOf = ({ spec }: Volume | Claim): string => spec.volumeMode ?? 'Filesystem'
 const attributesOf = ({ spec }: Volume | Claim): string => spec.volumeAttributesClassName ?? ''
@@ -24,16 +25,16 @@ const hasModes = (volume: Volume, claim: Claim): boolean =>
   (claim.spec.accessModes ?? []).every((mode) => volume.spec.accessModes?.includes(mode) === true)
 
 /** Whether a volume can be reached from a node. */
-export function reaches({ spec }: Volume, node: Node): boolean {
+export function isAccessibleFrom({ spec }: Volume, node: Node): boolean {
   const required = spec.nodeAffinity?.required
   return required === undefined || required.nodeSelectorTerms.some((term) => matchesTerm(term, node))
 }
 
 /** Why a claim cannot have the volume that it names, in upstream's words. */
-export function mismatch(volume: Volume, claim: Claim): string | undefined {
+export function findMismatch(volume: Volume, claim: Claim): string | undefined {
   if (volume.metadata.deletionTimestamp !== undefined)
     return `the volume is marked for deletion ${JSON.stringify(volume.metadata.name)}`
-  if (sizeOf(volume) < sizeAsked(claim)) return 'requested PV is too small'
+  if (sizeOf(volume) < requestedSize(claim)) return 'requested PV is too small'
   if (classNameOf(volume) !== classNameOf(claim)) return 'storageClassName does not match'
   if (attributesOf(volume) !== attributesOf(claim)) return 'volumeAttributesClassName does not match'
   if (modeOf(volume) !== modeOf(claim)) return 'incompatible volumeMode'
@@ -62,9 +63,9 @@ export function findVolume(
     const { metadata, spec, status } = volume
     if (taken?.has(metadata.name!) === true || metadata.deletionTimestamp !== undefined) continue
     if (modeOf(volume) !== modeOf(claim) || attributesOf(volume) !== attributesOf(claim)) continue
-    if (sizeOf(volume) < sizeAsked(claim)) continue
-    const isNear = node === undefined || reaches(volume, node)
-    if (isFor(volume, claim)) return isNear ? volume : undefined
+    if (sizeOf(volume) < requestedSize(claim)) continue
+    const isNear = node === undefined || isAccessibleFrom(volume, node)
+    if (isReservedFor(volume, claim)) return isNear ? volume : undefined
     if (spec.claimRef !== undefined || meant || !isNear || status?.phase !== 'Available') continue
     if (classNameOf(volume) !== classNameOf(claim) || !hasModes(volume, claim)) continue
     if (parsed !== undefined && !matchesLabels(parsed, metadata.labels)) continue

@@ -59,7 +59,7 @@ export interface StorageClass extends KubeObject {
 }
 
 /** By which binders, schedulers and provisioners talk to each other. */
-export const NOTE = {
+export const VOLUME_ANNOTATIONS = {
   /** A claim whose binding is complete: without its volume it is lost. */
   bound: 'pv.kubernetes.io/bind-completed',
   /** The binder chose the other side; it was not requested by name. */
@@ -74,7 +74,7 @@ export const NOTE = {
 } as const
 
 /** Annotations of the class that claims get which name none. */
-export const IS_DEFAULT = [
+export const IS_DEFAULT_CLASS_ANNOTATION = [
   'storageclass.kubernetes.io/is-default-class',
   'storageclass.beta.kubernetes.io/is-default-class',
 ] as const

@@ -7,10 +7,18 @@ import { isReason } from '../../machinery/status.ts'
 import type { Controller, ControllerContext, ControllerFactory } from '../contract.ts'
 import { annotation, keyOf, sameValue, splitKey } from '../meta.ts'
 import { createRecorder } from '../recorder.ts'
-import { newestDefault } from '../../apiserver/admission/defaults/class.ts'
+import { findNewestDefault } from '../../apiserver/admission/defaults/class.ts'
 import { resources } from '../../client/resources.ts'
-import { sizeAsked, sizeOf } from './matching.ts'
-import { classNameOf, IS_DEFAULT, NOTE, waitsForPod, type Claim, type StorageClass, type Volume } from './objects.ts'
+import { requestedSize, sizeOf } from './matching.ts'
+import {
+  classNameOf,
+  IS_DEFAULT_CLASS_ANNOTATION,
+  VOLUME_ANNOTATIONS,
+  waitsForPod,
+  type Claim,
+  type StorageClass,
+  type Volume,
+} from './objects.ts'
 
 /** What classes name as `provisioner`. */
 const PROVISIONER = 'simulated.tenantry.dev'
@@ -43,10 +51,11 @@ function provisioner(context: ControllerContext, hasClass: boolean): Controller 
     start() {
       if (hasClass) context.enqueue(FIRST_CLASS)
       claims.onEvent(({ type, object }) => {
-        if (type !== 'delete' && annotation(object, NOTE.provisioner) === PROVISIONER) context.enqueue(keyOf(object))
+        if (type !== 'delete' && annotation(object, VOLUME_ANNOTATIONS.provisioner) === PROVISIONER)
+          context.enqueue(keyOf(object))
       })
       volumes.onEvent(({ type, object }) => {
-        if (type === 'delete' || annotation(object, NOTE.maker) !== PROVISIONER) return
+        if (type === 'delete' || annotation(object, VOLUME_ANNOTATIONS.maker) !== PROVISIONER) return
         if (object.status?.phase === 'Released') context.enqueue(keyOf(object))
       })
     },
@@ -65,7 +74,10 @@ function provisioner(context: ControllerContext, hasClass: boolean): Controller 
 
   async function makeClass(): Promise<void> {
     if (classes.get('', 'standard') !== undefined) return
-    const annotations = newestDefault(classes.list(), IS_DEFAULT) === undefined ? { [IS_DEFAULT[0]]: 'true' } : {}
+    const annotations =
+      findNewestDefault(classes.list(), IS_DEFAULT_CLASS_ANNOTATION) === undefined
+        ? { [IS_DEFAULT_CLASS_ANNOTATION[0]]: 'true' }
+        : {}
     const made = { ...standard, metadata: { name: 'standard', annotations } }
     await client.create(resources.storageclasses, made).catch(ignore('AlreadyExists'))
   }
@@ -75,12 +87,12 @@ function provisioner(context: ControllerContext, hasClass: boolean): Controller 
     const storageClass = classes.get('', classNameOf(claim))
     const name = `pvc-${metadata.uid!}`
     if (storageClass?.provisioner !== PROVISIONER || volumes.get('', name) !== undefined) return
-    if (waitsForPod(storageClass) && annotation(claim, NOTE.node) === undefined) return
+    if (waitsForPod(storageClass) && annotation(claim, VOLUME_ANNOTATIONS.node) === undefined) return
     const { mountOptions, allowedTopologies, reclaimPolicy = 'Delete' } = storageClass
     const volume: Volume = {
       apiVersion: 'v1',
       kind: 'PersistentVolume',
-      metadata: { name, annotations: { [NOTE.maker]: PROVISIONER } },
+      metadata: { name, annotations: { [VOLUME_ANNOTATIONS.maker]: PROVISIONER } },
       spec: {
         accessModes: spec.accessModes ?? [],
         capacity: { storage: spec.resources?.requests?.['storage'] ?? '0' },
@@ -122,9 +134,9 @@ function provisioner(context: ControllerContext, hasClass: boolean): Controller 
 
   /** The claim requests more capacity or other attributes. */
   async function change(claim: Claim, volume: Volume): Promise<void> {
-    if (annotation(volume, NOTE.maker) !== PROVISIONER) return
+    if (annotation(volume, VOLUME_ANNOTATIONS.maker) !== PROVISIONER) return
     const { namespace = '', name = '', uid = '' } = claim.metadata
-    const storage = sizeAsked(claim) > sizeOf(volume) ? claim.spec.resources!.requests!['storage'] : undefined
+    const storage = requestedSize(claim) > sizeOf(volume) ? claim.spec.resources!.requests!['storage'] : undefined
     const attributes = claim.spec.volumeAttributesClassName
     const spec = {
       ...(storage !== undefined && { capacity: { storage } }),

@@ -4,25 +4,25 @@ import type { KubeObject } from '../object.ts'
 import { errors } from '../status.ts'
 import { checkTyped } from './check.ts'
 import type { Conflict } from './conflict.ts'
-import { ApplyConflict, conflictStatus, conflictsWithout } from './conflict.ts'
+import { ApplyConflictError, conflictStatus, conflictsWithout } from './conflict.ts'
 import { fieldsOf } from './fieldset/fields-of.ts'
 import { KUBECTL, lastAppliedFields, withLastApplied } from './last-applied.ts'
 import type { Manager, Managers } from './managed.ts'
 import { managerId } from './managed.ts'
 import { merge } from './merge.ts'
-import { reconciled, takeAway } from './ownership.ts'
+import { reconciled, removeOwnership } from './ownership.ts'
 import { prune } from './prune.ts'
 import type { Tracking } from './update.ts'
 import { nameOf, stripped, updateManagers } from './update.ts'
 import type { Typed } from './versions.ts'
 import { TypedError } from './walk.ts'
 
-export interface Applying extends Tracking {
+export interface ApplyOptions extends Tracking {
   /** Take what others manage. */
   readonly force: boolean
 }
 
-export interface Applied {
+export interface ApplyResult {
   /** The live object itself when nothing changed. Not defaulted; shares parts with the live object and the configuration. */
   readonly object: KubeObject
   readonly managers: Managers
@@ -43,17 +43,17 @@ export function applyConfig(
   empty: Typed,
   config: KubeObject,
   managers: Managers,
-  applying: Applying,
-): Applied {
+  applying: ApplyOptions,
+): ApplyResult {
   checkConfig(config, live)
   // Before the first apply, the existing fields belong to a placeholder manager.
   const known = managers.size > 0 ? managers : updateManagers(managers, empty, live, { ...applying, manager: BEFORE })
   const kubectl = applying.manager === KUBECTL
-  let applied: Applied
+  let applied: ApplyResult
   try {
     applied = attempt(live, config, known, applying)
   } catch (error) {
-    if (!(error instanceof ApplyConflict)) throw error
+    if (!(error instanceof ApplyConflictError)) throw error
     const left = kubectl ? withoutOwn(error.conflicts, live) : error.conflicts
     if (left.length > 0) throw conflictStatus(left)
     applied = attempt(live, config, known, { ...applying, force: true })
@@ -93,7 +93,7 @@ function withoutOwn(conflicts: readonly Conflict[], live: Typed): readonly Confl
   return own === undefined ? conflicts : conflictsWithout(conflicts, own)
 }
 
-function attempt(live: Typed, config: KubeObject, start: Managers, applying: Applying): Applied {
+function attempt(live: Typed, config: KubeObject, start: Managers, applying: ApplyOptions): ApplyResult {
   const { versions, ignored } = applying
   const managers = reconciled(start, live, versions)
   const name = nameOf(applying, 'Apply', live.apiVersion)
@@ -106,7 +106,7 @@ function attempt(live: Typed, config: KubeObject, start: Managers, applying: App
   const claimed = new Map(managers).set(id, own)
   const merged: Typed = { ...live, object: merge(live.object, config, live.schema) as KubeObject }
   const now = prune(merged, claimed, last, versions)
-  const taken = takeAway(claimed, id, live, now, versions, ignored, applying.force).managers
+  const taken = removeOwnership(claimed, id, live, now, versions, ignored, applying.force).managers
 
   const unchanged = equalJson(live.object, now.object)
   const out = new Map(taken)

@@ -16,7 +16,7 @@ export interface Conflict {
 }
 
 /** Thrown within an apply; the outside gets {@link conflictStatus}. */
-export class ApplyConflict extends Error {
+export class ApplyConflictError extends Error {
   readonly conflicts: readonly Conflict[]
 
   constructor(conflicts: readonly Conflict[]) {

@@ -2,7 +2,7 @@
 import { compare } from './compare.ts'
 import type { Difference } from './compare.ts'
 import type { Conflict } from './conflict.ts'
-import { ApplyConflict } from './conflict.ts'
+import { ApplyConflictError } from './conflict.ts'
 import type { FieldFilter } from './filter.ts'
 import type { Manager, Managers } from './managed.ts'
 import { reconcile } from './reconcile.ts'
@@ -38,9 +38,9 @@ export function reconciled(managers: Managers, live: Typed, versions: Versions):
 /**
  * Takes from all managers but `self` what the change took from them: what was removed, and what was modified or
  * added under their names.
- * @throws ApplyConflict without force, when the change touches what they manage
+ * @throws ApplyConflictError without force, when the change touches what they manage
  */
-export function takeAway(
+export function removeOwnership(
   managers: Managers,
   self: string,
   old: Typed,
@@ -74,7 +74,7 @@ export function takeAway(
     if (fields.isEmpty) (out ??= new Map(managers)).delete(id)
     else if (fields !== manager.fields) (out ??= new Map(managers)).set(id, { ...manager, fields })
   }
-  if (!force && conflicts.length > 0) throw new ApplyConflict(conflicts)
+  if (!force && conflicts.length > 0) throw new ApplyConflictError(conflicts)
   return { managers: out ?? managers, difference }
 }
 

@@ -7,7 +7,7 @@ import { typeTable } from '../types/index.ts'
 import { builtinSchema } from './builtin.ts'
 import type { Managers } from './managed.ts'
 import { encodeManagers, managerId, NO_MANAGERS } from './managed.ts'
-import { takeAway } from './ownership.ts'
+import { removeOwnership } from './ownership.ts'
 import { nameOf, stripped, updateManagers, type Tracking } from './update.ts'
 import { ONE_VERSION, type Typed } from './versions.ts'
 
@@ -41,7 +41,7 @@ const tracking = (manager: string, subresource: string, second: number): Trackin
 
 /** The full algorithm, which examines every difference. */
 function naive(managers: Managers, old: Typed, now: Typed, how: Tracking): Managers {
-  const { managers: left, difference } = takeAway(managers, '', old, now, ONE_VERSION, how.ignored, true)
+  const { managers: left, difference } = removeOwnership(managers, '', old, now, ONE_VERSION, how.ignored, true)
   const fields = stripped(difference.modified.union(difference.added))
   if (fields.isEmpty) return left
   const name = nameOf(how, 'Update', 'v1')

@@ -27,7 +27,7 @@ const MAX_ITEMS = 16
  *
  * @param ignored names of members of metadata that are not tracked
  */
-export function steadyChange(
+export function detectValueOnlyUpdate(
   old: Members,
   now: Members,
   schema: Schema,

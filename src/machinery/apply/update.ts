@@ -5,8 +5,8 @@ import type { Manager, ManagerName, Managers } from './managed.ts'
 import { compareTimes, managerId } from './managed.ts'
 import { compareText } from './gotext.ts'
 import type { Ignored } from './ownership.ts'
-import { reconciled, takeAway } from './ownership.ts'
-import { steadyChange } from './steady.ts'
+import { reconciled, removeOwnership } from './ownership.ts'
+import { detectValueOnlyUpdate } from './steady.ts'
 import type { Typed, Versions } from './versions.ts'
 
 /** Metadata fields that the server maintains and that have no manager. */
@@ -64,7 +64,7 @@ export function updateManagers(managers: Managers, old: Typed, now: Typed, track
   const before = reconciled(managers, old, versions)
   const kept = steady(before, old, now, tracking)
   if (kept !== undefined) return kept
-  const { managers: left, difference } = takeAway(before, '', old, now, versions, ignored, true)
+  const { managers: left, difference } = removeOwnership(before, '', old, now, versions, ignored, true)
   let fields = difference.modified.union(difference.added)
   const filter = ignored(now.apiVersion)
   if (filter !== undefined) fields = filter(fields)
@@ -88,7 +88,7 @@ function steady(managers: Managers, old: Typed, now: Typed, tracking: Tracking):
     if (manager.apiVersion !== now.apiVersion) return undefined
     if (manager !== self) others.push(manager.fields)
   }
-  const change = steadyChange(old.object, now.object, now.schema, self.fields, others, STRIPPED_METADATA)
+  const change = detectValueOnlyUpdate(old.object, now.object, now.schema, self.fields, others, STRIPPED_METADATA)
   if (change === undefined) return undefined
   if (change === 'same' || self.time === tracking.now) return managers
   return new Map(managers).set(id, { ...self, time: tracking.now })

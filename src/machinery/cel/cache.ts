@@ -40,7 +40,7 @@ const kept = new Map<string, Compiled>()
 let characters = 0
 
 /** The compiled expression, if it is kept. */
-export function known(text: string, options: CompileOptions): Compiled | undefined {
+export function getCached(text: string, options: CompileOptions): Compiled | undefined {
   if (text.length > MAX_KEPT) return undefined
   const key = keyOf(text, options)
   const found = kept.get(key)
@@ -52,7 +52,7 @@ export function known(text: string, options: CompileOptions): Compiled | undefin
 }
 
 /** Keeps it, unless it is too long. The least recently used are forgotten. */
-export function remember(text: string, options: CompileOptions, made: Compiled): void {
+export function putCached(text: string, options: CompileOptions, made: Compiled): void {
   if (text.length > MAX_KEPT) return
   const key = keyOf(text, options)
   // Another request may have compiled it in the meantime.

@@ -1,12 +1,12 @@
 /** Expressions to programs. */
-import { known, remember } from './cache.ts'
+import { getCached, putCached } from './cache.ts'
 import { checkInSteps } from './check.ts'
-import { Context, LimitReached } from './context.ts'
+import { Context, LimitReachedError } from './context.ts'
 import type { CelAuthorizer, CelBudget, CelProgram, CelResult, CelType, CompileOptions, Compiled } from './contract.ts'
 import { Lazy } from './contract.ts'
 import { scopeOf } from './environment.ts'
 import { worstCostInSteps } from './costs/estimate.ts'
-import { showIssues } from './issues.ts'
+import { formatIssues } from './issues.ts'
 import { adapt } from './json.ts'
 import { AuthorizerValue } from './library/authz.ts'
 import { makeMutation } from './library/mutation.ts'
@@ -33,27 +33,27 @@ const LIMIT_TEXT = 'operation cancelled: actual cost limit exceeded'
  * them. Never throws.
  */
 export function compile(expression: string, options: CompileOptions): Compiled {
-  return known(expression, options) ?? finish(compileInSteps(expression, options))
+  return getCached(expression, options) ?? finish(compileInSteps(expression, options))
 }
 
 /** The same in steps: a text of 100,000 characters takes a fifth of a second. */
 export function* compileInSteps(expression: string, options: CompileOptions): Steps<Compiled> {
-  const found = known(expression, options)
+  const found = getCached(expression, options)
   if (found !== undefined) return found
   const made = yield* compileNow(expression, options)
-  remember(expression, options, made)
+  putCached(expression, options, made)
   return made
 }
 
 function* compileNow(expression: string, options: CompileOptions): Steps<Compiled> {
   const { profile, variables } = options
   const parsed = yield* parseInSteps(expression, profile === 'devices' ? DEVICE_MACROS : MACROS)
-  if (!parsed.ok) return { ok: false, issues: showIssues(parsed.issues, parsed.source) }
+  if (!parsed.ok) return { ok: false, issues: formatIssues(parsed.issues, parsed.source) }
   const { expr, source } = parsed
   const { type, issues } = yield* checkInSteps(expr, scopeOf(profile, variables))
-  if (issues.length > 0) return { ok: false, issues: showIssues(issues, source) }
+  if (issues.length > 0) return { ok: false, issues: formatIssues(issues, source) }
   const { issues: invalid, patterns } = yield* validateInSteps(expr)
-  if (invalid.length > 0) return { ok: false, issues: showIssues(invalid, source) }
+  if (invalid.length > 0) return { ok: false, issues: formatIssues(invalid, source) }
   // Only schemas and devices have limits that bound anything.
   const limits = profile === 'schema' || profile === 'devices' ? variables : NO_LIMITS
   const cost = yield* worstCostInSteps(expr, limits)
@@ -101,7 +101,7 @@ class Program implements CelProgram {
     try {
       value = this.#plan.run(c)
     } catch (error) {
-      if (!(error instanceof LimitReached)) throw error
+      if (!(error instanceof LimitReachedError)) throw error
       const cost = Math.min(c.cost, left)
       budget.left -= cost
       return { ok: false, error: LIMIT_TEXT, kind: c.cost > perCall || left >= perCall ? 'cost' : 'budget', cost }

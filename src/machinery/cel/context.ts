@@ -1,8 +1,8 @@
 /** One evaluation: what it may still cost, and its variables. */
 
 /** Thrown, never seen by expressions: nothing absorbs the end of the budget. */
-export class LimitReached {}
-const LIMIT_REACHED = new LimitReached()
+export class LimitReachedError {}
+const LIMIT_REACHED = new LimitReachedError()
 
 /**
  * Upstream's cost units are coarse: comparing two lists costs a tenth of their length whatever is in them. Work is

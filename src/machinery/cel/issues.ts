@@ -80,7 +80,7 @@ function display({ pos, message }: Issue, source: Source): string {
 }
 
 /** All problems in the order of the text. */
-export function showIssues(issues: readonly Issue[], source: Source): string {
+export function formatIssues(issues: readonly Issue[], source: Source): string {
   const shown = issues.slice(0, MAX_ISSUES).map((issue) => ({ issue, at: source.locate(issue.pos) }))
   shown.sort((a, b) => a.at.line - b.at.line || a.at.column - b.at.column)
   const lines = shown.map(({ issue }) => display(issue, source))

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { BackWriter } from './back-writer.ts'
+import { ReverseWriter } from './back-writer.ts'
 import { WireType, WireWriter } from './wire.ts'
 
 type Field = number | string | { readonly double: number } | readonly Field[]
@@ -31,7 +31,7 @@ function forwards(fields: readonly Field[]): Buffer {
   return writer.finish()
 }
 
-function backwards(writer: BackWriter, fields: readonly Field[]): void {
+function backwards(writer: ReverseWriter, fields: readonly Field[]): void {
   for (const [i, value] of [...fields.entries()].toReversed()) {
     if (typeof value === 'number') {
       writer.varint(value)
@@ -53,13 +53,13 @@ function backwards(writer: BackWriter, fields: readonly Field[]): void {
 test('backwards gives what forwards gives', () => {
   fc.assert(
     fc.property(fc.array(field, { maxLength: 8 }), (fields) => {
-      const writer = new BackWriter()
+      const writer = new ReverseWriter()
       backwards(writer, fields)
       assert.ok(writer.finish().equals(forwards(fields)))
     }),
   )
   const long = Array.from({ length: 40 }, (_, i) => 'x'.repeat(i * 1000))
-  const writer = new BackWriter()
+  const writer = new ReverseWriter()
   backwards(writer, long)
   assert.ok(writer.finish().equals(forwards(long)))
 })

@@ -10,7 +10,7 @@ const KEPT = 1 << 20
 /** Strings up to this length are copied character by character, because a call into Node costs as much. */
 const SHORT = 24
 
-export class BackWriter {
+export class ReverseWriter {
   #bytes = Buffer.allocUnsafeSlow(START)
   #at = START
 

@@ -5,7 +5,7 @@
  */
 import type { Steps } from '../schema/steps.ts'
 import { setOwn } from './exact.ts'
-import { WIDE, close, keysOf } from './wide.ts'
+import { WIDE_OBJECT_KEYS, sealWithKeys, keysOf } from './wide.ts'
 
 /** Values or members of one step: a twentieth of a millisecond. */
 const STRIDE = 128
@@ -115,7 +115,7 @@ export function* parseInSteps(text: string): Steps<unknown> {
       if (list) container.push(value)
       else {
         setOwn(container, name, value)
-        if (++frame.count === WIDE) frame.keys = Object.keys(container)
+        if (++frame.count === WIDE_OBJECT_KEYS) frame.keys = Object.keys(container)
         else frame.keys?.push(name)
       }
       const next = text.charCodeAt(at++)
@@ -124,7 +124,7 @@ export function* parseInSteps(text: string): Steps<unknown> {
         break
       }
       if (next !== (list ? CLOSE_LIST : CLOSE_OBJECT)) throw unexpected()
-      if (frame.keys !== undefined && !isOfRegistry(open)) close(container, frame.keys)
+      if (frame.keys !== undefined && !isOfRegistry(open)) sealWithKeys(container, frame.keys)
       value = container
       frame = open.pop()
     }

@@ -5,7 +5,7 @@
 import { takeText } from '../text.ts'
 import type { TypeInfo } from '../types/table.ts'
 import { typeTable } from '../types/index.ts'
-import { BackWriter } from './back-writer.ts'
+import { ReverseWriter } from './back-writer.ts'
 import { jsonTypeOf } from './json.ts'
 import type { JsonObject } from './normalize.ts'
 import { type Plan, type Slot, elementPlan } from './plan.ts'
@@ -15,7 +15,7 @@ import { WireType } from './wire.ts'
 import { type WirePlan, wirePlanOf } from './wire-plan.ts'
 
 /** Used again for each message: nothing is encoded while another one is. */
-const writer = new BackWriter()
+const writer = new ReverseWriter()
 
 /** A request body: envelope and message of a normalised object. */
 export function encodeBody(object: JsonObject, type: TypeInfo): Buffer {
@@ -48,7 +48,7 @@ export function encodeField(number: number, object: JsonObject, type: TypeInfo):
   return writer.finish()
 }
 
-function writeStruct(out: BackWriter, object: JsonObject, wire: WirePlan): void {
+function writeStruct(out: ReverseWriter, object: JsonObject, wire: WirePlan): void {
   for (let number = wire.fields.length - 1; number > 0; number--) {
     const field = wire.fields[number]
     if (field === undefined) continue
@@ -62,7 +62,7 @@ function writeStruct(out: BackWriter, object: JsonObject, wire: WirePlan): void 
   }
 }
 
-function writeField(out: BackWriter, number: number, value: unknown, slot: Slot): void {
+function writeField(out: ReverseWriter, number: number, value: unknown, slot: Slot): void {
   const { container, wrapped, kind, pointer } = slot.info
   if (container === 'none') {
     if ((value !== undefined && value !== null) || (!pointer && kind !== 'bytes')) writeValue(out, number, value, slot)
@@ -76,7 +76,7 @@ function writeField(out: BackWriter, number: number, value: unknown, slot: Slot)
   }
 }
 
-function writeEntry(out: BackWriter, number: number, key: string, value: unknown, slot: Slot): void {
+function writeEntry(out: ReverseWriter, number: number, key: string, value: unknown, slot: Slot): void {
   const before = out.size
   if (slot.info.wrapped) writeItems(out, 2, Array.isArray(value) ? value : [], slot)
   else writeValue(out, 2, value, slot)
@@ -84,14 +84,14 @@ function writeEntry(out: BackWriter, number: number, key: string, value: unknown
   out.message(number, before)
 }
 
-function writeItems(out: BackWriter, number: number, items: readonly unknown[], slot: Slot): void {
+function writeItems(out: ReverseWriter, number: number, items: readonly unknown[], slot: Slot): void {
   const before = out.size
   for (let i = items.length - 1; i >= 0; i--) writeValue(out, 1, items[i], slot)
   out.message(number, before)
 }
 
 /** A value; what is absent is zero. */
-function writeValue(out: BackWriter, number: number, value: unknown, slot: Slot): void {
+function writeValue(out: ReverseWriter, number: number, value: unknown, slot: Slot): void {
   switch (slot.info.kind) {
     case 'string':
       writeText(out, number, textOf(value))
@@ -121,7 +121,7 @@ function writeValue(out: BackWriter, number: number, value: unknown, slot: Slot)
   }
 }
 
-function writeObject(out: BackWriter, value: unknown, plan: Plan): void {
+function writeObject(out: ReverseWriter, value: unknown, plan: Plan): void {
   switch (plan.special) {
     case undefined:
       writeStruct(out, (value ?? {}) as JsonObject, wirePlanOf(plan.info))
@@ -148,7 +148,7 @@ function writeObject(out: BackWriter, value: unknown, plan: Plan): void {
   }
 }
 
-function writeTime(out: BackWriter, text: string, micro: boolean): void {
+function writeTime(out: ReverseWriter, text: string, micro: boolean): void {
   // Canonical ones, which most are, JavaScript reads as well, and sooner.
   const time = text.length === CANONICAL ? Date.parse(text) / 1000 : Number.NaN
   const { seconds, nanos } = Number.isNaN(time) ? parseMoment(text) : { seconds: time, nanos: 0 }
@@ -160,7 +160,7 @@ const CANONICAL = '2006-01-02T15:04:05Z'.length
 
 const SCHEMA = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps'
 
-function writeUnion(out: BackWriter, value: unknown, plan: Plan): void {
+function writeUnion(out: ReverseWriter, value: unknown, plan: Plan): void {
   const schema = (number: number, item: unknown): void => {
     const before = out.size
     writeStruct(out, item as JsonObject, wirePlanOf(typeTable.type(SCHEMA)))
@@ -177,12 +177,12 @@ function writeUnion(out: BackWriter, value: unknown, plan: Plan): void {
   } else if (jsonTypeOf(value) === 'object') schema(1, value)
 }
 
-function writeInteger(out: BackWriter, number: number, value: number | bigint): void {
+function writeInteger(out: ReverseWriter, number: number, value: number | bigint): void {
   out.varint(value)
   out.tag(number, WireType.varint)
 }
 
-function writeText(out: BackWriter, number: number, text: string): void {
+function writeText(out: ReverseWriter, number: number, text: string): void {
   out.text(text)
   out.tag(number, WireType.bytes)
 }

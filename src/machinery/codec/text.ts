@@ -5,7 +5,7 @@ import { DecodeError } from './error.ts'
  * Decodes UTF-8, or UTF-16 with a byte order mark as PowerShell and Notepad write it. The mark is removed.
  * @throws DecodeError for any other encoding, whose characters would be corrupted
  */
-export function textOf(bytes: Uint8Array): string {
+export function decodeText(bytes: Uint8Array): string {
   const [first, second] = bytes
   const encoding =
     first === 0xff && second === 0xfe ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'

@@ -5,7 +5,7 @@
  */
 import { DecodeError } from './error.ts'
 import { decodeJson, type Decoded } from './json.ts'
-import { textOf } from './text.ts'
+import { decodeText } from './text.ts'
 import { decodeYamlDocuments } from './yaml/read.ts'
 
 /** Whether a decoded value is a mapping. Large integers are objects too, so they are excluded. */
@@ -16,7 +16,7 @@ export function isRecord(value: unknown): value is Record<string, unknown> {
 /** The non-empty documents of a file, with each `kind: List` replaced by its items. @throws DecodeError */
 export function decodeUserFile(content: string | Uint8Array): unknown[] {
   // Concatenated files have a byte-order mark at the start of each part.
-  const text = (typeof content === 'string' ? content : textOf(content)).replace(/^\ufeff/gm, '')
+  const text = (typeof content === 'string' ? content : decodeText(content)).replace(/^\ufeff/gm, '')
   if (text.includes('\0')) throw new DecodeError('it is binary, or UTF-16 without a byte-order mark; save it as UTF-8')
   const documents = decodeAsJson(text) ?? decodeYamlDocuments(text)
   const [duplicate] = documents.flatMap(({ problems }) => problems)

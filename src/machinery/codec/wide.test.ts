@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { close, keysOf } from './wide.ts'
+import { sealWithKeys, keysOf } from './wide.ts'
 
 test('an object with cached keys lists them, including deleted ones, and accepts no new keys', () => {
   const object: Record<string, unknown> = { a: 1, b: 2 }
   assert.deepEqual(keysOf(object), ['a', 'b'])
   const keys = ['a', 'b']
-  close(object, keys)
+  sealWithKeys(object, keys)
   assert.equal(keysOf(object), keys)
   object['a'] = 3
   delete object['b']

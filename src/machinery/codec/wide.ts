@@ -4,7 +4,7 @@
  */
 
 /** Members from which on an object is wide: its keys take a millisecond. */
-export const WIDE = 4096
+export const WIDE_OBJECT_KEYS = 4096
 
 const known = new WeakMap<object, readonly string[]>()
 
@@ -12,7 +12,7 @@ const known = new WeakMap<object, readonly string[]>()
  * Remembers the keys of an object. It takes no new ones from now on (adding throws); members may change and go.
  * @param keys all of its own, in JavaScript's order
  */
-export function close(object: object, keys: readonly string[]): void {
+export function sealWithKeys(object: object, keys: readonly string[]): void {
   Object.preventExtensions(object)
   known.set(object, keys)
 }

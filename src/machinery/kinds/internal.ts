@@ -22,7 +22,7 @@ const types = new Map<string, readonly InternalField[]>()
  * A value of a published type (`io.k8s.api.core.v1.PodSpec`) as its internal type is printed; a type without an internal
  * one is shown as it is.
  */
-export function shownAs(type: string, value: Json): Json {
+export function toInternalValue(type: string, value: Json): Json {
   const fields = fieldsOf(type)
   if (fields === undefined) return value
   const out: Json = {}
@@ -33,9 +33,9 @@ export function shownAs(type: string, value: Json): Json {
   return out
 }
 
-/** As {@link shownAs}, of a list. */
-export function shownListAs(type: string, list: Json): Json {
-  return isSet(list) ? list.map((item: Json) => shownAs(type, item)) : null
+/** As {@link toInternalValue}, of a list. */
+export function toInternalList(type: string, list: Json): Json {
+  return isSet(list) ? list.map((item: Json) => toInternalValue(type, item)) : null
 }
 
 function shownField(field: FieldInfo, pointer: boolean, value: Json): Json {
@@ -53,7 +53,7 @@ function shownField(field: FieldInfo, pointer: boolean, value: Json): Json {
 }
 
 function shownObject(type: string, value: Json): Json {
-  if (fieldsOf(type) !== undefined) return shownAs(type, value)
+  if (fieldsOf(type) !== undefined) return toInternalValue(type, value)
   if (isSet(value)) return value
   switch (typeTable.type(type).special) {
     case 'Quantity':

@@ -2,7 +2,7 @@
 import { coreFields, metaFields } from './core-fields.ts'
 import { condition, type Fields } from './fields.ts'
 import { podFields } from './pod-fields.ts'
-import { wordsFor } from './words/text.ts'
+import { findDescriptions } from './words/text.ts'
 
 interface Described {
   readonly about: string
@@ -225,7 +225,7 @@ const COMMON: Readonly<Record<string, string>> = {
 
 /** Of a type; undefined for most that are no kinds. */
 export function typeDescription(type: string): string | undefined {
-  return DESCRIPTIONS[type]?.about ?? wordsFor(type)
+  return DESCRIPTIONS[type]?.about ?? findDescriptions(type)
 }
 
 const FIELDS: readonly (readonly [prefix: string, types: Readonly<Record<string, Fields>>])[] = [
@@ -240,7 +240,7 @@ export function fieldDescription(type: string, field: string): string | undefine
   const has = (one: Fields | undefined) => one !== undefined && Object.hasOwn(one, field)
   return (
     [DESCRIPTIONS[type]?.fields, ...more].find(has)?.[field] ??
-    wordsFor(type, field) ??
+    findDescriptions(type, field) ??
     [type.endsWith('Condition') ? condition : undefined, COMMON].find(has)?.[field]
   )
 }

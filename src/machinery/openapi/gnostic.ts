@@ -3,7 +3,7 @@
  * (openapiv2/OpenAPIv2.proto, openapiv3/OpenAPIv3.proto), as far as the documents here have such fields. What other
  * servers publish may be anything: values that a field cannot have are left out.
  */
-import { BackWriter } from '../codec/back-writer.ts'
+import { ReverseWriter } from '../codec/back-writer.ts'
 import { WireType } from '../codec/wire.ts'
 
 type Value = Readonly<Record<string, unknown>>
@@ -202,7 +202,7 @@ export function encodeV2(head: object, paths: readonly Buffer[], definitions: re
     ['paths', paths],
     ['definitions', definitions],
   ] as const) {
-    const start = new BackWriter()
+    const start = new ReverseWriter()
     start.varint(parts.reduce((sum, part) => sum + part.length, 0))
     start.tag((V2['Document'] as Message)[name]![0], WireType.bytes)
     pieces.push(start.finish(), ...parts)
@@ -213,13 +213,13 @@ export function encodeV2(head: object, paths: readonly Buffer[], definitions: re
 type Messages = typeof V2
 
 function encoded(messages: Messages, type: string, value: unknown): Buffer {
-  const writer = new BackWriter()
+  const writer = new ReverseWriter()
   encode(writer, messages, type, value)
   return writer.finish()
 }
 
 /** Everything is written from its end: last members, last items first. */
-function encode(w: BackWriter, messages: Messages, type: string, value: unknown): void {
+function encode(w: ReverseWriter, messages: Messages, type: string, value: unknown): void {
   const message = messages[type]!
   if (value === null) return
   if (typeof message === 'function') {
@@ -243,14 +243,20 @@ function encode(w: BackWriter, messages: Messages, type: string, value: unknown)
   }
 }
 
-function writeNamed(w: BackWriter, messages: Messages, [number, type]: Field, name: string, value: unknown): void {
+function writeNamed(w: ReverseWriter, messages: Messages, [number, type]: Field, name: string, value: unknown): void {
   const before = w.size
   writeField(w, messages, [2, type], value, false)
   writeScalar(w, 1, 'string', name, false)
   w.message(number, before)
 }
 
-function writeField(w: BackWriter, messages: Messages, [number, type]: Field, value: unknown, chosen: boolean): void {
+function writeField(
+  w: ReverseWriter,
+  messages: Messages,
+  [number, type]: Field,
+  value: unknown,
+  chosen: boolean,
+): void {
   if (type.startsWith('[]')) {
     const items: readonly unknown[] = Array.isArray(value) ? value : []
     for (let i = items.length - 1; i >= 0; i--) writeField(w, messages, [number, type.slice(2)], items[i], true)
@@ -266,7 +272,7 @@ function writeField(w: BackWriter, messages: Messages, [number, type]: Field, va
 }
 
 /** Zero values are left out, as proto3 does, but where one of several was chosen. */
-function writeScalar(w: BackWriter, number: number, type: Scalar, value: unknown, chosen: boolean): void {
+function writeScalar(w: ReverseWriter, number: number, type: Scalar, value: unknown, chosen: boolean): void {
   switch (type) {
     case 'yaml': {
       // JSON is YAML. The text is field 2 of a message.

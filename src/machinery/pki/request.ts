@@ -51,7 +51,7 @@ export function readRequest(text: string): CertificateRequest {
 }
 
 /** The signature does not match the request's key. */
-export class WrongSignature extends RangeError {}
+export class InvalidSignatureError extends RangeError {}
 
 /**
  * As {@link readRequest}, of DER.
@@ -103,7 +103,7 @@ function checkSignature(info: Buffer, algorithm: Buffer, signature: Read, spki: 
   if (hash === undefined) throw new RangeError('the request is signed by an unknown algorithm')
   const key = createPublicKey({ key: spki, format: 'der', type: 'spki' })
   if (!verify(hash, info, key, signature.content.subarray(1))) {
-    throw new WrongSignature('the signature of the request is wrong')
+    throw new InvalidSignatureError('the signature of the request is wrong')
   }
 }
 

@@ -8,11 +8,11 @@ import {
   setters,
   sorted,
   these,
-  type PodFacts,
+  type PodSecurityInput,
   type Violation,
 } from './containers.ts'
 
-export type Check = (pod: PodFacts) => Violation | undefined
+export type Check = (pod: PodSecurityInput) => Violation | undefined
 type Context = KubeObject['securityContext']
 
 const CAPABILITIES = new Set([

@@ -2,7 +2,7 @@
 import type { KubeObject } from '../object.ts'
 
 /** Of a pod or a pod template; what is absent is undefined. */
-export interface PodFacts {
+export interface PodSecurityInput {
   readonly annotations: Readonly<Record<string, string>>
   readonly spec: KubeObject['spec']
   /** Init, regular and ephemeral containers. */
@@ -16,7 +16,10 @@ export interface Violation {
   readonly detail: string
 }
 
-export function factsOf(pod: { metadata?: { annotations?: Record<string, string> }; spec?: unknown }): PodFacts {
+export function toSecurityInput(pod: {
+  metadata?: { annotations?: Record<string, string> }
+  spec?: unknown
+}): PodSecurityInput {
   const spec: KubeObject['spec'] = pod.spec ?? {}
   const containers = [
     ...(spec.initContainers ?? []),
@@ -55,7 +58,7 @@ export function setters(pod: boolean, containers: readonly KubeObject['container
 
 /** Names the pod and containers whose security context is `bad`, for the start of a message. */
 export function offenders(
-  { spec, containers }: PodFacts,
+  { spec, containers }: PodSecurityInput,
   bad: (context: KubeObject['securityContext']) => boolean,
 ): string | undefined {
   const isBad = (one: KubeObject['spec']): boolean => one.securityContext !== undefined && bad(one.securityContext)

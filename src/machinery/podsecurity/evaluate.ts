@@ -4,7 +4,7 @@
  */
 import * as baseline from './baseline.ts'
 import type { Check } from './baseline.ts'
-import { factsOf, type Violation } from './containers.ts'
+import { toSecurityInput, type Violation } from './containers.ts'
 import type { Standard } from './policy.ts'
 import * as restricted from './restricted.ts'
 
@@ -141,7 +141,7 @@ export function evaluate(
   pod: { metadata?: { annotations?: Record<string, string> }; spec?: unknown },
 ): Violation[] {
   if (standard.level === 'privileged') return []
-  const facts = factsOf(pod)
+  const facts = toSecurityInput(pod)
   const out: Violation[] = []
   for (const check of checksOf(standard)) {
     const found = check(facts)

@@ -2,7 +2,7 @@
 import type { Steps } from '../schema/steps.ts'
 import type { Scope } from './environment.ts'
 import type { Checked, Values } from './evaluate.ts'
-import { CONDITIONS_BUDGET, OutOfBudget, evaluate } from './evaluate.ts'
+import { CONDITIONS_BUDGET, OutOfBudgetError, evaluate } from './evaluate.ts'
 import { compileExpression } from './expression.ts'
 
 export interface MatchCondition {
@@ -42,7 +42,7 @@ export function* meetsConditions(
       if (outcome.ok && outcome.value === false) return { matches: false }
       if (!outcome.ok) failed.push(outcome.error)
     } catch (error) {
-      if (!(error instanceof OutOfBudget)) throw error
+      if (!(error instanceof OutOfBudgetError)) throw error
       return ignore ? FAILED : { ...FAILED, error: error.message }
     }
     yield

@@ -16,7 +16,7 @@ export interface Checked {
 export type Outcome = { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly error: string }
 
 /** The budget of a group is used up: nothing more of it is evaluated. */
-export class OutOfBudget extends Error {
+export class OutOfBudgetError extends Error {
   constructor() {
     super('validation failed due to running out of cost budget, no further validation rules will be run')
     this.name = 'OutOfBudget'
@@ -25,11 +25,11 @@ export class OutOfBudget extends Error {
 
 export type Values = Readonly<Record<string, unknown>>
 
-/** @throws OutOfBudget */
+/** @throws OutOfBudgetError */
 export function evaluate({ text, expression }: Checked, values: Values, budget: CelBudget): Outcome {
   if (!expression.ok) return { ok: false, error: `compilation error: ${expression.why}` }
   const result = expression.program.evaluate(values, budget)
   if (result.ok) return result
-  if (result.kind === 'budget') throw new OutOfBudget()
+  if (result.kind === 'budget') throw new OutOfBudgetError()
   return { ok: false, error: `expression '${text}' resulted in error: ${result.error}` }
 }

@@ -14,7 +14,7 @@ export type Charge =
   | { readonly quotas: readonly KubeObject[] }
 
 /** Whether the quota, by its status, limits something that the object has. */
-export function isAbout(quota: KubeObject, evaluator: Evaluator, object: KubeObject): boolean {
+export function quotaAppliesTo(quota: KubeObject, evaluator: Evaluator, object: KubeObject): boolean {
   const limited = Object.keys((quota['status']?.hard ?? {}) as object)
   return (
     limited.some((name) => evaluator.covers(name)) && scopesOf(quota).every((scope) => evaluator.fits(scope, object))
@@ -29,7 +29,7 @@ export function charge(
   old: KubeObject | undefined,
   now: number,
 ): Charge {
-  const about = quotas.filter((quota) => isAbout(quota, evaluator, object))
+  const about = quotas.filter((quota) => quotaAppliesTo(quota, evaluator, object))
   if (about.length === 0) return { quotas: [] }
   for (const quota of about) {
     const refused = unready(quota, evaluator, object)
@@ -44,7 +44,7 @@ export function charge(
   const changed: KubeObject[] = []
   for (const quota of about) {
     // What the quota was not about before counts in full.
-    const delta = old === undefined || isAbout(quota, evaluator, old) ? more : usage
+    const delta = old === undefined || quotaAppliesTo(quota, evaluator, old) ? more : usage
     const next = chargeOne(quota, delta)
     if (typeof next === 'string') return { refused: next }
     if (next !== undefined) changed.push(next)

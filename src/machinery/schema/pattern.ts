@@ -4,7 +4,7 @@
  */
 import { RE2JS } from 're2js'
 import { BoundedCache } from '../bounded-cache.ts'
-import { TOO_LARGE, refuseHeavy } from '../pattern-weight.ts'
+import { TOO_LARGE, rejectExpensivePattern } from '../pattern-weight.ts'
 
 /** Characters of a pattern, which its matches cost again and again. */
 export const MAX_LENGTH = 4096
@@ -22,7 +22,7 @@ export function compilePattern(pattern: string): RE2JS {
   let compiled = patterns.get(pattern)
   if (compiled === undefined) {
     if (pattern.length > MAX_LENGTH) throw new Error(TOO_LARGE)
-    refuseHeavy(pattern)
+    rejectExpensivePattern(pattern)
     compiled = RE2JS.compile(pattern)
     patterns.set(pattern, compiled, BASE_INSTRUCTIONS + Math.max(compiled.programSize(), pattern.length))
   }
@@ -35,4 +35,4 @@ export function workOf(pattern: RE2JS, text: string): number {
 }
 
 /** Whether a match may be made at all. */
-export const isTooMuch = (work: number): boolean => work > MAX_WORK
+export const exceedsWorkLimit = (work: number): boolean => work > MAX_WORK

@@ -1,7 +1,7 @@
 /** Collects the results of a validation. */
 import type { RE2JS } from 're2js'
 import type { FieldError } from '../field.ts'
-import { isTooMuch, workOf } from './pattern.ts'
+import { exceedsWorkLimit, workOf } from './pattern.ts'
 import type { Steps } from './steps.ts'
 
 /** Maximum reported errors: a body of a few megabytes can have a million errors. */
@@ -63,7 +63,7 @@ export class Report {
   match(pattern: RE2JS, text: string, field: string, unchanged: boolean, wrong: () => FieldError): void {
     const work = workOf(pattern, text)
     this.#work.done += work
-    if (isTooMuch(work) || (this.#inner && isTooMuch(this.#work.done))) {
+    if (exceedsWorkLimit(work) || (this.#inner && exceedsWorkLimit(this.#work.done))) {
       if (unchanged) return
       const message = 'Invalid value: is too long to be matched against its pattern'
       this.push({ type: 'FieldValueInvalid', field, message })

@@ -1,10 +1,10 @@
 /** The VirtualCluster CRD, with the schema that the host's API server validates. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { BYTES_PATTERN } from './store-limit.ts'
-import { MAX_NAME } from './virtual-cluster.ts'
+import { MAX_NAME_LENGTH } from './virtual-cluster.ts'
 
 /** The schema of `status.conditions`, shared by all Tenantry CRDs. */
-export const conditions = {
+export const conditionsSchema = {
   type: 'array',
   'x-kubernetes-list-type': 'map',
   'x-kubernetes-list-map-keys': ['type'],
@@ -43,8 +43,8 @@ const immutableEnum = (values: readonly string[], description: string) => ({
 const rules = [
   // An object has no status on creation, so only new objects are checked.
   {
-    rule: `size(self.metadata.name) <= ${MAX_NAME} || has(self.status)`,
-    message: `metadata.name must have at most ${MAX_NAME} characters`,
+    rule: `size(self.metadata.name) <= ${MAX_NAME_LENGTH} || has(self.status)`,
+    message: `metadata.name must have at most ${MAX_NAME_LENGTH} characters`,
   },
   ...['engine', 'placement', 'nodeView', 'nodes'].map((field) => ({
     rule: `self.spec.${field} == oldSelf.spec.${field} || (has(oldSelf.status) && oldSelf.status.phase == 'Failed')`,
@@ -61,7 +61,7 @@ const annotations = {
   description: 'Annotations for the created object, read by the controller that implements it.',
 }
 
-const amounts = (description: string) => ({
+const quantityMap = (description: string) => ({
   type: 'object',
   // A structural schema has no type for "number or string", and int-or-string rejects 0.5. So the other types are ruled out.
   additionalProperties: {
@@ -73,7 +73,7 @@ const amounts = (description: string) => ({
   description,
 })
 
-const openings = (description: string) => ({
+const policyRules = (description: string) => ({
   type: 'array',
   maxItems: 100,
   items: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
@@ -103,8 +103,8 @@ const networkPolicy = {
         },
       },
     },
-    ingress: openings('Additional ingress rules for the NetworkPolicy on the host.'),
-    egress: openings('Additional egress rules for the NetworkPolicy on the host.'),
+    ingress: policyRules('Additional ingress rules for the NetworkPolicy on the host.'),
+    egress: policyRules('Additional egress rules for the NetworkPolicy on the host.'),
   },
 }
 
@@ -147,7 +147,7 @@ const isolation = {
       description:
         'How Service traffic from pods is routed. host (default): by kube-proxy or its replacement on the nodes. node: by the node agent (DaemonSet tenantry-node) inside each pod, for pods whose traffic bypasses kube-proxy.',
     },
-    quota: amounts(
+    quota: quantityMap(
       'The total quota of all namespaces, with the resource names of a ResourceQuota, such as pods or requests.cpu.',
     ),
     limits: {
@@ -159,11 +159,11 @@ const isolation = {
         required: ['type'],
         properties: {
           type: { type: 'string', description: 'Container, Pod or PersistentVolumeClaim.' },
-          default: amounts('Default limits for containers that specify none.'),
-          defaultRequest: amounts('Default requests for containers that specify none.'),
-          min: amounts('The minimum amount of each resource.'),
-          max: amounts('The maximum amount of each resource.'),
-          maxLimitRequestRatio: amounts('The maximum ratio of limit to request for each resource.'),
+          default: quantityMap('Default limits for containers that specify none.'),
+          defaultRequest: quantityMap('Default requests for containers that specify none.'),
+          min: quantityMap('The minimum amount of each resource.'),
+          max: quantityMap('The maximum amount of each resource.'),
+          maxLimitRequestRatio: quantityMap('The maximum ratio of limit to request for each resource.'),
         },
       },
     },
@@ -235,7 +235,7 @@ const expose = {
 }
 
 /** The CustomResourceDefinition that the manager installs on the host. */
-export const definition: KubeObject = {
+export const virtualClusterCrd: KubeObject = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
   metadata: { name: 'virtualclusters.tenantry.dev' },
@@ -408,7 +408,7 @@ export const definition: KubeObject = {
                     },
                   },
                   observedGeneration: { type: 'integer', format: 'int64' },
-                  conditions,
+                  conditions: conditionsSchema,
                 },
               },
             },

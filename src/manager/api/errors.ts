@@ -1,2 +1,2 @@
 /** An error that a retry cannot fix. The phase of the virtual cluster becomes Failed, with this message. */
-export class Unacceptable extends Error {}
+export class InvalidSpecError extends Error {}

@@ -1,16 +1,16 @@
 /** Installs the VirtualCluster CRD, which must exist before the manager starts. */
 import type { Client } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import { definition } from './crd.ts'
-import { INSTALLATION } from './virtual-cluster.ts'
+import { virtualClusterCrd } from './crd.ts'
+import { INSTALLATION_ANNOTATION } from './virtual-cluster.ts'
 
 const { customresourcedefinitions: crds } = resources
-const NAME = definition.metadata.name!
+const NAME = virtualClusterCrd.metadata.name!
 
 /**
  * Creates or updates the CRD and waits until it is established. Without permission to update the CRD, the existing
@@ -20,15 +20,15 @@ const NAME = definition.metadata.name!
  * @param beforeCreate runs if the host has no such CRD yet
  * @throws StatusError if the CRD is missing and cannot be created
  */
-export async function installDefinition(host: Client, log: Log, beforeCreate?: () => Promise<void>): Promise<void> {
+export async function installCrd(host: Client, log: Log, beforeCreate?: () => Promise<void>): Promise<void> {
   if (host.namespaces !== undefined) return void (await host.list(resources.virtualclusters, { limit: 1 }))
   const existing = await find(host)
   if (existing === undefined) {
     await beforeCreate?.()
     await create(host)
-  } else if (!includes(existing['spec'], definition['spec'])) {
+  } else if (!isSuperset(existing['spec'], virtualClusterCrd['spec'])) {
     try {
-      await host.patch(crds, NAME, { type: 'merge', body: { spec: definition['spec'] } })
+      await host.patch(crds, NAME, { type: 'merge', body: { spec: virtualClusterCrd['spec'] } })
     } catch (error) {
       if (!isReason(error, 'Forbidden')) throw error
       log.warn(
@@ -45,9 +45,9 @@ export async function installDefinition(host: Client, log: Log, beforeCreate?: (
 }
 
 /** Returns the namespace that Tenantry is installed in, if the CRD records one and may be read. */
-export async function installedIn(host: Client): Promise<string | undefined> {
+export async function getInstallationNamespace(host: Client): Promise<string | undefined> {
   try {
-    return (await find(host))?.metadata.annotations?.[INSTALLATION]
+    return (await find(host))?.metadata.annotations?.[INSTALLATION_ANNOTATION]
   } catch (error) {
     if (isReason(error, 'Forbidden')) return undefined
     throw error
@@ -55,12 +55,12 @@ export async function installedIn(host: Client): Promise<string | undefined> {
 }
 
 async function find(host: Client): Promise<KubeObject | undefined> {
-  return ifThere(host.get(crds, NAME))
+  return ignoreNotFound(host.get(crds, NAME))
 }
 
 async function create(host: Client): Promise<void> {
   try {
-    await host.create(crds, definition)
+    await host.create(crds, virtualClusterCrd)
   } catch (error) {
     // Another manager was faster.
     if (!isReason(error, 'AlreadyExists')) throw error
@@ -68,13 +68,13 @@ async function create(host: Client): Promise<void> {
 }
 
 /** Whether `part` is a subset of `whole`. Equality would be too strict, because the API server adds defaults. */
-export function includes(whole: unknown, part: unknown): boolean {
+export function isSuperset(whole: unknown, part: unknown): boolean {
   if (typeof part !== 'object' || part === null || typeof whole !== 'object' || whole === null)
     return equalJson(whole, part)
   if (Array.isArray(part)) {
     return (
-      Array.isArray(whole) && whole.length === part.length && part.every((one, index) => includes(whole[index], one))
+      Array.isArray(whole) && whole.length === part.length && part.every((one, index) => isSuperset(whole[index], one))
     )
   }
-  return Object.entries(part).every(([key, value]) => includes((whole as Record<string, unknown>)[key], value))
+  return Object.entries(part).every(([key, value]) => isSuperset((whole as Record<string, unknown>)[key], value))
 }

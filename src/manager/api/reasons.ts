@@ -45,7 +45,7 @@ export const REASONS = {
 export type Reason<T extends Condition['type']> = keyof (typeof REASONS)[T]
 
 /** A condition to set on a VirtualCluster. */
-export type Finding = {
+export type ConditionUpdate = {
   [T in Condition['type']]: readonly [type: T, status: Condition['status'], reason: Reason<T>, message: string]
 }[Condition['type']]
 

@@ -1,7 +1,7 @@
 /** The VirtualCluster resource of the host: `tenantry.dev/v1alpha1`. */
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import type { HostRules } from '../../syncer/policy/host-rules.ts'
-import type { Walls } from '../../syncer/policy/isolation.ts'
+import type { IsolationPolicy } from '../../syncer/policy/isolation.ts'
 
 /** A key of an object in the namespace of the virtual cluster. */
 export interface KeyReference {
@@ -42,7 +42,7 @@ export interface VirtualClusterSpec {
     readonly policy: object
   }
   /** How pods are isolated on the host: a profile, and settings that override parts of it. */
-  readonly isolation?: Partial<Walls> & {
+  readonly isolation?: Partial<IsolationPolicy> & {
     /** @default the manager's default profile, which is `shared` unless set */
     readonly profile?: 'shared' | 'sandboxed' | 'dedicated' | 'trusted'
   }
@@ -114,7 +114,7 @@ export interface VirtualClusterStatus {
     readonly volatile?: boolean
   }
   /** The effective isolation settings. */
-  readonly isolation?: Walls
+  readonly isolation?: IsolationPolicy
   /** Current usage of `isolation.quota`. */
   readonly used?: StringMap
   /** Stored data and its limit, as quantities. */
@@ -137,40 +137,40 @@ export interface VirtualCluster extends KubeObject {
 export const FINALIZER = 'tenantry.dev/virtual-cluster'
 
 /** The id of the virtual cluster's state, by which a recreated VirtualCluster finds its data. */
-export const STATE = 'tenantry.dev/state'
+export const STATE_ANNOTATION = 'tenantry.dev/state'
 
 /** The administrator's decision about a lost or outdated state. The manager removes the annotation once it is applied. */
-export const LOST_STATE = 'tenantry.dev/lost-state'
+export const LOST_STATE_ANNOTATION = 'tenantry.dev/lost-state'
 
 /** `discard`: continue with the data that is present, and delete all other synced objects from the host. */
-export const DECISIONS = ['discard'] as const
-export type Decision = (typeof DECISIONS)[number]
+export const RECOVERY_DECISIONS = ['discard'] as const
+export type RecoveryDecision = (typeof RECOVERY_DECISIONS)[number]
 
 /** The namespace of the owning manager's Lease. Without this annotation, any manager may claim the VirtualCluster. */
-export const MANAGER = 'tenantry.dev/manager'
+export const MANAGER_ANNOTATION = 'tenantry.dev/manager'
 
 /**
  * Requests a backup or a restore, as `backup:HASH` or `restore:HASH`. HASH is the SHA-256 of the token that the client
  * presents at the endpoint in BACKUP_ENDPOINT_ANNOTATION.
  */
-export const TRANSFER = 'tenantry.dev/transfer'
+export const TRANSFER_ANNOTATION = 'tenantry.dev/transfer'
 
 /** Where the manager listens for the requested transfer: a `BackupEndpoint` as JSON. */
-export const DOOR = 'tenantry.dev/transfer-door'
+export const BACKUP_ENDPOINT_ANNOTATION = 'tenantry.dev/transfer-door'
 
 /** The namespace of the installation that an object belongs to. */
-export const INSTALLATION = 'tenantry.dev/installation'
+export const INSTALLATION_ANNOTATION = 'tenantry.dev/installation'
 
 /** The name must leave room for the names of host objects that are derived from it. */
-export const MAX_NAME = 40
+export const MAX_NAME_LENGTH = 40
 
 /** The key of the kubeconfig in its Secret. */
 export const KUBECONFIG_KEY = 'kubeconfig'
 
 /** Names the Cluster API Cluster whose control plane this VirtualCluster is. */
-export const CLUSTER_NAME = 'cluster.x-k8s.io/cluster-name'
+export const CLUSTER_NAME_LABEL = 'cluster.x-k8s.io/cluster-name'
 
 /** With the Cluster API, `NAME-kubeconfig` is reserved for the Secret in the Cluster API's own format. */
 export function kubeconfigSecretName({ name, labels }: KubeObject['metadata']): string {
-  return labels?.[CLUSTER_NAME] === undefined ? `${name!}-kubeconfig` : `${name!}.kubeconfig`
+  return labels?.[CLUSTER_NAME_LABEL] === undefined ? `${name!}-kubeconfig` : `${name!}.kubeconfig`
 }

@@ -15,7 +15,7 @@ import { BackupError } from '../../cluster/backup/format.ts'
 import type { Log } from '../../controllers/contract.ts'
 
 /** The value of BACKUP_ENDPOINT_ANNOTATION. */
-export interface Announcement {
+export interface BackupEndpoint {
   /** The token hash of the request that this endpoint is for. */
   readonly for: string
   readonly port: number
@@ -31,24 +31,24 @@ export interface Announcement {
  * Only a reader of the kubeconfig Secret can compute the seal. Otherwise a forged endpoint could receive the client's
  * data.
  */
-export function sealOf(endpoint: Omit<Announcement, 'seal'>, kubeconfigHash: string): string {
-  return hashOf(JSON.stringify([endpoint.for, endpoint.port, endpoint.pod, endpoint.machine, kubeconfigHash]))
+export function computeSeal(endpoint: Omit<BackupEndpoint, 'seal'>, kubeconfigHash: string): string {
+  return sha256Hex(JSON.stringify([endpoint.for, endpoint.port, endpoint.pod, endpoint.machine, kubeconfigHash]))
 }
 
-export interface Guest {
+export interface ExpectedTransfer {
   readonly verb: 'backup' | 'restore'
   /** `namespace/name` of the virtual cluster. */
   readonly of: string
   /** Verifies the client's hash of the kubeconfig Secret. @throws TransferError */
-  check(kubeconfigHash: string | undefined): Promise<void>
+  authorize(kubeconfigHash: string | undefined): Promise<void>
   /** Streams the backup. @throws TransferError */
-  give(): Promise<AsyncIterable<Uint8Array>>
+  download(): Promise<AsyncIterable<Uint8Array>>
   /** Accepts an uploaded backup. @throws TransferError, BackupError */
-  take(file: AsyncIterable<Uint8Array>, newVolumes: boolean): Promise<void>
+  upload(file: AsyncIterable<Uint8Array>, newVolumes: boolean): Promise<void>
 }
 
 /** A rejection with the HTTP status code for the client. */
-export class Refused extends Error {
+export class TransferError extends Error {
   readonly code: number
 
   constructor(code: number, message: string) {
@@ -58,52 +58,52 @@ export class Refused extends Error {
 }
 
 /** How long the server waits for an expected client. */
-const WAIT = 120_000
+const CLIENT_WAIT_MS = 120_000
 /** A transfer is aborted after this time without data. */
-const SILENCE = 60_000
-const MAX_GUESTS = 1000
+const IDLE_TIMEOUT_MS = 60_000
+const MAX_EXPECTED_TRANSFERS = 1000
 
-export const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex')
+export const sha256Hex = (text: string): string => createHash('sha256').update(text).digest('hex')
 
-export interface DoorOptions {
+export interface BackupServerOptions {
   /** The pod that this process runs in. */
   readonly pod?: { readonly namespace: string; readonly name: string }
   readonly log: Log
 }
 
-export class Door {
-  readonly #options: DoorOptions
+export class BackupServer {
+  readonly #options: BackupServerOptions
   /** By token hash. */
-  readonly #guests = new Map<string, Guest>()
+  readonly #expected = new Map<string, ExpectedTransfer>()
   #server: Promise<Server> | undefined
   #closing: NodeJS.Timeout | undefined
   #busy = 0
 
-  constructor(options: DoorOptions) {
+  constructor(options: BackupServerOptions) {
     this.#options = options
   }
 
   expects(hash: string): boolean {
-    return this.#guests.has(hash)
+    return this.#expected.has(hash)
   }
 
-  async expect(hash: string, transfer: Guest, kubeconfigHash: string): Promise<Announcement> {
-    if (this.#guests.size >= MAX_GUESTS) this.#guests.delete(this.#guests.keys().next().value!)
-    this.#guests.set(hash, transfer)
+  async expect(hash: string, transfer: ExpectedTransfer, kubeconfigHash: string): Promise<BackupEndpoint> {
+    if (this.#expected.size >= MAX_EXPECTED_TRANSFERS) this.#expected.delete(this.#expected.keys().next().value!)
+    this.#expected.set(hash, transfer)
     this.#closeLater()
     const { pod } = this.#options
     const server = await (this.#server ??= this.#open())
     const { port } = server.address() as AddressInfo
     const endpoint = { for: hash, port, ...(pod && { pod: `${pod.namespace}/${pod.name}` }), machine: hostname() }
-    return { ...endpoint, seal: sealOf(endpoint, kubeconfigHash) }
+    return { ...endpoint, seal: computeSeal(endpoint, kubeconfigHash) }
   }
 
   async #open(): Promise<Server> {
     const { createServer } = await import('node:http')
-    const server = createServer((request, response) => void this.#answer(request, response))
+    const server = createServer((request, response) => void this.#handle(request, response))
     // A large backup can take arbitrarily long.
     server.requestTimeout = 0
-    server.timeout = SILENCE
+    server.timeout = IDLE_TIMEOUT_MS
     server.maxConnections = 100
     server.listen(0, '127.0.0.1')
     await once(server, 'listening')
@@ -114,9 +114,9 @@ export class Door {
     clearTimeout(this.#closing)
     this.#closing = setTimeout(() => {
       if (this.#busy > 0) return this.#closeLater()
-      this.#guests.clear()
+      this.#expected.clear()
       void this.close()
-    }, WAIT).unref()
+    }, CLIENT_WAIT_MS).unref()
   }
 
   async close(): Promise<void> {
@@ -129,39 +129,39 @@ export class Door {
   }
 
   /** Never rejects. */
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const [, token = ''] = /^Bearer (\S+)$/.exec(request.headers.authorization ?? '') ?? []
-    const transfer = this.#guests.get(hashOf(token))
+    const transfer = this.#expected.get(sha256Hex(token))
     this.#busy++
     try {
       if (transfer === undefined || request.method !== (transfer.verb === 'backup' ? 'GET' : 'PUT'))
-        throw new Refused(401, 'no backup or restore is expected for this token; run the command again')
-      await transfer.check(request.headers['x-kubeconfig-hash'] as string | undefined)
+        throw new TransferError(401, 'no backup or restore is expected for this token; run the command again')
+      await transfer.authorize(request.headers['x-kubeconfig-hash'] as string | undefined)
       if (transfer.verb === 'backup') {
-        const file = await transfer.give()
+        const file = await transfer.download()
         response.writeHead(200, { 'content-type': 'application/gzip' })
         await pipeline(file, response)
       } else {
         // Validating the upload takes time, during which the connection is idle.
         request.once('end', () => request.socket.setTimeout(0))
-        await transfer.take(request, request.headers['x-new-volumes'] === 'true')
+        await transfer.upload(request, request.headers['x-new-volumes'] === 'true')
         response.writeHead(200).end()
       }
-      this.#guests.delete(hashOf(token))
+      this.#expected.delete(sha256Hex(token))
     } catch (error) {
-      this.#refuse(error, transfer, response)
+      this.#reject(error, transfer, response)
     } finally {
       this.#busy--
     }
   }
 
-  #refuse(error: unknown, transfer: Guest | undefined, response: ServerResponse): void {
+  #reject(error: unknown, transfer: ExpectedTransfer | undefined, response: ServerResponse): void {
     const message = error instanceof Error ? error.message : String(error)
-    const known = error instanceof Refused || error instanceof BackupError
+    const known = error instanceof TransferError || error instanceof BackupError
     if (transfer !== undefined) this.#options.log.warn(`a ${transfer.verb} of virtual cluster ${transfer.of} failed`, { error: message }) // prettier-ignore
     // A client that has received part of a file must see that the transfer was aborted.
     if (response.headersSent || response.destroyed) return void response.destroy()
-    response.writeHead(error instanceof Refused ? error.code : known ? 422 : 500, { connection: 'close' })
+    response.writeHead(error instanceof TransferError ? error.code : known ? 422 : 500, { connection: 'close' })
     response.end(JSON.stringify({ message, ...(error instanceof BackupError && { hint: error.hint }) }))
   }
 }

@@ -2,11 +2,11 @@
 import { withConditions } from '../api/conditions.ts'
 import type { Condition } from './contract.ts'
 
-export type Told = readonly [type: string, status: boolean, reason: string, message?: string]
+export type ConditionUpdate = readonly [type: string, status: boolean, reason: string, message?: string]
 
-export function tell(
+export function updateConditions(
   before: readonly Condition[] = [],
-  updates: readonly Told[],
+  updates: readonly ConditionUpdate[],
   at: { readonly now: number; readonly generation: number },
 ): readonly Condition[] {
   const all = updates.map(([type, is, reason, message = '']) => [type, is ? 'True' : 'False', reason, message] as const)

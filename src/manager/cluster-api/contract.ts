@@ -57,22 +57,22 @@ export interface Infrastructure extends KubeObject {
 
 export const FINALIZER = 'tenantry.dev/control-plane'
 /** Links a control plane to its VirtualCluster. The value is the control plane's original uid. */
-export const CONTROL_PLANE = 'tenantry.dev/control-plane'
+export const CONTROL_PLANE_ANNOTATION = 'tenantry.dev/control-plane'
 /** Pauses the reconciliation of an object. */
-const PAUSED = 'cluster.x-k8s.io/paused'
+const PAUSED_ANNOTATION = 'cluster.x-k8s.io/paused'
 /** Marks a deletion as part of a move to another management cluster. */
-export const MOVED = 'clusterctl.cluster.x-k8s.io/delete-for-move'
+export const MOVED_ANNOTATION = 'clusterctl.cluster.x-k8s.io/delete-for-move'
 /** The type of the Cluster API's Secrets, which hold their content under the key `value`. */
 export const SECRET_TYPE = 'cluster.x-k8s.io/secret'
 export const SECRET_KEY = 'value'
 
 /** Returns the name of the owning Cluster. The Cluster API sets the owner reference some time after the object's creation. */
-export function clusterOf({ metadata }: KubeObject): string | undefined {
+export function getOwnerClusterName({ metadata }: KubeObject): string | undefined {
   return metadata.ownerReferences?.find(
     ({ kind, apiVersion }) => kind === 'Cluster' && apiVersion.startsWith(`${CLUSTER_API.group}/`),
   )?.name
 }
 
 export function isPaused(cluster: Cluster | undefined, object: KubeObject): boolean {
-  return cluster?.spec?.paused === true || Object.hasOwn(object.metadata.annotations ?? {}, PAUSED)
+  return cluster?.spec?.paused === true || Object.hasOwn(object.metadata.annotations ?? {}, PAUSED_ANNOTATION)
 }

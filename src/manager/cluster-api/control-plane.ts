@@ -1,45 +1,45 @@
 /** The TenantryControlPlane reconciler. */
 import type { Client } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { isReason } from '../../machinery/status.ts'
 import {
-  CLUSTER_NAME,
+  CLUSTER_NAME_LABEL,
   KUBECONFIG_KEY,
   kubeconfigSecretName,
-  MAX_NAME,
+  MAX_NAME_LENGTH,
   type VirtualCluster,
 } from '../api/virtual-cluster.ts'
-import { tell, type Told } from './conditions.ts'
+import { updateConditions, type ConditionUpdate } from './conditions.ts'
 import {
-  clusterOf,
-  CONTROL_PLANE,
+  getOwnerClusterName,
+  CONTROL_PLANE_ANNOTATION,
   FINALIZER,
   isPaused,
   kinds,
-  MOVED,
+  MOVED_ANNOTATION,
   SECRET_KEY,
   SECRET_TYPE,
   type Cluster,
   type ControlPlane,
   type ControlPlaneStatus,
 } from './contract.ts'
-import type { Hosts } from './hosts.ts'
+import type { RemoteHosts } from './hosts.ts'
 import { writeKubeconfig } from './secret.ts'
-import { availability, endpointOf, rollout, statusOf } from './status.ts'
+import { describeAvailability, getEndpoint, describeRollout, buildStatus } from './status.ts'
 
 const FIELD_MANAGER = 'tenantry-cluster-api'
 
 export interface ControlPlaneOptions {
   /** The management cluster. */
   readonly client: Client
-  readonly hosts: Hosts
+  readonly hosts: RemoteHosts
   now(): number
 }
 
 /** An error that a retry cannot fix. It becomes the reason and the message of the condition Available. */
-class Unable extends Error {
+class ControlPlaneError extends Error {
   readonly reason: string
 
   constructor(reason: string, message: string) {
@@ -48,7 +48,7 @@ class Unable extends Error {
   }
 }
 
-export class ControlPlanes {
+export class ControlPlaneReconciler {
   readonly #options: ControlPlaneOptions
 
   constructor(options: ControlPlaneOptions) {
@@ -58,29 +58,29 @@ export class ControlPlanes {
   /** Rejects if the reconciliation should be retried. */
   async reconcile(object: ControlPlane): Promise<void> {
     const { deletionTimestamp, finalizers, annotations, namespace } = object.metadata
-    const name = clusterOf(object)
+    const name = getOwnerClusterName(object)
     if (deletionTimestamp !== undefined && !finalizers?.includes(FINALIZER)) return
-    if (name === undefined || Object.hasOwn(annotations ?? {}, MOVED)) return
+    if (name === undefined || Object.hasOwn(annotations ?? {}, MOVED_ANNOTATION)) return
     // The Cluster is read from the API server, because a cache may not show a pause yet.
     const cluster = await found(this.#options.client.get<Cluster>(kinds.clusters, name, { namespace: namespace! }))
-    if (isPaused(cluster, object)) return this.#status(object, {}, [['Paused', true, 'Paused']])
+    if (isPaused(cluster, object)) return this.#updateStatus(object, {}, [['Paused', true, 'Paused']])
     try {
       if (deletionTimestamp !== undefined) await this.#delete(object, name)
-      else if (cluster !== undefined) await this.#keep(object, name)
+      else if (cluster !== undefined) await this.#reconcileLive(object, name)
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error)
-      const reason = error instanceof Unable ? error.reason : 'Failed'
-      await this.#status(object, {}, [['Available', false, reason, message], ['Paused', false, 'NotPaused']]) // prettier-ignore
-      if (!(error instanceof Unable)) throw error
+      const reason = error instanceof ControlPlaneError ? error.reason : 'Failed'
+      await this.#updateStatus(object, {}, [['Available', false, reason, message], ['Paused', false, 'NotPaused']]) // prettier-ignore
+      if (!(error instanceof ControlPlaneError)) throw error
     }
   }
 
-  async #keep(object: ControlPlane, cluster: string): Promise<void> {
+  async #reconcileLive(object: ControlPlane, cluster: string): Promise<void> {
     const { client } = this.#options
-    const current = await this.#mark(object)
-    const host = await this.#hostOf(current)
-    const virtualCluster = await this.#virtualCluster(current, cluster, host)
-    const [available, endpoint] = [availability(virtualCluster), endpointOf(virtualCluster)]
+    const current = await this.#ensureMetadata(object)
+    const host = await this.#getHost(current)
+    const virtualCluster = await this.#applyVirtualCluster(current, cluster, host)
+    const [available, endpoint] = [describeAvailability(virtualCluster), getEndpoint(virtualCluster)]
     // An adopted VirtualCluster still has its Secret under the old name at first.
     const known = virtualCluster.status?.kubeconfigSecret === kubeconfigSecretName(virtualCluster.metadata)
     if (known && endpoint !== undefined) {
@@ -90,69 +90,69 @@ export class ControlPlanes {
       if (!equalJson(current.spec.controlPlaneEndpoint, endpoint))
         await this.#patch(current, { spec: { controlPlaneEndpoint: endpoint } })
     }
-    await this.#status(current, known ? statusOf(current.status, virtualCluster) : {}, [
+    await this.#updateStatus(current, known ? buildStatus(current.status, virtualCluster) : {}, [
       known || !available[1] ? available : ['Available', false, 'Pending', 'the kubeconfig Secret is being created'],
-      rollout(current.spec.version, virtualCluster.status?.version),
+      describeRollout(current.spec.version, virtualCluster.status?.version),
       ['Deleting', false, 'NotDeleting'],
       ['Paused', false, 'NotPaused'],
     ])
   }
 
   /** Adds the finalizer and the id that survives a move. */
-  async #mark(object: ControlPlane): Promise<ControlPlane> {
+  async #ensureMetadata(object: ControlPlane): Promise<ControlPlane> {
     const { finalizers = [], annotations, uid } = object.metadata
-    const id = annotations?.[CONTROL_PLANE]
+    const id = annotations?.[CONTROL_PLANE_ANNOTATION]
     if (finalizers.includes(FINALIZER) && id !== undefined) return object
     const metadata = {
       // The precondition protects concurrent changes to the finalizers.
       resourceVersion: object.metadata.resourceVersion,
       finalizers: [...new Set([...finalizers, FINALIZER])],
-      annotations: { [CONTROL_PLANE]: id ?? uid! },
+      annotations: { [CONTROL_PLANE_ANNOTATION]: id ?? uid! },
     }
     return this.#patch(object, { metadata })
   }
 
   /** Returns a client for `spec.host`. @throws ControlPlaneError */
-  async #hostOf({ metadata, spec }: ControlPlane): Promise<Client> {
+  async #getHost({ metadata, spec }: ControlPlane): Promise<Client> {
     const { client, hosts } = this.#options
     const name = spec.host?.kubeconfigSecret
     if (name === undefined) {
-      await hosts.leave(metadata.uid!)
+      await hosts.release(metadata.uid!)
       return client
     }
     const secret = await found(client.get(resources.secrets, name, { namespace: metadata.namespace! }))
     const data = secret?.['data']?.[SECRET_KEY] as string | undefined
     if (data === undefined || secret!['type'] !== SECRET_TYPE)
-      throw new Unable(
+      throw new ControlPlaneError(
         'NoHost',
         `spec.host: there is no Secret ${metadata.namespace!}/${name} of type ${SECRET_TYPE} with the key ${SECRET_KEY}`,
       )
     try {
       return hosts.use(metadata.uid!, metadata.namespace!, Buffer.from(data, 'base64').toString())
     } catch (error) {
-      throw new Unable('NoHost', `spec.host: ${(error as Error).message}`)
+      throw new ControlPlaneError('NoHost', `spec.host: ${(error as Error).message}`)
     }
   }
 
   /** Creates or updates the VirtualCluster. @throws ControlPlaneError */
-  async #virtualCluster({ metadata, spec }: ControlPlane, cluster: string, host: Client): Promise<VirtualCluster> {
+  async #applyVirtualCluster({ metadata, spec }: ControlPlane, cluster: string, host: Client): Promise<VirtualCluster> {
     const where = { namespace: metadata.namespace! }
-    const id = metadata.annotations![CONTROL_PLANE]!
-    if (cluster.length > MAX_NAME)
-      throw new Unable(
+    const id = metadata.annotations![CONTROL_PLANE_ANNOTATION]!
+    if (cluster.length > MAX_NAME_LENGTH)
+      throw new ControlPlaneError(
         'Invalid',
-        `the Cluster name ${cluster} is too long; use a name of at most ${MAX_NAME} characters`,
+        `the Cluster name ${cluster} is too long; use a name of at most ${MAX_NAME_LENGTH} characters`,
       )
     const existing = await found(host.get<VirtualCluster>(resources.virtualclusters, cluster, where))
     if (existing === undefined && id !== metadata.uid)
-      throw new Unable(
+      throw new ControlPlaneError(
         'NotHere',
         `the control plane was moved here without its virtual cluster ${where.namespace}/${cluster}: set spec.host to the host cluster that runs it`,
       )
-    if (existing !== undefined && existing.metadata.annotations?.[CONTROL_PLANE] !== id)
-      throw new Unable(
+    if (existing !== undefined && existing.metadata.annotations?.[CONTROL_PLANE_ANNOTATION] !== id)
+      throw new ControlPlaneError(
         'NameTaken',
-        `the VirtualCluster ${where.namespace}/${cluster} exists and is not this control plane's; to adopt it, give it the annotation ${CONTROL_PLANE}=${id}`,
+        `the VirtualCluster ${where.namespace}/${cluster} exists and is not this control plane's; to adopt it, give it the annotation ${CONTROL_PLANE_ANNOTATION}=${id}`,
       )
     if (existing?.metadata.deletionTimestamp !== undefined) return existing
     const body = {
@@ -161,8 +161,8 @@ export class ControlPlanes {
       metadata: {
         name: cluster,
         ...where,
-        labels: { [CLUSTER_NAME]: cluster },
-        annotations: { [CONTROL_PLANE]: id },
+        labels: { [CLUSTER_NAME_LABEL]: cluster },
+        annotations: { [CONTROL_PLANE_ANNOTATION]: id },
       },
       spec: spec.virtualCluster ?? {},
     }
@@ -175,29 +175,33 @@ export class ControlPlanes {
       )
     } catch (error) {
       if (!isReason(error, 'Invalid')) throw error
-      throw new Unable('Invalid', `spec.virtualCluster: ${(error as Error).message}`)
+      throw new ControlPlaneError('Invalid', `spec.virtualCluster: ${(error as Error).message}`)
     }
   }
 
   async #delete(object: ControlPlane, cluster: string): Promise<void> {
-    const id = object.metadata.annotations?.[CONTROL_PLANE]
+    const id = object.metadata.annotations?.[CONTROL_PLANE_ANNOTATION]
     const where = { namespace: object.metadata.namespace! }
-    const host = await this.#hostOf(object)
+    const host = await this.#getHost(object)
     const existing = await found(host.get<VirtualCluster>(resources.virtualclusters, cluster, where))
-    if (existing !== undefined && id !== undefined && existing.metadata.annotations?.[CONTROL_PLANE] === id) {
+    if (
+      existing !== undefined &&
+      id !== undefined &&
+      existing.metadata.annotations?.[CONTROL_PLANE_ANNOTATION] === id
+    ) {
       if (existing.metadata.deletionTimestamp === undefined)
         await host.delete(resources.virtualclusters, cluster, {
           ...where,
           preconditions: { uid: existing.metadata.uid! },
         })
       const message = `the virtual cluster ${where.namespace}/${cluster} is being deleted`
-      return this.#status(object, {}, [
+      return this.#updateStatus(object, {}, [
         ['Available', false, 'Deleting', message],
         ['Deleting', true, 'Deleting', message],
         ['Paused', false, 'NotPaused'],
       ])
     }
-    await this.#options.hosts.leave(object.metadata.uid!)
+    await this.#options.hosts.release(object.metadata.uid!)
     const finalizers = object.metadata.finalizers!.filter((one) => one !== FINALIZER)
     const { resourceVersion } = object.metadata
     await found(this.#patch(object, { metadata: { resourceVersion, finalizers } }))
@@ -211,10 +215,14 @@ export class ControlPlanes {
     return this.#options.client.patch<ControlPlane>(kinds.controlPlanes, metadata.name!, { type: 'merge', body: whole }, { namespace: metadata.namespace! }) // prettier-ignore
   }
 
-  async #status(object: ControlPlane, more: ControlPlaneStatus, updates: readonly Told[]): Promise<void> {
+  async #updateStatus(
+    object: ControlPlane,
+    more: ControlPlaneStatus,
+    updates: readonly ConditionUpdate[],
+  ): Promise<void> {
     const { metadata, status: before } = object
     const generation = metadata.generation ?? 1
-    const conditions = tell(before?.conditions, updates, { now: this.#options.now(), generation })
+    const conditions = updateConditions(before?.conditions, updates, { now: this.#options.now(), generation })
     const status = { ...before, ...more, observedGeneration: generation, conditions }
     if (equalJson(status, before)) return
     const body = { metadata: { uid: metadata.uid }, status }
@@ -225,5 +233,5 @@ export class ControlPlanes {
 }
 
 async function found<T>(request: Promise<T>): Promise<T | undefined> {
-  return ifThere(request)
+  return ignoreNotFound(request)
 }

@@ -1,7 +1,7 @@
 /** The CRDs of Tenantry's Cluster API provider. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Resource } from '../../client/contract.ts'
-import { conditions, definition } from '../api/crd.ts'
+import { conditionsSchema, virtualClusterCrd } from '../api/crd.ts'
 import { CLUSTER_API, kinds } from './contract.ts'
 
 interface Schema {
@@ -12,7 +12,7 @@ const text = (description: string, more: Schema = {}): Schema => ({ type: 'strin
 
 /** The VirtualCluster spec without its defaults, so that only the fields that the user set are stored here. */
 const virtualCluster = ((): Schema => {
-  const { properties } = definition['spec'].versions[0].schema.openAPIV3Schema.properties.spec as {
+  const { properties } = virtualClusterCrd['spec'].versions[0].schema.openAPIV3Schema.properties.spec as {
     readonly properties: Readonly<Record<string, Schema>>
   }
   const plain = Object.entries(properties).map(([name, schema]) => {
@@ -88,7 +88,7 @@ const controlPlane = {
         description: 'Always true, because the control plane has no Machines.',
       },
       observedGeneration: { type: 'integer', format: 'int64' },
-      conditions,
+      conditions: conditionsSchema,
     },
   },
 }
@@ -102,7 +102,7 @@ const infrastructure = {
         'provisioned',
         'Whether the infrastructure is provisioned, which happens immediately.',
       ),
-      conditions,
+      conditions: conditionsSchema,
     },
   },
 }
@@ -141,7 +141,7 @@ interface Column {
 const age: Column = { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' }
 const column = (name: string, jsonPath: string): Column => ({ name, type: 'string', jsonPath })
 
-function define(
+function buildCrd(
   { group, version, resource, kind }: Resource,
   description: string,
   properties: { readonly spec: Schema; readonly status?: Schema },
@@ -190,27 +190,27 @@ function define(
   }
 }
 
-export const controlPlaneDefinitions: readonly KubeObject[] = [
-  define(kinds.controlPlanes, 'A virtual cluster as the control plane of a Cluster.', controlPlane, [
+export const controlPlaneCrds: readonly KubeObject[] = [
+  buildCrd(kinds.controlPlanes, 'A virtual cluster as the control plane of a Cluster.', controlPlane, [
     column('Cluster', '.metadata.labels.cluster\\.x-k8s\\.io/cluster-name'),
     column('Available', '.status.conditions[?(@.type=="Available")].status'),
     column('Version', '.status.versions[0].version'),
   ]),
-  define(
+  buildCrd(
     kinds.controlPlaneTemplates,
     'A template from which a ClusterClass creates a TenantryControlPlane.',
     template(shared),
   ),
 ]
 
-export const infrastructureDefinitions: readonly KubeObject[] = [
-  define(
+export const infrastructureCrds: readonly KubeObject[] = [
+  buildCrd(
     kinds.infrastructures,
     'The infrastructure of a Cluster, for a ClusterClass that requires one.',
     infrastructure,
     [column('Provisioned', '.status.initialization.provisioned')],
   ),
-  define(
+  buildCrd(
     kinds.infrastructureTemplates,
     'A template from which a ClusterClass creates a TenantryCluster.',
     template({}),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Hosts } from './hosts.ts'
+import { RemoteHosts } from './hosts.ts'
 
 const kubeconfig = (port: number, user: object = { token: 'a' }): string =>
   JSON.stringify({
@@ -12,7 +12,7 @@ const kubeconfig = (port: number, user: object = { token: 'a' }): string =>
 
 test('RemoteHosts keeps a connection open while a control plane uses it', async () => {
   let open = 0
-  const hosts = new Hosts((client) => {
+  const hosts = new RemoteHosts((client) => {
     open++
     return [client, () => void open--]
   })
@@ -25,14 +25,14 @@ test('RemoteHosts keeps a connection open while a control plane uses it', async 
   const second = hosts.use('blue', 'a', kubeconfig(2))
   assert.equal(open, 1)
   assert.equal(hosts.use('red', 'a', kubeconfig(2)), second)
-  await hosts.leave('red')
+  await hosts.release('red')
   assert.equal(open, 1)
-  await hosts.leave('blue')
+  await hosts.release('blue')
   assert.equal(open, 0)
 })
 
 test('RemoteHosts rejects a kubeconfig that refers to files or programs', () => {
-  const hosts = new Hosts((client) => [client, () => undefined])
+  const hosts = new RemoteHosts((client) => [client, () => undefined])
   for (const user of [{ exec: { command: 'id' } }, { tokenFile: '/etc/hostname' }, { 'client-key': 'a' }])
     assert.throws(() => hosts.use('red', 'a', kubeconfig(1, user)), /which refers to a file or program/)
 })

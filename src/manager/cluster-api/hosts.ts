@@ -3,12 +3,12 @@
  * control planes, so the kubeconfig needs no permissions elsewhere.
  */
 import { createHash } from 'node:crypto'
-import { ConfinedClient } from '../../client/middleware/multi-namespace.ts'
+import { MultiNamespaceClient } from '../../client/middleware/multi-namespace.ts'
 import type { Client } from '../../client/contract.ts'
 import { HttpsClient } from '../../client/https.ts'
 import { parseKubeconfig, readConfig } from '../../client/kubeconfig.ts'
 
-interface Open {
+interface OpenHost {
   readonly client: Client
   /** Stops the watches and closes the connection. */
   readonly end: () => Promise<void>
@@ -16,8 +16,8 @@ interface Open {
   readonly users: Set<string>
 }
 
-export class Hosts {
-  readonly #open = new Map<string, Open>()
+export class RemoteHosts {
+  readonly #open = new Map<string, OpenHost>()
   #closed = false
   readonly #begin: (client: Client) => readonly [client: Client, end: () => void]
 
@@ -32,9 +32,9 @@ export class Hosts {
     let host = this.#open.get(key)
     if (host === undefined) {
       if (this.#closed) throw new Error('the manager is stopping')
-      refuseFiles(kubeconfig)
+      rejectFileReferences(kubeconfig)
       const inner = new HttpsClient(parseKubeconfig(kubeconfig))
-      const [client, end] = this.#begin(new ConfinedClient(inner, [namespace]))
+      const [client, end] = this.#begin(new MultiNamespaceClient(inner, [namespace]))
       host = {
         client,
         users: new Set(),
@@ -46,16 +46,16 @@ export class Hosts {
       this.#open.set(key, host)
     }
     host.users.add(user)
-    void this.#leaveAllBut(host, user)
+    void this.#releaseAllExcept(host, user)
     return host.client
   }
 
   /** Releases the host of `user`. A connection without users is closed. */
-  leave(user: string): Promise<void> {
-    return this.#leaveAllBut(undefined, user)
+  release(user: string): Promise<void> {
+    return this.#releaseAllExcept(undefined, user)
   }
 
-  async #leaveAllBut(kept: Open | undefined, user: string): Promise<void> {
+  async #releaseAllExcept(kept: OpenHost | undefined, user: string): Promise<void> {
     const left = [...this.#open].filter(([, host]) => host !== kept && host.users.delete(user) && host.users.size === 0)
     for (const [key] of left) this.#open.delete(key)
     await Promise.all(left.map(([, { end }]) => end()))
@@ -69,14 +69,14 @@ export class Hosts {
   }
 }
 
-const FILES = ['certificate-authority', 'client-certificate', 'client-key', 'tokenFile', 'exec']
+const FILE_FIELDS = ['certificate-authority', 'client-certificate', 'client-key', 'tokenFile', 'exec']
 
 /** The author of the Secret must not be able to read the manager's files or run programs in it. @throws Error */
-function refuseFiles(text: string): void {
+function rejectFileReferences(text: string): void {
   const { clusters, users } = readConfig(text, 'the kubeconfig of the host')
   for (const one of [...(clusters ?? []), ...(users ?? [])]) {
     for (const part of [one?.['cluster'], one?.['user']]) {
-      const found = FILES.find((name) => Object.hasOwn((part ?? {}) as object, name))
+      const found = FILE_FIELDS.find((name) => Object.hasOwn((part ?? {}) as object, name))
       if (found !== undefined)
         throw new Error(
           `the kubeconfig of the host has ${found}, which refers to a file or program; embed the credentials in the kubeconfig`,

@@ -1,8 +1,8 @@
 /** Reconciles TenantryClusters. There is nothing to provision, so they are reported as ready at once. */
 import type { Client } from '../../client/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
-import { tell, type Told } from './conditions.ts'
-import { clusterOf, isPaused, kinds, type Cluster, type Infrastructure } from './contract.ts'
+import { updateConditions, type ConditionUpdate } from './conditions.ts'
+import { getOwnerClusterName, isPaused, kinds, type Cluster, type Infrastructure } from './contract.ts'
 
 export async function reconcileInfrastructure(
   client: Client,
@@ -11,14 +11,15 @@ export async function reconcileInfrastructure(
   now: number,
 ): Promise<void> {
   const { metadata, status: before } = object
-  if (metadata.deletionTimestamp !== undefined || clusterOf(object) === undefined || cluster === undefined) return
-  const updates: readonly Told[] = isPaused(cluster, object)
+  if (metadata.deletionTimestamp !== undefined || getOwnerClusterName(object) === undefined || cluster === undefined)
+    return
+  const updates: readonly ConditionUpdate[] = isPaused(cluster, object)
     ? [['Paused', true, 'Paused']]
     : [
         ['Ready', true, 'Ready'],
         ['Paused', false, 'NotPaused'],
       ]
-  const conditions = tell(before?.conditions, updates, { now, generation: metadata.generation ?? 1 })
+  const conditions = updateConditions(before?.conditions, updates, { now, generation: metadata.generation ?? 1 })
   const status = { ...before, ...(updates.length > 1 && { initialization: { provisioned: true } }), conditions }
   if (equalJson(status, before)) return
   const body = { metadata: { uid: metadata.uid }, status }

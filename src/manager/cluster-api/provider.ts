@@ -8,24 +8,24 @@ import type { Log } from '../../controllers/contract.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import { followKubeconfigs } from '../controller/kubeconfig-secret.ts'
+import { watchKubeconfigs } from '../controller/kubeconfig-secret.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import {
   CLUSTER_API,
-  clusterOf,
-  CONTROL_PLANE,
+  getOwnerClusterName,
+  CONTROL_PLANE_ANNOTATION,
   kinds,
   SECRET_TYPE,
   type Cluster,
   type ControlPlane,
   type Infrastructure,
 } from './contract.ts'
-import { ControlPlanes } from './control-plane.ts'
-import { Hosts } from './hosts.ts'
+import { ControlPlaneReconciler } from './control-plane.ts'
+import { RemoteHosts } from './hosts.ts'
 import { reconcileInfrastructure } from './infrastructure.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
-const LOOK = 30_000
+const DISCOVERY_INTERVAL_MS = 30_000
 const WORKERS = 4
 
 export interface ProviderOptions {
@@ -46,7 +46,7 @@ interface Item {
 export class Provider {
   readonly #options: ProviderOptions
   readonly #queue: FairQueue<Item>
-  readonly #hosts: Hosts
+  readonly #hosts: RemoteHosts
   readonly #stops: (() => void)[] = []
   #working: Promise<void>[] = []
   readonly #informers: { controlPlanes?: Informer<ControlPlane>; infrastructures?: Informer<Infrastructure> } = {}
@@ -56,9 +56,9 @@ export class Provider {
   constructor(options: ProviderOptions) {
     this.#options = options
     this.#queue = options.newQueue()
-    this.#hosts = new Hosts((client) => {
+    this.#hosts = new RemoteHosts((client) => {
       const host = options.fenced(client)
-      return [host, this.#followHost(host)]
+      return [host, this.#watchHost(host)]
     })
   }
 
@@ -66,9 +66,9 @@ export class Provider {
   start(): void {
     const { clock } = this.#options
     const check = (): void => {
-      this.#look(stop).catch((error: unknown) => this.#options.log.debug('cannot discover the Cluster API CRDs', { error: String(error) })) // prettier-ignore
+      this.#discover(stop).catch((error: unknown) => this.#options.log.debug('cannot discover the Cluster API CRDs', { error: String(error) })) // prettier-ignore
     }
-    const stop = every(clock, LOOK, check)
+    const stop = every(clock, DISCOVERY_INTERVAL_MS, check)
     this.#stops.push(stop)
     check()
   }
@@ -82,22 +82,22 @@ export class Provider {
   }
 
   /** Starts each controller once its CRD is served. The CRDs are installed separately, as two providers. */
-  async #look(found: () => void): Promise<void> {
+  async #discover(found: () => void): Promise<void> {
     const { group, version } = kinds.controlPlanes
-    const core = await this.#served(`${CLUSTER_API.group}/${CLUSTER_API.version}`)
+    const core = await this.#listServedResources(`${CLUSTER_API.group}/${CLUSTER_API.version}`)
     if (!core.has(kinds.clusters.resource)) return
-    const own = await this.#served(`${group}/${version}`)
+    const own = await this.#listServedResources(`${group}/${version}`)
     if (this.#closed) return
     if (own.has(kinds.controlPlanes.resource) && this.#informers.controlPlanes === undefined)
       this.#provideControlPlanes()
     if (own.has(kinds.infrastructures.resource) && this.#informers.infrastructures === undefined) {
       this.#informers.infrastructures = this.#options.client.informer<Infrastructure>(kinds.infrastructures)
-      this.#follow('infrastructures', this.#informers.infrastructures)
+      this.#watch('infrastructures', this.#informers.infrastructures)
     }
     if (Object.keys(this.#informers).length === 2) found()
   }
 
-  async #served(path: string): Promise<ReadonlySet<string>> {
+  async #listServedResources(path: string): Promise<ReadonlySet<string>> {
     try {
       const text = await this.#options.client.raw('GET', `/apis/${path}`)
       const list = parseJson(text) as { readonly resources: readonly { readonly name: string }[] }
@@ -114,21 +114,27 @@ export class Provider {
     const controlPlanes = client.informer<ControlPlane>(kinds.controlPlanes)
     this.#informers.controlPlanes = controlPlanes
     controlPlanes.addIndex('id', idsOf)
-    this.#follow('controlPlanes', controlPlanes)
+    this.#watch('controlPlanes', controlPlanes)
     this.#stops.push(
       controlPlanes.onEvent((event) => {
-        if (event.type === 'delete') void this.#hosts.leave(event.object.metadata.uid!)
+        if (event.type === 'delete') void this.#hosts.release(event.object.metadata.uid!)
       }),
       // Watches for changed or deleted kubeconfigs of clusters and of hosts.
-      follow(client, resources.secrets, { fieldSelector: `type=${SECRET_TYPE}` }, (secret) => this.#secret(secret), {
-        onDelete: (secret) => this.#secret(secret),
-      }),
-      this.#followHost(client),
+      follow(
+        client,
+        resources.secrets,
+        { fieldSelector: `type=${SECRET_TYPE}` },
+        (secret) => this.#onSecretChange(secret),
+        {
+          onDelete: (secret) => this.#onSecretChange(secret),
+        },
+      ),
+      this.#watchHost(client),
     )
   }
 
   /** Enqueues objects of a kind when they or their Clusters change. */
-  #follow(kind: Item['kind'], informer: Informer): void {
+  #watch(kind: Item['kind'], informer: Informer): void {
     informer.addIndex('cluster', clustersOf)
     if (this.#clusters === undefined) {
       this.#clusters = this.#options.client.informer<Cluster>(kinds.clusters)
@@ -136,11 +142,11 @@ export class Provider {
     }
     this.#stops.push(
       informer.onEvent((event) => {
-        if (event.type === 'add' || (event.type === 'update' && asksForWork(event.old, event.object)))
+        if (event.type === 'add' || (event.type === 'update' && needsReconcile(event.old, event.object)))
           this.#add(kind, event.object)
       }),
       this.#clusters.onEvent((event) => {
-        if (event.type === 'update' && !asksForWork(event.old, event.object)) return
+        if (event.type === 'update' && !needsReconcile(event.old, event.object)) return
         const { namespace, name } = event.object.metadata
         for (const object of informer.byIndex('cluster', `${namespace!}/${name!}`)) this.#add(kind, object)
       }),
@@ -148,23 +154,24 @@ export class Provider {
   }
 
   /** Watches the VirtualClusters and kubeconfig Secrets on a host. */
-  #followHost(host: Client): () => void {
+  #watchHost(host: Client): () => void {
     const virtualClusters = host.informer<VirtualCluster>(resources.virtualclusters)
     const check = (object: VirtualCluster | undefined): void => {
-      const id = object?.metadata.annotations?.[CONTROL_PLANE]
+      const id = object?.metadata.annotations?.[CONTROL_PLANE_ANNOTATION]
       if (id === undefined) return
       for (const one of this.#informers.controlPlanes!.byIndex('id', id)) this.#add('controlPlanes', one)
     }
     const stops = [
       virtualClusters.onEvent((event) => {
-        if (event.type !== 'update' || !equalJson(toldOf(event.old), toldOf(event.object))) check(event.object)
+        if (event.type !== 'update' || !equalJson(selectWatchedFields(event.old), selectWatchedFields(event.object)))
+          check(event.object)
       }),
-      followKubeconfigs(host, ({ namespace, name }) => check(virtualClusters.get(namespace, name))),
+      watchKubeconfigs(host, ({ namespace, name }) => check(virtualClusters.get(namespace, name))),
     ]
     return () => stops.forEach((stop) => stop())
   }
 
-  #secret({ metadata }: KubeObject): void {
+  #onSecretChange({ metadata }: KubeObject): void {
     const owner = metadata.ownerReferences?.find(({ kind }) => kind === kinds.controlPlanes.kind)
     for (const one of this.#informers.controlPlanes!.list(metadata.namespace))
       if (one.metadata.uid === owner?.uid || one.spec.host?.kubeconfigSecret === metadata.name)
@@ -178,7 +185,7 @@ export class Provider {
 
   async #work(clusters: Informer<Cluster>): Promise<void> {
     const { client, clock } = this.#options
-    const worker = new ControlPlanes({ client, hosts: this.#hosts, now: () => clock.now() })
+    const worker = new ControlPlaneReconciler({ client, hosts: this.#hosts, now: () => clock.now() })
     const step = async ({ kind, namespace, name }: Item): Promise<void> => {
       if (kind === 'controlPlanes') {
         const object = this.#informers.controlPlanes!.get(namespace, name)
@@ -186,17 +193,22 @@ export class Provider {
       }
       const object = this.#informers.infrastructures!.get(namespace, name)
       if (object === undefined) return
-      await reconcileInfrastructure(client, object, clusters.get(namespace, clusterOf(object) ?? ''), clock.now())
+      await reconcileInfrastructure(
+        client,
+        object,
+        clusters.get(namespace, getOwnerClusterName(object) ?? ''),
+        clock.now(),
+      )
     }
     for (;;) {
       const taken = await this.#queue.take()
       if (taken === undefined) return
-      await this.#step(taken, step)
+      await this.#process(taken, step)
     }
   }
 
   /** Never rejects. */
-  async #step({ flow, key, item, done }: Taken<Item>, step: (item: Item) => Promise<void>): Promise<void> {
+  async #process({ flow, key, item, done }: Taken<Item>, step: (item: Item) => Promise<void>): Promise<void> {
     try {
       await step(item)
       this.#queue.forget(flow, key)
@@ -215,17 +227,17 @@ export class Provider {
 }
 
 function clustersOf(object: KubeObject): readonly string[] {
-  const name = clusterOf(object)
+  const name = getOwnerClusterName(object)
   return name === undefined ? [] : [`${object.metadata.namespace!}/${name}`]
 }
 
 function idsOf({ metadata }: KubeObject): readonly string[] {
-  const id = metadata.annotations?.[CONTROL_PLANE]
+  const id = metadata.annotations?.[CONTROL_PLANE_ANNOTATION]
   return id === undefined ? [] : [id]
 }
 
 /** Whether an update changes more than the status. */
-function asksForWork(old: KubeObject, now: KubeObject): boolean {
+function needsReconcile(old: KubeObject, now: KubeObject): boolean {
   const selectFields = ({ metadata, ['spec']: spec }: KubeObject) => {
     const { annotations, ownerReferences, deletionTimestamp, uid } = metadata
     return { annotations, ownerReferences, deletionTimestamp, uid, spec }
@@ -234,7 +246,7 @@ function asksForWork(old: KubeObject, now: KubeObject): boolean {
 }
 
 /** The fields that a control plane depends on. Usage is excluded, because it changes every few seconds. */
-function toldOf({ metadata, spec, status }: VirtualCluster): unknown {
+function selectWatchedFields({ metadata, spec, status }: VirtualCluster): unknown {
   const { phase, endpoint, kubeconfigSecret, version, conditions } = status ?? {}
   return { phase, endpoint, kubeconfigSecret, version, conditions, spec, annotations: metadata.annotations }
 }

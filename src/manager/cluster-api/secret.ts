@@ -2,8 +2,8 @@
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
-import { TYPE } from '../controller/kubeconfig-secret.ts'
-import { CLUSTER_NAME } from '../api/virtual-cluster.ts'
+import { KUBECONFIG_SECRET_TYPE } from '../controller/kubeconfig-secret.ts'
+import { CLUSTER_NAME_LABEL } from '../api/virtual-cluster.ts'
 import { kinds, SECRET_KEY, SECRET_TYPE, type ControlPlane } from './contract.ts'
 
 /** Creates or repairs the Secret. @throws Error if another Secret has the name */
@@ -20,7 +20,7 @@ export async function writeKubeconfig(host: Client, of: ControlPlane, cluster: s
     blockOwnerDeletion: true,
   }
   const data = { [SECRET_KEY]: Buffer.from(text).toString('base64') }
-  const metadata = { name, ...where, labels: { [CLUSTER_NAME]: cluster }, ownerReferences: [owner] }
+  const metadata = { name, ...where, labels: { [CLUSTER_NAME_LABEL]: cluster }, ownerReferences: [owner] }
   const create = () =>
     host.create(resources.secrets, { apiVersion: 'v1', kind: 'Secret', metadata, type: SECRET_TYPE, data }, where)
   try {
@@ -29,7 +29,7 @@ export async function writeKubeconfig(host: Client, of: ControlPlane, cluster: s
     if (!isReason(error, 'AlreadyExists')) throw error
   }
   const existing = await host.get(resources.secrets, name, where)
-  if (existing['type'] === TYPE && existing.metadata.ownerReferences?.[0]?.name === cluster) {
+  if (existing['type'] === KUBECONFIG_SECRET_TYPE && existing.metadata.ownerReferences?.[0]?.name === cluster) {
     // The VirtualCluster was adopted. This is its old Secret; the current one has another name.
     await host.delete(resources.secrets, name, { ...where, preconditions: { uid: existing.metadata.uid! } })
     return void (await create())

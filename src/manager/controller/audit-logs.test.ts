@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { forgetLogs } from './audit-logs.ts'
+import { removeExpiredAuditLogs } from './audit-logs.ts'
 
 test('removeExpiredAuditLogs removes only the logs of deleted clusters, after 90 days', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'tenantry-'))
@@ -25,7 +25,7 @@ test('removeExpiredAuditLogs removes only the logs of deleted clusters, after 90
     'b.here.log',
   ])
     write(name, 100)
-  await forgetLogs(dir, (namespace, name) => `${namespace}/${name}` === 'a/here', now)
+  await removeExpiredAuditLogs(dir, (namespace, name) => `${namespace}/${name}` === 'a/here', now)
   assert.deepEqual(readdirSync(dir).toSorted(), stay)
-  await forgetLogs(join(dir, 'missing'), () => false, now)
+  await removeExpiredAuditLogs(join(dir, 'missing'), () => false, now)
 })

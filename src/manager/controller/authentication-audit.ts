@@ -5,33 +5,35 @@ import {
   checkAuthentication,
   readAuthentication,
 } from '../../apiserver/authn/oidc/config.ts'
-import { ISSUER } from '../../cluster/contract.ts'
+import { SERVICE_ACCOUNT_ISSUER } from '../../cluster/contract.ts'
 import type { ControlPlaneSpec } from '../engines/engine.ts'
-import { Unacceptable } from '../api/errors.ts'
+import { InvalidSpecError } from '../api/errors.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 
 /** @throws InvalidSpecError with upstream's validation message */
-export function accessOf(
+export function resolveAuthenticationAndAudit(
   { authentication, authenticationFrom, audit }: VirtualClusterSpec,
   text: string | undefined,
 ): Pick<ControlPlaneSpec, 'authentication' | 'audit'> {
   try {
     return {
-      ...(authentication !== undefined && { authentication: checkAuthentication(authentication, [ISSUER]) }),
-      ...(text !== undefined && { authentication: readAuthentication(text, [ISSUER]) }),
+      ...(authentication !== undefined && {
+        authentication: checkAuthentication(authentication, [SERVICE_ACCOUNT_ISSUER]),
+      }),
+      ...(text !== undefined && { authentication: readAuthentication(text, [SERVICE_ACCOUNT_ISSUER]) }),
       ...(audit !== undefined && {
         audit: checkedAuditPolicy({ apiVersion: 'audit.k8s.io/v1', kind: 'Policy', ...audit.policy }),
       }),
     }
   } catch (error) {
     if (error instanceof AuthenticationConfigError) {
-      if (text === undefined) throw new Unacceptable(`spec.authentication: ${error.message}`)
+      if (text === undefined) throw new InvalidSpecError(`spec.authentication: ${error.message}`)
       // The message could quote the Secret, which the author of the spec may not be allowed to read.
       const why =
         authenticationFrom?.secretKeyRef === undefined ? error.message : 'no valid AuthenticationConfiguration'
-      throw new Unacceptable(`spec.authenticationFrom: ${why}`)
+      throw new InvalidSpecError(`spec.authenticationFrom: ${why}`)
     }
-    if (error instanceof AuditPolicyError) throw new Unacceptable(`spec.audit.policy: ${error.message}`)
+    if (error instanceof AuditPolicyError) throw new InvalidSpecError(`spec.audit.policy: ${error.message}`)
     throw error
   }
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { eventually } from '../../../test/support/eventually.ts'
 import { createCluster, resources } from '../../index.ts'
-import { References } from './config-references.ts'
+import { ConfigReferences } from './config-references.ts'
 import type { ObjectUid } from '../api/ids.ts'
 
 const NAMESPACE = { namespace: 'default' }
@@ -19,7 +19,7 @@ const settle = () => new Promise((resolve) => setTimeout(resolve, 50))
 test('ConfigReferences reads a referenced key and reports its changes', async () => {
   await using host = await createCluster({ nodes: 0, controllers: 'none' })
   const told: string[] = []
-  const references = new References(host.client, (uid) => told.push(uid))
+  const references = new ConfigReferences(host.client, (uid) => told.push(uid))
   const isTold = async (uid: string) => {
     await eventually('it is told', () => told.length > 0)
     await settle()

@@ -6,9 +6,9 @@ import type { KeyReference, TextSource } from '../api/virtual-cluster.ts'
 import type { ObjectUid } from '../api/ids.ts'
 
 /** The reference is malformed, or its object or key does not exist. */
-export class ReferenceError extends Error {}
+export class ConfigReferenceError extends Error {}
 
-interface Followed {
+interface Watch {
   readonly id: string
   readonly informer: Informer
   /** The value that was last read, or UNREAD before the first read. */
@@ -18,10 +18,10 @@ interface Followed {
 
 const UNREAD = Symbol('unread')
 
-export class References {
+export class ConfigReferences {
   readonly #host: Client
   readonly #onChange: (uid: ObjectUid) => void
-  readonly #followed = new Map<ObjectUid, Followed>()
+  readonly #watches = new Map<ObjectUid, Watch>()
 
   /** `onChange` is called when the value that a VirtualCluster refers to changes, appears or disappears. */
   constructor(host: Client, onChange: (uid: ObjectUid) => void) {
@@ -31,36 +31,36 @@ export class References {
 
   /** Returns the referenced value, and watches it in place of any previous reference. @throws ConfigReferenceError */
   async read(uid: ObjectUid, namespace: string, source: TextSource): Promise<string> {
-    const [kind, { name, key }] = whichOf(source)
+    const [kind, { name, key }] = parseSource(source)
     const id = JSON.stringify([kind, namespace, name, key])
-    let watch = this.#followed.get(uid)
+    let watch = this.#watches.get(uid)
     if (watch?.id !== id) {
       this.forget(uid)
-      watch = this.#follow(uid, id, namespace, { kind, name, key })
+      watch = this.#watch(uid, id, namespace, { kind, name, key })
     }
     const { informer } = watch
     await informer.ready()
     const object = informer.get(namespace, name)
-    const text = object === undefined ? undefined : textOf(object, kind, key)
+    const text = object === undefined ? undefined : readKey(object, kind, key)
     watch.text = text
-    if (object === undefined) throw new ReferenceError(`${kind} ${JSON.stringify(name)} not found`)
+    if (object === undefined) throw new ConfigReferenceError(`${kind} ${JSON.stringify(name)} not found`)
     if (text === undefined)
-      throw new ReferenceError(`${kind} ${JSON.stringify(name)} has no key ${JSON.stringify(key)}`)
+      throw new ConfigReferenceError(`${kind} ${JSON.stringify(name)} has no key ${JSON.stringify(key)}`)
     return text
   }
 
   /** Starts a watch on the single object. The watch stops when the reference is removed. */
-  #follow(uid: ObjectUid, id: string, namespace: string, { kind, name, key }: Named): Followed {
+  #watch(uid: ObjectUid, id: string, namespace: string, { kind, name, key }: KeyLocation): Watch {
     const controller = new AbortController()
     const resource = kind === 'Secret' ? resources.secrets : resources.configmaps
     const selection = { namespace, fieldSelector: `metadata.name=${name}`, signal: controller.signal }
     const informer = this.#host.informer(resource, selection)
-    const watch: Followed = { id, informer, text: UNREAD, stop: () => controller.abort() }
-    this.#followed.set(uid, watch)
+    const watch: Watch = { id, informer, text: UNREAD, stop: () => controller.abort() }
+    this.#watches.set(uid, watch)
     const unsubscribe = informer.onEvent(({ type, object }) => {
       const { metadata } = object
       if (metadata.namespace !== namespace || metadata.name !== name || watch.text === UNREAD) return
-      const now = type === 'delete' ? undefined : textOf(object, kind, key)
+      const now = type === 'delete' ? undefined : readKey(object, kind, key)
       if (now !== watch.text) this.#onChange(uid)
     })
     controller.signal.addEventListener('abort', unsubscribe, { once: true })
@@ -68,26 +68,26 @@ export class References {
   }
 
   forget(uid: ObjectUid): void {
-    this.#followed.get(uid)?.stop()
-    this.#followed.delete(uid)
+    this.#watches.get(uid)?.stop()
+    this.#watches.delete(uid)
   }
 
   close(): void {
-    for (const uid of this.#followed.keys()) this.forget(uid)
+    for (const uid of this.#watches.keys()) this.forget(uid)
   }
 }
 
-interface Named extends KeyReference {
+interface KeyLocation extends KeyReference {
   readonly kind: 'Secret' | 'ConfigMap'
 }
 
-function whichOf({ configMapKeyRef, secretKeyRef }: TextSource): readonly ['Secret' | 'ConfigMap', KeyReference] {
+function parseSource({ configMapKeyRef, secretKeyRef }: TextSource): readonly ['Secret' | 'ConfigMap', KeyReference] {
   if (secretKeyRef !== undefined && configMapKeyRef === undefined) return ['Secret', secretKeyRef]
   if (configMapKeyRef !== undefined && secretKeyRef === undefined) return ['ConfigMap', configMapKeyRef]
-  throw new ReferenceError('exactly one of configMapKeyRef and secretKeyRef must be set')
+  throw new ConfigReferenceError('exactly one of configMapKeyRef and secretKeyRef must be set')
 }
 
-function textOf(object: KubeObject, kind: 'Secret' | 'ConfigMap', key: string): string | undefined {
+function readKey(object: KubeObject, kind: 'Secret' | 'ConfigMap', key: string): string | undefined {
   const data = (object['data'] ?? {}) as Record<string, string>
   if (!Object.hasOwn(data, key)) return undefined
   return kind === 'Secret' ? Buffer.from(data[key]!, 'base64').toString('utf8') : data[key]

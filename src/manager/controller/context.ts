@@ -5,21 +5,21 @@ import type { HostRules } from '../../syncer/policy/host-rules.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 import type { Transfers } from '../backup/transfers.ts'
 import type { IsolationDefaults } from '../isolation/profiles.ts'
-import type { Claims } from '../leader-election/ownership.ts'
-import type { Fronts } from '../networking/host-services.ts'
-import type { Identified } from '../state/identify.ts'
-import type { States } from '../state/registry.ts'
-import type { Notes } from './status-writer.ts'
+import type { ClusterOwnership } from '../leader-election/ownership.ts'
+import type { ControlPlaneServices } from '../networking/host-services.ts'
+import type { IdentifiedState } from '../state/identify.ts'
+import type { StateRegistry } from '../state/registry.ts'
+import type { StatusWriter } from './status-writer.ts'
 import type { ClusterTracker, ClusterTrackerOptions, RunningCluster } from './tracker.ts'
 
 /** The dependencies that all reconciliations share. */
 export interface ReconcileContext extends ClusterTrackerOptions {
   readonly host: Client
   readonly tracker: ClusterTracker
-  readonly services: Fronts
-  readonly states: States
-  readonly ownership: Claims
-  readonly statusWriter: Notes
+  readonly services: ControlPlaneServices
+  readonly states: StateRegistry
+  readonly ownership: ClusterOwnership
+  readonly statusWriter: StatusWriter
   readonly transfers: Transfers
   readonly isolation?: IsolationDefaults
   /** The host rules that differ from the defaults. */
@@ -39,7 +39,7 @@ export interface ReconcileContext extends ClusterTrackerOptions {
 export interface Reconciliation {
   readonly object: VirtualCluster
   readonly owner: Owner
-  readonly state: Identified
+  readonly state: IdentifiedState
   /** The control plane that was running when the reconciliation began. A step that stops it clears this field. */
   running: RunningCluster | undefined
 }

@@ -1,19 +1,19 @@
 /** The Secret that holds a virtual cluster's kubeconfig, in the namespace of the VirtualCluster. */
 import { X509Certificate } from 'node:crypto'
 import type { Client } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { follow } from '../../client/follow.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import { Unacceptable } from '../api/errors.ts'
+import { InvalidSpecError } from '../api/errors.ts'
 import { KUBECONFIG_KEY, kubeconfigSecretName, type VirtualCluster } from '../api/virtual-cluster.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
-export const TYPE = 'tenantry.dev/kubeconfig'
+export const KUBECONFIG_SECRET_TYPE = 'tenantry.dev/kubeconfig'
 /** Records when kubeconfigs issued before the last certificate renewal expire. */
-const COPIES_END = 'tenantry.dev/copies-end'
+const COPIES_END_ANNOTATION = 'tenantry.dev/copies-end'
 
 export interface KubeconfigSecret {
   readonly name: string
@@ -41,10 +41,14 @@ export async function writeKubeconfig(
   }
   const metadata = { name, namespace: where.namespace, ownerReferences: [owner] }
   // A cluster that has run before has its Secret, and a get costs the host less than a rejected create.
-  let existing = object.status?.kubeconfigSecret === undefined ? undefined : await ifThere(host.get(resources.secrets, name, where)) // prettier-ignore
+  let existing = object.status?.kubeconfigSecret === undefined ? undefined : await ignoreNotFound(host.get(resources.secrets, name, where)) // prettier-ignore
   if (existing === undefined) {
     try {
-      await host.create(resources.secrets, { apiVersion: 'v1', kind: 'Secret', metadata, type: TYPE, data }, where)
+      await host.create(
+        resources.secrets,
+        { apiVersion: 'v1', kind: 'Secret', metadata, type: KUBECONFIG_SECRET_TYPE, data },
+        where,
+      )
       return { name }
     } catch (error) {
       if (!isReason(error, 'AlreadyExists')) throw error
@@ -52,18 +56,19 @@ export async function writeKubeconfig(
     existing = await host.get(resources.secrets, name, where)
   }
   // The Secret of an earlier VirtualCluster with the same name is adopted.
-  const before = existing['type'] === TYPE && existing.metadata.ownerReferences?.[0]?.name === owner.name
-  if (!owned(existing, object) && !before) {
-    throw new Unacceptable(
+  const before =
+    existing['type'] === KUBECONFIG_SECRET_TYPE && existing.metadata.ownerReferences?.[0]?.name === owner.name
+  if (!isOwnedBy(existing, object) && !before) {
+    throw new InvalidSpecError(
       `the Secret ${where.namespace}/${name} exists and is not this virtual cluster's; delete or rename it`,
     )
   }
   const old = existing['data']?.[KUBECONFIG_KEY] as string | undefined
-  let copiesEnd = existing.metadata.annotations?.[COPIES_END]
-  if (old !== data[KUBECONFIG_KEY] || !owned(existing, object)) {
-    const expiry = old === undefined ? undefined : endOfCopies(Buffer.from(old, 'base64').toString(), text)
+  let copiesEnd = existing.metadata.annotations?.[COPIES_END_ANNOTATION]
+  if (old !== data[KUBECONFIG_KEY] || !isOwnedBy(existing, object)) {
+    const expiry = old === undefined ? undefined : getPreviousExpiry(Buffer.from(old, 'base64').toString(), text)
     if (expiry !== undefined) copiesEnd = expiry ?? undefined
-    const annotations = expiry !== undefined && { annotations: { [COPIES_END]: expiry } }
+    const annotations = expiry !== undefined && { annotations: { [COPIES_END_ANNOTATION]: expiry } }
     const body = { metadata: { uid: existing.metadata.uid, ownerReferences: [owner], ...annotations }, data }
     await host.patch(resources.secrets, name, { type: 'merge', body }, where)
   }
@@ -71,7 +76,7 @@ export async function writeKubeconfig(
 }
 
 /** Returns when the old kubeconfig expires: undefined if its certificate is unchanged, null if it is for another cluster. */
-function endOfCopies(old: string, text: string): string | null | undefined {
+function getPreviousExpiry(old: string, text: string): string | null | undefined {
   try {
     const [before, after] = [parseKubeconfig(old), parseKubeconfig(text)]
     if (before.clientCertificate === after.clientCertificate) return undefined
@@ -90,7 +95,7 @@ function endOfCopies(old: string, text: string): string | null | undefined {
  * Calls `onChange` with the owner and the current content whenever a kubeconfig Secret is written or deleted. Returns a
  * function that stops the watch.
  */
-export function followKubeconfigs(
+export function watchKubeconfigs(
   host: Client,
   onChange: (owner: { readonly namespace: string; readonly name: string }, text: string | undefined) => void,
 ): () => void {
@@ -101,7 +106,7 @@ export function followKubeconfigs(
   }
   const put = (secret: KubeObject): void =>
     notify(secret, (secret['data']?.[KUBECONFIG_KEY] as string | undefined) ?? '')
-  return follow(host, resources.secrets, { fieldSelector: `type=${TYPE}` }, put, {
+  return follow(host, resources.secrets, { fieldSelector: `type=${KUBECONFIG_SECRET_TYPE}` }, put, {
     onDelete: (secret) => notify(secret),
   })
 }
@@ -112,13 +117,13 @@ export async function deleteKubeconfig(host: Client, object: VirtualCluster): Pr
   const where = { namespace: object.metadata.namespace! }
   try {
     const existing = await host.get(resources.secrets, name, where)
-    if (!owned(existing, object)) return
+    if (!isOwnedBy(existing, object)) return
     await host.delete(resources.secrets, name, { ...where, preconditions: { uid: existing.metadata.uid! } })
   } catch (error) {
     if (!isReason(error, 'NotFound')) throw error
   }
 }
 
-function owned(secret: KubeObject, by: VirtualCluster): boolean {
+function isOwnedBy(secret: KubeObject, by: VirtualCluster): boolean {
   return secret.metadata.ownerReferences?.some((o) => o.uid === by.metadata.uid) === true
 }

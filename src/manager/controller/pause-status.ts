@@ -7,7 +7,7 @@
  */
 import type { KubeObject } from '../../machinery/object.ts'
 import { identityOf } from '../../syncer/identity.ts'
-import type { Finding } from '../api/reasons.ts'
+import type { ConditionUpdate } from '../api/reasons.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 
 /** A pod that outlasts its grace period by this long is stuck, for example on a lost node, and needs no API server. */
@@ -16,9 +16,14 @@ const MIN_POLL_MS = 100
 const MAX_POLL_MS = 10_000
 const MAX_NAMED_PODS = 3
 
-export const SYNC_PAUSED: Finding = ['Synced', 'False', 'Paused', 'syncing is stopped because spec.paused is set']
+export const SYNC_PAUSED: ConditionUpdate = [
+  'Synced',
+  'False',
+  'Paused',
+  'syncing is stopped because spec.paused is set',
+]
 
-export const PAUSED: Finding = [
+export const PAUSED: ConditionUpdate = [
   'Ready',
   'False',
   'Paused',
@@ -37,7 +42,7 @@ export function areAllStuck(hostPods: readonly KubeObject[], now: number): boole
 }
 
 /** The Ready condition while host pods terminate. */
-export function describePausing(hostPods: readonly KubeObject[], now: number): Finding {
+export function describePausing(hostPods: readonly KubeObject[], now: number): ConditionUpdate {
   if (hostPods.length === 0) return ['Ready', 'False', 'Pausing', 'the pods are being stopped']
   const stuck = areAllStuck(hostPods, now)
   const names = hostPods.slice(0, MAX_NAMED_PODS).map((pod) => {

@@ -1,14 +1,14 @@
 /** Reports a quota that the host administrator has lowered below what a virtual cluster already uses. Nothing is deleted for it. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isShown, QUOTA, type Amounts } from '../../apiserver/allowance/contract.ts'
+import { isMirroredFromHost, CLUSTER_QUOTA_NAME, type Amounts } from '../../apiserver/allowance/contract.ts'
 import type { Client } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { isReason } from '../../machinery/status.ts'
 import { quantities } from '../../machinery/pod-resources.ts'
 import { compareQuantities } from '../../machinery/quantity.ts'
-import { complaint } from '../../syncer/engine/warning-events.ts'
+import { buildWarningEvent } from '../../syncer/engine/warning-events.ts'
 
 /** The ResourceQuota that shows the usage follows a change of the quota after about half a second. */
 const POLL_MS = 250
@@ -23,12 +23,12 @@ export async function reportExceededQuota(tenant: Client, hard: Amounts, now: nu
   const where = { namespace: 'default' }
   for (let poll = 0; poll < MAX_POLLS; poll++) {
     await sleep(POLL_MS, undefined, { ref: false })
-    const shown = await ifThere(tenant.get(resources.resourcequotas, QUOTA, where))
-    if (shown === undefined || !isShown(shown) || !equalJson(shown['status']?.hard, hard)) continue
+    const shown = await ignoreNotFound(tenant.get(resources.resourcequotas, CLUSTER_QUOTA_NAME, where))
+    if (shown === undefined || !isMirroredFromHost(shown) || !equalJson(shown['status']?.hard, hard)) continue
     const message = describeExcess(hard, shown['status'].used ?? {})
     if (message === undefined) return undefined
     await tenant
-      .create(resources.events, complaint(shown, 'QuotaExceeded', message, now), where)
+      .create(resources.events, buildWarningEvent(shown, 'QuotaExceeded', message, now), where)
       .catch((error: unknown) => {
         if (!isReason(error, 'AlreadyExists')) throw error
       })

@@ -1,17 +1,17 @@
 /** The VirtualCluster reconciler. It decides which of the steps in steps/ run, and in which order. */
 import { withServer } from '../../cluster/pki/kubeconfig.ts'
 import { isReason } from '../../machinery/status.ts'
-import { chosenRules } from '../../syncer/policy/host-rules.ts'
-import { Unacceptable } from '../api/errors.ts'
+import { getNonDefaultRules } from '../../syncer/policy/host-rules.ts'
+import { InvalidSpecError } from '../api/errors.ts'
 import { getUid, toStateId, type ObjectUid } from '../api/ids.ts'
-import { FINALIZER, MANAGER, type VirtualCluster } from '../api/virtual-cluster.ts'
+import { FINALIZER, MANAGER_ANNOTATION, type VirtualCluster } from '../api/virtual-cluster.ts'
 import type { ControlPlane } from '../engines/engine.ts'
 import { ExposureMonitor, type ExposureMonitorOptions } from '../networking/exposure-monitor.ts'
-import type { Identified } from '../state/identify.ts'
-import { decisionOf, isLost, Undecided } from '../state/recovery.ts'
+import type { IdentifiedState } from '../state/identify.ts'
+import { getRecoveryDecision, isLost, RecoveryRequiredError } from '../state/recovery.ts'
 import type { Tombstone } from '../state/registry.ts'
 import type { ReconcileContext, Reconciliation } from './context.ts'
-import { Overtaken } from './status-writer.ts'
+import { OwnershipLostError } from './status-writer.ts'
 import { ensureControlPlane, prewarmControlPlane } from './steps/control-plane.ts'
 import { exposeApiServer, publishEndpoint } from './steps/expose.ts'
 import { deleteState, finalize } from './steps/finalize.ts'
@@ -35,14 +35,19 @@ export class Reconciler {
   constructor(options: ReconcilerOptions) {
     const exposures = new ExposureMonitor(options)
     this.tracker = new ClusterTracker({ ...options, exposures })
-    this.#context = { ...options, exposures, tracker: this.tracker, customRules: chosenRules(options.syncer.rules) }
+    this.#context = {
+      ...options,
+      exposures,
+      tracker: this.tracker,
+      customRules: getNonDefaultRules(options.syncer.rules),
+    }
   }
 
   /** Rejects if the reconciliation should be retried with backoff. */
   async reconcile(object: VirtualCluster): Promise<ReconcileResult> {
     const { namespace, name, deletionTimestamp, finalizers } = object.metadata
     if (deletionTimestamp !== undefined && !finalizers?.includes(FINALIZER)) return 'done'
-    if ((await this.#context.ownership.whose(object)) === 'other') {
+    if ((await this.#context.ownership.getOwner(object)) === 'other') {
       await this.tracker.release(namespace!, name!)
       return 'requeue-after-lease'
     }
@@ -58,9 +63,9 @@ export class Reconciler {
       const state = context.states.identify(object)
       this.tracker.track(object, state.id)
       // A cluster with a lost state is not claimed: the manager that has the state may return.
-      const claim = !isLost(object, state) || decisionOf(object) !== undefined
-      object = await context.statusWriter.mark(object, state.id, claim)
-      await context.transfers.admit(object, state)
+      const claim = !isLost(object, state) || getRecoveryDecision(object) !== undefined
+      object = await context.statusWriter.ensureMetadata(object, state.id, claim)
+      await context.transfers.acceptRequest(object, state)
       if (cached.spec.paused === true) await pause(context, object, state.id)
       else if (await completePause(context, object, state.id)) {
         await reportRestore(context, object, state.id)
@@ -69,19 +74,21 @@ export class Reconciler {
       return 'done'
     } catch (error) {
       // Another writer has changed the object, and the retry reads the new version.
-      if (isReason(error, 'Conflict') || error instanceof Overtaken) throw error
-      if (error instanceof Undecided) {
+      if (isReason(error, 'Conflict') || error instanceof OwnershipLostError) throw error
+      if (error instanceof RecoveryRequiredError) {
         await reportWaiting(context, object, error)
         // The manager that has the state may return and disappear again.
-        return object.metadata.annotations?.[MANAGER] === context.ownership.own ? 'done' : 'requeue-after-lease'
+        return object.metadata.annotations?.[MANAGER_ANNOTATION] === context.ownership.identity
+          ? 'done'
+          : 'requeue-after-lease'
       }
       await reportFailure(context, object, error)
-      if (error instanceof Unacceptable) return 'done'
+      if (error instanceof InvalidSpecError) return 'done'
       throw error
     }
   }
 
-  async #ensureRunning(object: VirtualCluster, state: Identified): Promise<void> {
+  async #ensureRunning(object: VirtualCluster, state: IdentifiedState): Promise<void> {
     const context = this.#context
     const owner = { namespace: object.metadata.namespace!, name: object.metadata.name! }
     const current: Reconciliation = { object, owner, state, running: this.tracker.running.get(state.id) }

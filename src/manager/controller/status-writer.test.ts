@@ -1,44 +1,44 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { resources } from '../../client/resources.ts'
-import { silent } from '../../cluster/log.ts'
+import { silentLog } from '../../cluster/log.ts'
 import { createCluster } from '../../index.ts'
-import { installDefinition } from '../api/install-crd.ts'
-import type { Finding } from '../api/reasons.ts'
-import { Notes } from './status-writer.ts'
-import type { Claims } from '../leader-election/ownership.ts'
+import { installCrd } from '../api/install-crd.ts'
+import type { ConditionUpdate } from '../api/reasons.ts'
+import { StatusWriter } from './status-writer.ts'
+import type { ClusterOwnership } from '../leader-election/ownership.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'
 
-const READY: Finding = ['Ready', 'True', 'Serving', 'it answers']
-const BROKEN: Finding = ['Ready', 'False', 'Error', 'it does not']
+const READY: ConditionUpdate = ['Ready', 'True', 'Serving', 'it answers']
+const BROKEN: ConditionUpdate = ['Ready', 'False', 'Error', 'it does not']
 
 test('StatusWriter writes the right status however late the informer is, and sends no empty patch', async () => {
   await using cluster = await createCluster({ nodes: 0, controllers: 'none' })
   const host = cluster.client
-  await installDefinition(host, silent)
+  await installCrd(host, silentLog)
   const at = { namespace: 'default' }
   const first = await host.create<VirtualCluster>(resources.virtualclusters, { metadata: { name: 'a', ...at }, spec: {} } as VirtualCluster) // prettier-ignore
   let told = first
-  const ownership = { own: 'default' } as Claims
-  const notes = new Notes({ host, ownership, virtualClusters: { get: () => told }, now: () => 0 })
+  const ownership = { identity: 'default' } as ClusterOwnership
+  const notes = new StatusWriter({ host, ownership, virtualClusters: { get: () => told }, now: () => 0 })
   const now = () => host.get<VirtualCluster>(resources.virtualclusters, 'a', at)
 
-  await notes.status(first, 'Running', { endpoint: 'https://a' }, [READY])
+  await notes.updateStatus(first, 'Running', { endpoint: 'https://a' }, [READY])
   told = await now()
-  notes.heard(told)
+  notes.observe(told)
   // From here on the host is silent.
-  await notes.status(told, 'Failed', {}, [BROKEN])
-  await notes.standing(told, { used: { pods: '1' }, outdatedPods: 2 })
-  await notes.status(told, 'Running', { endpoint: 'https://a' }, [READY])
+  await notes.updateStatus(told, 'Failed', {}, [BROKEN])
+  await notes.updateUsage(told, { used: { pods: '1' }, outdatedPods: 2 })
+  await notes.updateStatus(told, 'Running', { endpoint: 'https://a' }, [READY])
   const last = await now()
   const { phase, endpoint, used, outdatedPods, conditions } = last.status!
   assert.deepEqual({ phase, endpoint, used, outdatedPods }, { phase: 'Running', endpoint: 'https://a', used: { pods: '1' }, outdatedPods: 2 }) // prettier-ignore
   assert.deepEqual(conditions?.map(({ type, status }) => [type, status]), [['Ready', 'True']]) // prettier-ignore
 
-  await notes.status(first, 'Running', { endpoint: 'https://a' }, [READY])
-  await notes.standing(first, { used: { pods: '1' }, outdatedPods: 2 })
+  await notes.updateStatus(first, 'Running', { endpoint: 'https://a' }, [READY])
+  await notes.updateUsage(first, { used: { pods: '1' }, outdatedPods: 2 })
   assert.equal((await now()).metadata.resourceVersion, last.metadata.resourceVersion)
-  await notes.standing(first, { used: { pods: '0' } })
+  await notes.updateUsage(first, { used: { pods: '0' } })
   const { outdatedPods: _gone, ...rest } = last.status!
   assert.deepEqual((await now()).status, { ...rest, used: { pods: '0' } })
 })

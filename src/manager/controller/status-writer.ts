@@ -10,13 +10,13 @@ import { resources } from '../../client/resources.ts'
 import { isReason } from '../../machinery/status.ts'
 import { mergeDiff } from '../../syncer/translate/merge-patch.ts'
 import { revisionOf } from '../../syncer/host/pairs.ts'
-import type { Claims } from '../leader-election/ownership.ts'
+import type { ClusterOwnership } from '../leader-election/ownership.ts'
 import { withConditions } from '../api/conditions.ts'
-import type { Finding } from '../api/reasons.ts'
+import type { ConditionUpdate } from '../api/reasons.ts'
 import {
   FINALIZER,
-  MANAGER,
-  STATE,
+  MANAGER_ANNOTATION,
+  STATE_ANNOTATION,
   type Condition,
   type Phase,
   type VirtualCluster,
@@ -25,25 +25,25 @@ import {
 import { getUid, type ObjectUid, type StateId } from '../api/ids.ts'
 
 /** The previous owner of a VirtualCluster renewed its Lease during a takeover. */
-export class Overtaken extends Error {}
+export class OwnershipLostError extends Error {}
 
 /** The status fields that change while a cluster is in use. */
-export type Standing = Pick<VirtualClusterStatus, 'used' | 'outdatedPods' | 'waitMilliseconds'>
+export type UsageStatus = Pick<VirtualClusterStatus, 'used' | 'outdatedPods' | 'waitMilliseconds'>
 
-export interface NotesOptions {
+export interface StatusWriterOptions {
   readonly host: Client
-  readonly ownership: Claims
+  readonly ownership: ClusterOwnership
   /** The informer cache. */
   readonly virtualClusters: Pick<Informer<VirtualCluster>, 'get'>
   now(): number
 }
 
-export class Notes {
-  readonly #options: NotesOptions
+export class StatusWriter {
+  readonly #options: StatusWriterOptions
   /** Results of status patches that the informer has not delivered yet. The next patch is computed against them. */
   readonly #written = new Map<ObjectUid, VirtualCluster>()
 
-  constructor(options: NotesOptions) {
+  constructor(options: StatusWriterOptions) {
     this.#options = options
   }
 
@@ -51,30 +51,30 @@ export class Notes {
    * Adds the finalizer and the state id and, if `take` is set, claims the VirtualCluster for this manager.
    * @throws OwnershipLostError, or a Conflict if another writer was faster
    */
-  async mark(object: VirtualCluster, id: StateId, take: boolean): Promise<VirtualCluster> {
+  async ensureMetadata(object: VirtualCluster, id: StateId, take: boolean): Promise<VirtualCluster> {
     const { ownership } = this.#options
     const { finalizers = [], annotations, resourceVersion, deletionTimestamp } = object.metadata
-    const before = annotations?.[MANAGER]
-    const taken = !take || before === ownership.own
+    const before = annotations?.[MANAGER_ANNOTATION]
+    const taken = !take || before === ownership.identity
     const marked = finalizers.includes(FINALIZER)
-    if (marked && annotations?.[STATE] === id && taken) return object
+    if (marked && annotations?.[STATE_ANNOTATION] === id && taken) return object
     const written = await this.#patch(object, {
       resourceVersion,
-      annotations: { [STATE]: id, ...(!taken && { [MANAGER]: ownership.own }) },
+      annotations: { [STATE_ANNOTATION]: id, ...(!taken && { [MANAGER_ANNOTATION]: ownership.identity }) },
       ...(!marked && deletionTimestamp === undefined && { finalizers: [...finalizers, FINALIZER] }),
     })
-    if (taken || before === undefined || !(await ownership.returned(before))) return written
+    if (taken || before === undefined || !(await ownership.hasReturned(before))) return written
     await this.#patch(written, {
       resourceVersion: written.metadata.resourceVersion,
-      annotations: { [MANAGER]: before },
+      annotations: { [MANAGER_ANNOTATION]: before },
     })
-    throw new Overtaken(
+    throw new OwnershipLostError(
       `takeover cancelled: the manager in namespace ${before} is active again and keeps the virtual cluster`,
     )
   }
 
   /** Reads the object first, because other controllers may have added finalizers in the meantime. */
-  async letGo(object: VirtualCluster): Promise<void> {
+  async removeFinalizer(object: VirtualCluster): Promise<void> {
     const { host } = this.#options
     const where = { namespace: object.metadata.namespace! }
     try {
@@ -89,16 +89,16 @@ export class Notes {
   }
 
   /** Removes one-shot annotations that have been carried out, so that they do not apply again. */
-  async settle(object: VirtualCluster, fulfilled: readonly string[]): Promise<void> {
+  async removeAnnotations(object: VirtualCluster, fulfilled: readonly string[]): Promise<void> {
     if (fulfilled.every((name) => object.metadata.annotations?.[name] === undefined)) return
     await this.#patch(object, { annotations: Object.fromEntries(fulfilled.map((name) => [name, null])) })
   }
 
-  async status(
+  async updateStatus(
     object: VirtualCluster,
     phase: Phase,
     more: Omit<VirtualClusterStatus, 'phase' | 'conditions'>,
-    updates: readonly Finding[],
+    updates: readonly ConditionUpdate[],
   ): Promise<void> {
     const generation = object.metadata.generation ?? 1
     const updated = new Set(updates.map(([type]) => type))
@@ -108,7 +108,7 @@ export class Notes {
       ...(phase === 'Running' ? (['Renewed', 'StorePressure'] as const) : []),
     ])
     const at = { now: this.#options.now(), generation }
-    const before = this.latest(object).status
+    const before = this.getLatest(object).status
     const conditions = withConditions<Condition>(before?.conditions ?? [], updates, at)
     const { rules: _, ...old } = before ?? {}
     await this.#write(object, {
@@ -121,8 +121,8 @@ export class Notes {
   }
 
   /** Replaces the usage fields. A field that is absent is removed. */
-  async standing(object: VirtualCluster, usage: Standing): Promise<void> {
-    const { used: _used, outdatedPods: _outdated, waitMilliseconds: _wait, ...status } = this.latest(object).status!
+  async updateUsage(object: VirtualCluster, usage: UsageStatus): Promise<void> {
+    const { used: _used, outdatedPods: _outdated, waitMilliseconds: _wait, ...status } = this.getLatest(object).status!
     try {
       await this.#write(object, { ...status, ...usage })
     } catch (error) {
@@ -132,7 +132,7 @@ export class Notes {
   }
 
   /** Must be called for each informer event, including deletions. */
-  heard(object: VirtualCluster): void {
+  observe(object: VirtualCluster): void {
     const written = this.#written.get(getUid(object))
     if (written !== undefined && revisionOf(object) >= revisionOf(written)) this.#written.delete(getUid(object))
   }
@@ -141,7 +141,7 @@ export class Notes {
    * Returns the newest known version. A reconciliation may start before the informer has delivered the previous one's
    * write.
    */
-  latest(object: VirtualCluster): VirtualCluster {
+  getLatest(object: VirtualCluster): VirtualCluster {
     const { name, namespace, uid } = object.metadata
     const cached = this.#options.virtualClusters.get(namespace!, name!)
     const newest = cached?.metadata.uid === uid && revisionOf(cached!) > revisionOf(object) ? cached! : object
@@ -150,13 +150,13 @@ export class Notes {
   }
 
   async #write(object: VirtualCluster, status: VirtualClusterStatus): Promise<void> {
-    const change = mergeDiff(this.latest(object).status ?? {}, status)
+    const change = mergeDiff(this.getLatest(object).status ?? {}, status)
     if (change === undefined) return
     const { name, namespace, uid } = object.metadata
     const body = { metadata: { uid }, status: change }
     const where = { namespace: namespace!, subresource: 'status' }
     const written = await this.#options.host.patch<VirtualCluster>(resources.virtualclusters, name!, { type: 'merge', body }, where) // prettier-ignore
-    if (this.latest(written) === written) this.#written.set(getUid(object), written)
+    if (this.getLatest(written) === written) this.#written.set(getUid(object), written)
   }
 
   #patch(object: VirtualCluster, metadata: object): Promise<VirtualCluster> {

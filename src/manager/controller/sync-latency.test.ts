@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Waits } from './sync-latency.ts'
+import { SyncLatencies } from './sync-latency.ts'
 
 test('SyncLatencies reports the mean wait, and again only after a large change', () => {
-  const waits = new Waits()
+  const waits = new SyncLatencies()
   let told: number | undefined
   const look = (...waited: readonly number[]): number | undefined => {
     for (const one of waited) waits.add('a', one)
-    told = waits.of('a', told)
+    told = waits.getReportable('a', told)
     waits.forget('a')
     return told
   }
@@ -21,5 +21,5 @@ test('SyncLatencies reports the mean wait, and again only after a large change',
   assert.equal(look(), 200, 'nothing has waited since')
   assert.equal(look(400), 400)
   assert.equal(look(1), 1)
-  assert.equal(waits.of('b', undefined), undefined)
+  assert.equal(waits.getReportable('b', undefined), undefined)
 })

@@ -1,9 +1,9 @@
 /** Tracks how long changes wait before they are synced to the host, for `status.waitMilliseconds`. */
 
 /** Differences between latencies below this are not noticeable. */
-const SHORT = 10
+const NEGLIGIBLE_MS = 10
 
-export class Waits {
+export class SyncLatencies {
   /** By state id, for clusters that have synced a change since their last report. */
   readonly #sums = new Map<string, { total: number; count: number }>()
 
@@ -19,11 +19,11 @@ export class Waits {
    * Returns the latency to report. The `reported` value stays until the mean doubles or halves, which limits status
    * writes.
    */
-  of(id: string, reported: number | undefined): number | undefined {
+  getReportable(id: string, reported: number | undefined): number | undefined {
     const sum = this.#sums.get(id)
     if (sum === undefined) return reported
     const mean = Math.round(sum.total / sum.count)
-    const ratio = Math.max(mean, SHORT) / Math.max(reported ?? 0, SHORT)
+    const ratio = Math.max(mean, NEGLIGIBLE_MS) / Math.max(reported ?? 0, NEGLIGIBLE_MS)
     return reported === undefined || ratio >= 2 || ratio <= 0.5 ? mean : reported
   }
 

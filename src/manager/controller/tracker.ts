@@ -3,10 +3,10 @@ import type { Syncer } from '../../syncer/syncer.ts'
 import { getUid, type ObjectUid, type StateId } from '../api/ids.ts'
 import type { VirtualCluster, VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import type { ControlPlane, Engine } from '../engines/engine.ts'
-import type { Names } from '../networking/dns-servers.ts'
+import type { DnsServers } from '../networking/dns-servers.ts'
 import type { ExposureMonitor } from '../networking/exposure-monitor.ts'
 import { keyOf } from '../state/registry.ts'
-import type { References } from './config-references.ts'
+import type { ConfigReferences } from './config-references.ts'
 
 type EngineName = VirtualClusterSpec['engine']
 
@@ -25,8 +25,8 @@ export interface RunningCluster {
 export interface ClusterTrackerOptions {
   readonly engines: Readonly<Record<EngineName, Engine>>
   readonly syncer: Syncer
-  readonly dns: Names
-  readonly references: References
+  readonly dns: DnsServers
+  readonly references: ConfigReferences
   readonly exposures: ExposureMonitor
 }
 

@@ -7,29 +7,29 @@ import { createInterface } from 'node:readline'
 import { PassThrough } from 'node:stream'
 import { engineHeader } from '../../apiserver/authn/engine.ts'
 import type { Address } from '../../apiserver/dial/contract.ts'
-import { SENSITIVE, type ReachOptions } from '../../apiserver/dial/reach.ts'
-import { savedAtRest, type About } from '../../cluster/backup/create.ts'
+import { SENSITIVE_RANGES, type ReachOptions } from '../../apiserver/dial/reach.ts'
+import { createOfflineBackup, type BackupMetadata } from '../../cluster/backup/create.ts'
 import { ONLY_CLUSTER, openStore } from '../../cluster/storage/store.ts'
 import type { Clock } from '../../client/clock.ts'
 import { HttpsClient } from '../../client/https.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import { resources } from '../../client/resources.ts'
-import { OUTDATED_EXIT, OutdatedError } from '../../cluster/storage/revision-check.ts'
-import type { Elsewhere } from '../../apiserver/connect/elsewhere.ts'
+import { STALE_STATE_EXIT_CODE, StaleStateError } from '../../cluster/storage/revision-check.ts'
+import type { HostPodAccess } from '../../apiserver/connect/elsewhere.ts'
 import type { AskedService, GivenService, ServiceHost } from '../../apiserver/registry/services/host.ts'
 import type { LogSource } from '../../apiserver/connect/logs.ts'
-import type { Named, Used } from '../../apiserver/usage/contract.ts'
+import type { ObjectName, ResourceUsage } from '../../apiserver/usage/contract.ts'
 import type { Connection } from '../../client/connection.ts'
 import { StatusError, type Status } from '../../machinery/status.ts'
-import { Turns } from '../../machinery/turns.ts'
+import { Semaphore } from '../../machinery/turns.ts'
 import { memoryPressure } from '../../store/pressure.ts'
 import { NO_USAGE, type Usage } from '../../store/usage.ts'
 import type { ControlPlane, ControlPlaneSpec, Engine } from './engine.ts'
 import type { MemoryBudget } from '../memory/budget.ts'
 import { buildGrant, followGrant, type Grant } from '../memory/grant.ts'
 import { measureWithBackup } from '../memory/restore.ts'
-import { openGate, type Gate, type GateOptions } from '../pod-proxy/server.ts'
-import { Processes, startProcess } from './processes.ts'
+import { startPodProxy, type PodProxy, type PodProxyOptions } from '../pod-proxy/server.ts'
+import { ProcessPool, startProcess } from './processes.ts'
 import { RunningPlanes } from './running.ts'
 import { toStateId, type StateId } from '../api/ids.ts'
 
@@ -48,7 +48,7 @@ export interface DedicatedOptions {
   /** Returns the source of a tenant's pod logs. */
   logs(stateId: StateId): LogSource
   /** Returns the access to a tenant's pods and Services on the host. */
-  connections(stateId: StateId): Elsewhere
+  connections(stateId: StateId): HostPodAccess
   /** Returns the allocator of a tenant's Service addresses. */
   serviceHost(stateId: StateId): ServiceHost
   /** The host's ranges of cluster IPs. @default see ClusterOptions */
@@ -68,7 +68,7 @@ interface Running {
   readonly child: ChildProcess
   readonly plane: ControlPlane
   /** A fingerprint of the settings that only a new process can apply. */
-  readonly fixed: string
+  readonly startupFingerprint: string
 }
 
 /** The settings that a running process can apply. */
@@ -77,28 +77,28 @@ export interface Changes extends Pick<ControlPlaneSpec, 'pods' | 'names'> {
   readonly authentication?: object
 }
 
-const fixedOf = ({ audit, ownNodes }: ControlPlaneSpec): string => JSON.stringify([audit, ownNodes])
+const fingerprintStartupSettings = ({ audit, ownNodes }: ControlPlaneSpec): string => JSON.stringify([audit, ownNodes])
 
 /** Only a Kubernetes uid may become part of a path. */
-const UID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
+const UID_PATTERN = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
 /** Only catches a hung process. A start is slow on a busy machine, and starting over would take even longer. */
-const START_LIMIT = 300_000
+const START_TIMEOUT_MS = 300_000
 /** Each starting process keeps a core busy until it is ready. */
-const STARTS = 16
+const MAX_CONCURRENT_STARTS = 16
 /** A store whose files are smaller is not worth a thread to measure it: its process reports its size. */
 const MEASURE_FROM_BYTES = 1 << 20
 
 export class DedicatedEngine implements Engine {
   readonly #options: DedicatedOptions
   readonly #planes: RunningPlanes<Running>
-  readonly #starts = new Turns(STARTS)
-  readonly #processes: Processes
+  readonly #starts = new Semaphore(MAX_CONCURRENT_STARTS)
+  readonly #processes: ProcessPool
   #closed = false
 
   constructor(options: DedicatedOptions) {
     this.#options = options
     const start = (ahead: boolean) => startProcess(join(options.dataDir, 'compile-cache'), ahead)
-    this.#processes = new Processes({ clock: options.clock, start })
+    this.#processes = new ProcessPool({ clock: options.clock, start })
     this.#planes = new RunningPlanes((spec) => this.#starts.take(() => this.#start(spec)), stop)
   }
 
@@ -109,20 +109,20 @@ export class DedicatedEngine implements Engine {
   /** Only a changed audit policy or a changed address for the tenant's own nodes needs a new process. */
   async configure(spec: ControlPlaneSpec): Promise<boolean> {
     const running = await this.#planes.find(spec.stateId)
-    if (running?.child.connected === true && running.fixed === fixedOf(spec)) {
+    if (running?.child.connected === true && running.startupFingerprint === fingerprintStartupSettings(spec)) {
       const { pods, names, authentication } = spec
       this.#options.budget.setLimit(spec)
       const changes: Changes = { pods, names, ...(authentication && { authentication: authentication.config }) }
-      return running.child.send({ changes } satisfies Telling)
+      return running.child.send({ changes } satisfies ManagerMessage)
     }
     await this.#planes.stop(spec.stateId)
     return false
   }
 
-  async kept(): Promise<readonly StateId[]> {
+  async listStoredIds(): Promise<readonly StateId[]> {
     const names = await readdir(this.#options.dataDir).catch(() => [])
     return names
-      .filter((name) => UID.test(name) && existsSync(join(this.#options.dataDir, name, 'tenantry.db')))
+      .filter((name) => UID_PATTERN.test(name) && existsSync(join(this.#options.dataDir, name, 'tenantry.db')))
       .map(toStateId)
   }
 
@@ -142,7 +142,7 @@ export class DedicatedEngine implements Engine {
     return this.#planes.stopAll()
   }
 
-  async backup(stateId: StateId, about: About): Promise<AsyncIterable<Uint8Array>> {
+  async backup(stateId: StateId, about: BackupMetadata): Promise<AsyncIterable<Uint8Array>> {
     const { store = 'sqlite', serviceRange, budget } = this.#options
     // The data is loaded into the manager, under an account that a start of the cluster does not share.
     const account = `${stateId}/backup`
@@ -150,7 +150,7 @@ export class DedicatedEngine implements Engine {
     const close = (): Promise<void> => state.close().finally(() => budget.release(account))
     try {
       budget.admitBackup({ ...about.virtualCluster, stateId: account }, await state.measure(ONLY_CLUSTER))
-      return closeAfter(await savedAtRest(state, ONLY_CLUSTER, serviceRange(), about), close)
+      return closeAfter(await createOfflineBackup(state, ONLY_CLUSTER, serviceRange(), about), close)
     } catch (error) {
       await close()
       throw error
@@ -171,7 +171,7 @@ export class DedicatedEngine implements Engine {
   }
 
   #dir(stateId: StateId): string {
-    if (!UID.test(stateId)) throw new Error(`"${stateId}" is not a uid`)
+    if (!UID_PATTERN.test(stateId)) throw new Error(`"${stateId}" is not a uid`)
     return join(this.#options.dataDir, stateId)
   }
 
@@ -238,14 +238,15 @@ export class DedicatedEngine implements Engine {
       args.push('--advertise-address', reached.host, '--advertise-port', String(reached.port))
     else if (this.#options.advertiseAddress !== undefined)
       args.push('--advertise-address', this.#options.advertiseAddress)
-    args.push(...reachArguments(this.#options.reach ?? {}))
+    args.push(...buildEgressArguments(this.#options.reach ?? {}))
     const grant = buildGrant(budget, account)
     const { child, key } = this.#processes.take({ of: `${spec.namespace}/${spec.name}`, args, grant })
-    const send = (next: Grant) => child.connected && child.send({ grant: next } satisfies Telling, () => undefined)
+    const send = (next: Grant) =>
+      child.connected && child.send({ grant: next } satisfies ManagerMessage, () => undefined)
     child.once('close', followGrant(budget, account, grant, send))
     const { logs, connections, serviceHost, clock } = this.#options
     let text = ''
-    const channel = new Questions({
+    const channel = new ChildChannel({
       vacant: this.#options.vacant,
       logs: logs(spec.stateId),
       connections: connections(spec.stateId),
@@ -263,7 +264,7 @@ export class DedicatedEngine implements Engine {
     })
     channel.follow(child)
     child.once('exit', () => void channel.close())
-    await ready(child, spec)
+    await waitUntilReady(child, spec)
     this.#processes.prepare()
     await spec.incoming?.done?.()
     text = readFileSync(kubeconfig, 'utf8')
@@ -280,7 +281,7 @@ export class DedicatedEngine implements Engine {
       client,
       newClient,
       admin: new HttpsClient(config),
-      backup: (about: About) => channel.backup(child, about),
+      backup: (about: BackupMetadata) => channel.backup(child, about),
       describeStore: () => account.publishStatus(),
       revision: async () => Number((await client.list(resources.namespaces, { limit: 1 })).metadata.resourceVersion),
     }
@@ -288,7 +289,7 @@ export class DedicatedEngine implements Engine {
       if (this.#closed || !this.#planes.forget(spec.stateId)) return
       this.#options.onExit?.(spec.stateId, `its process exited with ${signal ?? code}`)
     })
-    return { child, plane, fixed: fixedOf(spec) }
+    return { child, plane, startupFingerprint: fingerprintStartupSettings(spec) }
   }
 }
 
@@ -311,21 +312,21 @@ async function stop({ child, plane }: Running): Promise<void> {
 }
 
 /** Resolves when the child prints its first line on standard output, which signals readiness. */
-async function ready(child: ChildProcess, { seen }: ControlPlaneSpec): Promise<void> {
+async function waitUntilReady(child: ChildProcess, { seen }: ControlPlaneSpec): Promise<void> {
   const lines = createInterface({ input: child.stdout! })
   let timer: NodeJS.Timeout | undefined
   try {
     await new Promise<void>((resolve, reject) => {
       timer = setTimeout(
-        () => reject(new Error(`the control plane's process is not ready after ${START_LIMIT / 1000} s`)),
-        START_LIMIT,
+        () => reject(new Error(`the control plane's process is not ready after ${START_TIMEOUT_MS / 1000} s`)),
+        START_TIMEOUT_MS,
       )
       lines.once('line', () => resolve())
       child.once('error', reject)
       child.once('exit', (code, signal) =>
         reject(
-          code === OUTDATED_EXIT && seen !== undefined
-            ? new OutdatedError(seen.revision)
+          code === STALE_STATE_EXIT_CODE && seen !== undefined
+            ? new StaleStateError(seen.revision)
             : new Error(`the control plane's process exited with ${signal ?? code} before it was ready`),
         ),
       )
@@ -340,8 +341,8 @@ async function ready(child: ChildProcess, { seen }: ControlPlaneSpec): Promise<v
   }
 }
 
-function reachArguments({ allowed = [], denied = [], outside = true }: ReachOptions): string[] {
-  const more = denied.filter((range) => !SENSITIVE.includes(range))
+function buildEgressArguments({ allowed = [], denied = [], outside = true }: ReachOptions): string[] {
+  const more = denied.filter((range) => !SENSITIVE_RANGES.includes(range))
   return [
     ...(allowed.length === 0 ? [] : ['--allow-calls', allowed.join(',')]),
     ...(more.length === 0 ? [] : ['--deny-calls', more.join(',')]),
@@ -350,12 +351,12 @@ function reachArguments({ allowed = [], denied = [], outside = true }: ReachOpti
 }
 
 /** A request from a child process to the manager, over the IPC channel. */
-export type Question =
+export type ChildRequest =
   | { readonly service: { readonly namespace: string; readonly name: string; readonly port: number } }
   /** Requests the first IP address of a pod. */
   | { readonly pod: { readonly namespace: string; readonly name: string } }
   /** Requests the resource usage of pods or nodes. */
-  | { readonly usage: 'pods' | 'nodes'; readonly names: readonly Named[] }
+  | { readonly usage: 'pods' | 'nodes'; readonly names: readonly ObjectName[] }
   /** Asks whether an address in the host's network is unused. */
   | { readonly vacant: string }
   /** Reports a change in the size of the stored data. */
@@ -368,25 +369,25 @@ export type Question =
   | { readonly ask: AskedService }
   /** Completes an `ask`, with the revision at which the Service was written, if it was. */
   | { readonly end: number; readonly revision?: number }
-  | Piece
+  | BackupChunk
 
 /** A base64 chunk of a requested backup; without `piece`, the end. The response is sent when the next chunk may follow. */
-interface Piece {
+interface BackupChunk {
   readonly backup: number
   readonly piece?: string
   readonly failed?: string
 }
 
 /** A message from the manager to a child process, other than a response. */
-export type Telling =
+export type ManagerMessage =
   | { readonly grant: Grant }
   | { readonly changes: Changes }
-  | { readonly save: { readonly id: number; readonly about: About } }
+  | { readonly save: { readonly id: number; readonly about: BackupMetadata } }
 
-export interface Answer {
+export interface ManagerResponse {
   readonly address?: Address
   readonly ip?: string
-  readonly used?: readonly (Used | null)[]
+  readonly used?: readonly (ResourceUsage | null)[]
   /** Whether the address is unused. */
   readonly vacant?: boolean
   readonly gate?: Connection
@@ -397,7 +398,7 @@ export interface Answer {
   readonly status?: Status
 }
 
-interface QuestionsOptions extends GateOptions {
+interface ChildChannelOptions extends PodProxyOptions {
   readonly vacant: DedicatedOptions['vacant']
   readonly serviceHost: ServiceHost
   onRenewal(): void
@@ -405,27 +406,27 @@ interface QuestionsOptions extends GateOptions {
 }
 
 /** The manager's side of the IPC channel to one child process. */
-class Questions {
-  readonly #options: QuestionsOptions
-  #gate: Promise<Gate> | undefined
+class ChildChannel {
+  readonly #options: ChildChannelOptions
+  #proxy: Promise<PodProxy> | undefined
   /** Proxies from before a certificate renewal, which may still carry connections. */
-  readonly #gates: Promise<Gate>[] = []
+  readonly #retiredProxies: Promise<PodProxy>[] = []
   /** Service writes in progress, by request id. */
-  readonly #asked = new Map<number, GivenService>()
+  readonly #serviceWrites = new Map<number, GivenService>()
   /** Backups in progress. */
   readonly #backups = new Map<number, PassThrough>()
-  #saved = 0
+  #lastBackupId = 0
   #closed = false
 
-  constructor(options: QuestionsOptions) {
+  constructor(options: ChildChannelOptions) {
     this.#options = options
   }
 
   follow(child: ChildProcess): void {
     child.on('message', (message) => {
-      const request = message as Question & { readonly id: number }
-      void this.#answer(request)
-        .catch((error: unknown): Answer => ({
+      const request = message as ChildRequest & { readonly id: number }
+      void this.#handle(request)
+        .catch((error: unknown): ManagerResponse => ({
           error: error instanceof Error ? error.message : String(error),
           ...(error instanceof StatusError && { status: error.status }),
         }))
@@ -433,25 +434,25 @@ class Questions {
     })
   }
 
-  async #answer(request: Question & { readonly id: number }): Promise<Answer> {
+  async #handle(request: ChildRequest & { readonly id: number }): Promise<ManagerResponse> {
     const { connections, serviceHost } = this.#options
     if ('ask' in request) {
       const given = await serviceHost.ask(request.ask)
       // The child process has exited in the meantime.
       if (this.#closed) given.end()
-      else if (!request.ask.dryRun) this.#asked.set(request.id, given)
+      else if (!request.ask.dryRun) this.#serviceWrites.set(request.id, given)
       return { given: { spec: given.spec, warnings: given.warnings } }
     }
     if ('end' in request) {
-      this.#asked.get(request.end)?.end(request.revision)
-      this.#asked.delete(request.end)
+      this.#serviceWrites.get(request.end)?.end(request.revision)
+      this.#serviceWrites.delete(request.end)
       return {}
     }
     if ('stored' in request) {
       this.#options.onUsage(request.stored)
       return {}
     }
-    if ('backup' in request) return this.#pass(request)
+    if ('backup' in request) return this.#writeChunk(request)
     if ('service' in request) {
       const { namespace, name, port } = request.service
       return { address: await connections.services.resolve(namespace, name, port) }
@@ -464,30 +465,30 @@ class Questions {
     if ('pod' in request) return { ip: await connections.address({ metadata: request.pod }) }
     if ('renewed' in request) {
       // The proxy's certificates are just as old, so the next request starts a new proxy.
-      if (this.#gate !== undefined) this.#gates.push(this.#gate)
-      this.#gate = undefined
+      if (this.#proxy !== undefined) this.#retiredProxies.push(this.#proxy)
+      this.#proxy = undefined
       this.#options.onRenewal()
       return {}
     }
     // The proxy starts at the first request. After a failure, the next request tries again.
-    this.#gate ??= openGate(this.#options).catch((error: unknown) => {
-      this.#gate = undefined
+    this.#proxy ??= startPodProxy(this.#options).catch((error: unknown) => {
+      this.#proxy = undefined
       throw error
     })
-    return { gate: (await this.#gate).connection }
+    return { gate: (await this.#proxy).connection }
   }
 
   /** Streams a backup from the child process. */
-  backup(child: ChildProcess, about: About): PassThrough {
-    const id = ++this.#saved
+  backup(child: ChildProcess, about: BackupMetadata): PassThrough {
+    const id = ++this.#lastBackupId
     const file = new PassThrough()
     this.#backups.set(id, file)
     file.once('close', () => this.#backups.delete(id))
-    child.send({ save: { id, about } } satisfies Telling, (error) => error && file.destroy(error))
+    child.send({ save: { id, about } } satisfies ManagerMessage, (error) => error && file.destroy(error))
     return file
   }
 
-  async #pass({ backup, piece, failed }: Piece): Promise<Answer> {
+  async #writeChunk({ backup, piece, failed }: BackupChunk): Promise<ManagerResponse> {
     const file = this.#backups.get(backup)
     if (file === undefined || file.destroyed) return { error: 'the backup download was cancelled' }
     if (failed !== undefined) file.destroy(new Error(failed))
@@ -504,8 +505,8 @@ class Questions {
     this.#closed = true
     for (const file of this.#backups.values())
       file.destroy(new Error("the control plane's process exited during the backup"))
-    for (const given of this.#asked.values()) given.end()
-    this.#asked.clear()
-    for (const opened of [...this.#gates, this.#gate]) await (await opened?.catch(() => undefined))?.close()
+    for (const given of this.#serviceWrites.values()) given.end()
+    this.#serviceWrites.clear()
+    for (const opened of [...this.#retiredProxies, this.#proxy]) await (await opened?.catch(() => undefined))?.close()
   }
 }

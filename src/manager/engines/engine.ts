@@ -4,9 +4,9 @@ import type { Readable } from 'node:stream'
 import type { AuditPolicy } from '../../apiserver/audit/policy.ts'
 import type { CheckedAuthentication } from '../../apiserver/authn/oidc/config.ts'
 import type { Client } from '../../client/contract.ts'
-import type { Incoming } from '../../cluster/backup/restore.ts'
-import type { About } from '../../cluster/backup/create.ts'
-import type { Seen } from '../../cluster/storage/revision-check.ts'
+import type { RestoreSource } from '../../cluster/backup/restore.ts'
+import type { BackupMetadata } from '../../cluster/backup/create.ts'
+import type { ObservedRevision } from '../../cluster/storage/revision-check.ts'
 import type { StoreStatus } from '../memory/status.ts'
 import type { StateId } from '../api/ids.ts'
 import type { ApiServerAddress } from '../networking/address.ts'
@@ -39,9 +39,9 @@ export interface ControlPlaneSpec {
   /** `spec.storeLimit`. @default the manager's */
   readonly storeLimit?: string | undefined
   /** The newest revision of the state that was observed outside the store. @default none */
-  readonly seen?: Seen
+  readonly seen?: ObservedRevision
   /** A backup to restore before the start. @default none */
-  readonly incoming?: Incoming
+  readonly incoming?: RestoreSource
   /** The cluster resumes from a pause that began at this time, in milliseconds since the epoch. */
   readonly pausedAt?: number
 }
@@ -70,7 +70,7 @@ export interface ControlPlane {
   /** Returns the newest revision of the state. */
   revision(): Promise<number>
   /** Streams a backup of the current state. */
-  backup(about: About): Readable
+  backup(about: BackupMetadata): Readable
 }
 
 /**
@@ -81,9 +81,9 @@ export interface ControlPlane {
  */
 export interface Engine {
   /** Returns the ids of the states that the engine stores. */
-  kept(): Promise<readonly StateId[]>
+  listStoredIds(): Promise<readonly StateId[]>
   /** Announces a new cluster whose pods run on the host, so that work that needs only its id can start early. */
-  expect?(stateId: StateId): void
+  prewarm?(stateId: StateId): void
   /** @throws StaleStateError; RecoveryRequiredError if the data does not fit into memory */
   ensure(spec: ControlPlaneSpec): Promise<ControlPlane>
   /**
@@ -92,7 +92,7 @@ export interface Engine {
    */
   configure(spec: ControlPlaneSpec): Promise<boolean>
   /** Streams a backup of a stopped cluster. */
-  backup(stateId: StateId, about: About): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>>
+  backup(stateId: StateId, about: BackupMetadata): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>>
   /** Stops one control plane and keeps its state. */
   stop(stateId: StateId): Promise<void>
   remove(stateId: StateId): Promise<void>

@@ -7,14 +7,14 @@ import type { ReachOptions } from '../../apiserver/dial/reach.ts'
 import type { ServiceHost } from '../../apiserver/registry/services/host.ts'
 import { join } from 'node:path'
 import { AuditLog } from '../../apiserver/audit/log.ts'
-import { savedAtRest, type About } from '../../cluster/backup/create.ts'
+import { createOfflineBackup, type BackupMetadata } from '../../cluster/backup/create.ts'
 import type { Client } from '../../client/contract.ts'
 import { SYNCER_USER } from '../../apiserver/authn/engine.ts'
 import { startCluster } from '../../cluster/cluster.ts'
 import type { Cluster, ClusterFacts } from '../../cluster/contract.ts'
 import { openRange } from '../../cluster/storage/keyspace.ts'
 import { simulatedNodes } from '../../cluster/simulated.ts'
-import type { Elsewhere } from '../../apiserver/connect/elsewhere.ts'
+import type { HostPodAccess } from '../../apiserver/connect/elsewhere.ts'
 import type { LogSource } from '../../apiserver/connect/logs.ts'
 import type { Runtime } from '../../cluster/runtime/runtime.ts'
 import { hostControllers, mixedControllers, virtualControllers } from '../../controllers/sets.ts'
@@ -24,7 +24,7 @@ import { measureWithBackup } from '../memory/restore.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import { RunningPlanes } from './running.ts'
 import { toStateId, type StateId } from '../api/ids.ts'
-import { guardOf } from '../../syncer/resources/pod/guard.ts'
+import { createPodGuard } from '../../syncer/resources/pod/guard.ts'
 
 export interface PackedOptions {
   readonly runtime: Runtime
@@ -44,7 +44,7 @@ export interface PackedOptions {
   /** The host's ranges of cluster IPs. @default see ClusterOptions */
   serviceRange(): string | undefined
   /** Returns the access to a tenant's pods on the host. */
-  connections(stateId: StateId): Elsewhere
+  connections(stateId: StateId): HostPodAccess
   /**
    * The egress policy of tenants' API servers. See {@link SENSITIVE} for the addresses that are denied unless allowed
    * here.
@@ -58,19 +58,19 @@ export interface PackedOptions {
 }
 
 /** Separates the keyspaces of virtual clusters from that of an embedded host. */
-const PREFIX = 'virtual/'
+const KEYSPACE_PREFIX = 'virtual/'
 
 /** A stopped cluster of up to this size stays in memory with its history, so that its watchers can resume. */
 const RESIDENT_BYTES = 4 << 20
 
 /** Returns the id of a state's keyspace, which also identifies the cluster in the runtime. */
-export const packedId = (stateId: StateId): string => PREFIX + stateId
+export const packedId = (stateId: StateId): string => KEYSPACE_PREFIX + stateId
 
 interface Running {
   readonly cluster: Cluster
   readonly plane: ControlPlane
   /** A fingerprint of the address for the tenant's own nodes, which can be set only at the start. */
-  readonly reached: string
+  readonly nodeAddressFingerprint: string
   /** Closes the syncer's client. */
   close(): Promise<void>
 }
@@ -80,7 +80,7 @@ export class PackedEngine implements Engine {
   readonly #planes: RunningPlanes<Running>
   readonly #logs = new Map<StateId, AuditLog>()
   /** The cluster that was last started before its first request. */
-  #ahead: Cluster | undefined
+  #startedEarly: Cluster | undefined
 
   constructor(options: PackedOptions) {
     this.#options = options
@@ -88,7 +88,7 @@ export class PackedEngine implements Engine {
   }
 
   /** Creating the keyspace takes one commit, which can overlap with the writes to the host. */
-  expect(stateId: StateId): void {
+  prewarm(stateId: StateId): void {
     // `ensure` reports a failure.
     openRange(this.#options.runtime.store, packedId(stateId), this.#options.serviceRange()).catch(() => undefined)
   }
@@ -100,13 +100,13 @@ export class PackedEngine implements Engine {
   async configure(spec: ControlPlaneSpec): Promise<boolean> {
     const running = await this.#planes.find(spec.stateId)
     if (running === undefined) return false
-    if (running.reached !== reachedBy(spec)) {
+    if (running.nodeAddressFingerprint !== fingerprintNodeAddress(spec)) {
       await this.#planes.stop(spec.stateId)
       return false
     }
     this.#options.budget.setLimit(spec)
     await running.cluster.setNames(spec.names)
-    running.cluster.setPodGuard(isOnHost(spec) ? guardOf(spec.pods) : undefined)
+    running.cluster.setPodGuard(isOnHost(spec) ? createPodGuard(spec.pods) : undefined)
     running.cluster.setAuthentication(spec.authentication)
     running.cluster.setAudit(spec.audit === undefined ? undefined : { policy: spec.audit, output: this.#log(spec) })
     return true
@@ -124,19 +124,19 @@ export class PackedEngine implements Engine {
     return log
   }
 
-  async kept(): Promise<readonly StateId[]> {
+  async listStoredIds(): Promise<readonly StateId[]> {
     const ids = await this.#options.runtime.store.ids()
-    return ids.filter((id) => id.startsWith(PREFIX)).map((id) => toStateId(id.slice(PREFIX.length)))
+    return ids.filter((id) => id.startsWith(KEYSPACE_PREFIX)).map((id) => toStateId(id.slice(KEYSPACE_PREFIX.length)))
   }
 
-  async backup(stateId: StateId, about: About): Promise<AsyncIterable<Uint8Array>> {
+  async backup(stateId: StateId, about: BackupMetadata): Promise<AsyncIterable<Uint8Array>> {
     // A cluster with only its own nodes does not use the host's Service CIDR.
     const { nodes, storeLimit } = about.virtualCluster.spec as VirtualClusterSpec
     const range = nodes === 'own' ? undefined : this.#options.serviceRange()
     const { runtime, budget } = this.#options
     const usage = await runtime.store.measure(packedId(stateId))
     budget.admitBackup({ ...about.virtualCluster, stateId, storeLimit }, usage)
-    const file = await savedAtRest(runtime.store, packedId(stateId), range, about)
+    const file = await createOfflineBackup(runtime.store, packedId(stateId), range, about)
     return file.once('close', () => void this.#unload(stateId))
   }
 
@@ -169,12 +169,12 @@ export class PackedEngine implements Engine {
   }
 
   /** Returns the options of a cluster whose pods run on the host. */
-  #onHost(spec: ControlPlaneSpec) {
+  #buildHostOptions(spec: ControlPlaneSpec) {
     const { vacant, services, serviceHost, logs, connections } = this.#options
     const range = this.#options.serviceRange()
     return {
       serviceIp: spec.serviceIp,
-      podGuard: guardOf(spec.pods),
+      podGuard: createPodGuard(spec.pods),
       sleepers: spec.mixed === true ? mixedControllers : virtualControllers,
       ...(vacant !== undefined && { vacant }),
       services: services(spec.stateId),
@@ -189,11 +189,11 @@ export class PackedEngine implements Engine {
    * A single new cluster is usually used right away, so it starts while its Secret is being written. Only one cluster
    * at a time starts early, so that unused clusters cost almost nothing.
    */
-  #beginAhead(cluster: Cluster): void {
-    if (!cluster.isAwaited || this.#ahead?.isAwaited === true) return
-    this.#ahead = cluster
+  #startEarly(cluster: Cluster): void {
+    if (!cluster.isAwaitingFirstUse || this.#startedEarly?.isAwaitingFirstUse === true) return
+    this.#startedEarly = cluster
     // Two ticks later, the commit is in flight.
-    setImmediate(() => setImmediate(() => cluster.isAwaited && cluster.begin()))
+    setImmediate(() => setImmediate(() => cluster.isAwaitingFirstUse && cluster.start()))
   }
 
   async #start(spec: ControlPlaneSpec): Promise<Running> {
@@ -216,7 +216,7 @@ export class PackedEngine implements Engine {
       ...(spec.audit !== undefined && { audit: { policy: spec.audit, output: this.#log(spec) } }),
       // Tenants must not reach everything that this process can reach.
       reach: this.#options.reach ?? {},
-      ...(isOnHost(spec) ? this.#onHost(spec) : onOwnNodes(runtime.now)),
+      ...(isOnHost(spec) ? this.#buildHostOptions(spec) : buildOwnNodesOptions(runtime.now)),
       ...(spec.mixed === true && { mixed: true }),
       ...(spec.ownNodes !== undefined &&
         spec.ownNodes !== 'here' && { advertiseAddress: spec.ownNodes.host, advertisePort: spec.ownNodes.port }),
@@ -227,15 +227,15 @@ export class PackedEngine implements Engine {
     const newClient = () => cluster.clientAs(SYNCER_USER)
     cluster.onRenewal(() => this.#options.onRenewal(spec.stateId))
     // The next `ensure` starts over.
-    cluster.kept.catch(() => void this.#planes.stop(spec.stateId))
+    cluster.persisted.catch(() => void this.#planes.stop(spec.stateId))
     let client: Client | undefined
     return {
       cluster,
-      reached: reachedBy(spec),
+      nodeAddressFingerprint: fingerprintNodeAddress(spec),
       close: async () => client?.close(),
       plane: {
         endpoint: cluster.endpoint,
-        kept: cluster.kept,
+        kept: cluster.persisted,
         get kubeconfig() {
           return cluster.kubeconfig
         },
@@ -246,7 +246,7 @@ export class PackedEngine implements Engine {
         admin: cluster.client,
         beforeUse: async (prepare) => {
           await cluster.beforeUse(prepare)
-          this.#beginAhead(cluster)
+          this.#startEarly(cluster)
         },
         describeStore: () => account.publishStatus(),
         revision: async () => cluster.revision,
@@ -256,13 +256,13 @@ export class PackedEngine implements Engine {
   }
 }
 
-const reachedBy = ({ ownNodes }: ControlPlaneSpec): string => JSON.stringify(ownNodes ?? null)
+const fingerprintNodeAddress = ({ ownNodes }: ControlPlaneSpec): string => JSON.stringify(ownNodes ?? null)
 
 /** Whether any of the cluster's pods run on the host. */
 const isOnHost = ({ ownNodes, mixed }: ControlPlaneSpec): boolean => ownNodes === undefined || mixed === true
 
 /** Returns the options of a self-contained cluster. */
-function onOwnNodes(now: () => number) {
+function buildOwnNodesOptions(now: () => number) {
   return {
     controllers: (facts: ClusterFacts) => hostControllers({ ...facts, nodes: 0, bootstrapSigner: true }),
     ...simulatedNodes(now),

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict'
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { test, type TestContext } from 'node:test'
-import { AHEAD, LINGER, Processes } from './processes.ts'
+import { SPARE_DELAY_MS, SPARE_LINGER_MS, ProcessPool } from './processes.ts'
 
 const ECHO = 'process.on("message", (orders) => process.send(orders))'
 
 function setUp(t: TestContext, { refusesAhead = false } = {}) {
   const started: { readonly child: ChildProcess; readonly ahead: boolean }[] = []
   const timers = new Set<{ readonly delay: number; readonly run: () => void }>()
-  const processes = new Processes({
+  const processes = new ProcessPool({
     clock: {
       after(delay, run) {
         const timer = { delay, run }
@@ -49,11 +49,11 @@ async function end(child: ChildProcess): Promise<void> {
 
 test('ProcessPool starts a spare only after the first process is taken', async (t) => {
   const { started, pass, take } = setUp(t)
-  pass(LINGER)
+  pass(SPARE_LINGER_MS)
   assert.equal(started.length, 0)
   await take('a')
   assert.equal(started.length, 1)
-  pass(AHEAD)
+  pass(SPARE_DELAY_MS)
   assert.equal(await take('b'), started[1]!.child)
   assert.deepEqual(started.map(({ ahead }) => ahead), [false, true]) // prettier-ignore
 })
@@ -61,8 +61,8 @@ test('ProcessPool starts a spare only after the first process is taken', async (
 test('ProcessPool starts one spare after the last of several starts', async (t) => {
   const { started, pass, take } = setUp(t)
   await Promise.all([take('a'), take('b'), take('c')])
-  pass(AHEAD)
-  pass(LINGER)
+  pass(SPARE_DELAY_MS)
+  pass(SPARE_LINGER_MS)
   assert.deepEqual(started.map(({ ahead }) => ahead), [false, false, false, true]) // prettier-ignore
   assert.equal(started[3]!.child.killed, false)
 })
@@ -71,29 +71,29 @@ for (const first of ['the last one ends', 'the next one is prepared'])
   test(`ProcessPool stops the spare some time after the last process if first ${first}`, async (t) => {
     const { started, pass, take } = setUp(t)
     const child = await take('a')
-    if (first === 'the next one is prepared') pass(AHEAD)
+    if (first === 'the next one is prepared') pass(SPARE_DELAY_MS)
     await end(child)
-    pass(AHEAD)
+    pass(SPARE_DELAY_MS)
     assert.equal(started[1]!.child.killed, false)
-    pass(LINGER)
+    pass(SPARE_LINGER_MS)
     assert.equal(started[1]!.child.killed, true)
   })
 
 test('ProcessPool does not stop a spare that is taken while it lingers', async (t) => {
   const { processes, pass, take } = setUp(t)
   await end(await take('a'))
-  pass(AHEAD)
+  pass(SPARE_DELAY_MS)
   const { child } = processes.take({ of: 'b', args: [] })
-  pass(LINGER)
+  pass(SPARE_LINGER_MS)
   assert.equal(child.killed, false)
 })
 
 test('ProcessPool neither assigns nor keeps restarting a spare that has exited', async (t) => {
   const { started, pass, take } = setUp(t)
   await take('a')
-  pass(AHEAD)
+  pass(SPARE_DELAY_MS)
   await end(started[1]!.child)
-  pass(LINGER)
+  pass(SPARE_LINGER_MS)
   assert.equal(started.length, 2)
   assert.equal(await take('b'), started[2]!.child)
 })
@@ -101,16 +101,16 @@ test('ProcessPool neither assigns nor keeps restarting a spare that has exited',
 test('ProcessPool starts a process on demand if the spare failed to start', async (t) => {
   const { started, pass, take } = setUp(t, { refusesAhead: true })
   await take('a')
-  pass(AHEAD)
+  pass(SPARE_DELAY_MS)
   assert.equal(await take('b'), started[1]!.child)
 })
 
 test('ProcessPool keeps and starts no spare after close', async (t) => {
   const { processes, started, pass, take } = setUp(t)
   await take('a')
-  pass(AHEAD)
+  pass(SPARE_DELAY_MS)
   processes.close()
   processes.prepare()
-  pass(LINGER)
+  pass(SPARE_LINGER_MS)
   assert.deepEqual(started.map(({ child }) => child.killed), [false, true]) // prettier-ignore
 })

@@ -17,7 +17,7 @@ import { ownFile } from '../../machinery/own-file.ts'
 import type { Grant } from '../memory/grant.ts'
 
 /** The first message to a process, which assigns it to a cluster. */
-export interface Orders {
+export interface Assignment {
   /** The `namespace/name` of the virtual cluster, for the process title. */
   readonly of: string
   /** The arguments of `tenantry cluster`. */
@@ -26,44 +26,44 @@ export interface Orders {
   readonly grant?: Grant
 }
 
-export interface Started {
+export interface StartedProcess {
   readonly child: ChildProcess
   /** The secret with which the manager authenticates to the process. */
   readonly key: string
 }
 
-export interface ProcessesOptions {
+export interface ProcessPoolOptions {
   readonly clock: Pick<Clock, 'after'>
   /** Starts a process that waits for its assignment. `ahead` is true for a spare. */
-  start(ahead: boolean): Started
+  start(ahead: boolean): StartedProcess
 }
 
 /** The delay between a start and the next spare, which leaves the CPU to the first requests of the new cluster. */
-export const AHEAD = 1000
+export const SPARE_DELAY_MS = 1000
 /** How long a spare is kept after the last control plane has exited. */
-export const LINGER = 5 * 60_000
+export const SPARE_LINGER_MS = 5 * 60_000
 
-export class Processes {
-  readonly #options: ProcessesOptions
-  #spare: Started | undefined
+export class ProcessPool {
+  readonly #options: ProcessPoolOptions
+  #spare: StartedProcess | undefined
   #used = 0
   #cancel: (() => void) | undefined
   #closed = false
 
-  constructor(options: ProcessesOptions) {
+  constructor(options: ProcessPoolOptions) {
     this.#options = options
   }
 
   /** Assigns the spare or a new process to a cluster. The caller must stop the process. */
-  take(assignment: Orders): Started {
+  take(assignment: Assignment): StartedProcess {
     const started = this.#spare?.child.connected === true ? this.#spare : this.#options.start(false)
     const { child } = started
     this.#spare = undefined
     this.#cancel?.()
-    hold(child, true)
+    setKeepsAlive(child, true)
     this.#used++
     child.once('close', () => {
-      if (--this.#used === 0 && this.#spare !== undefined) this.#after(LINGER, () => this.#dismiss())
+      if (--this.#used === 0 && this.#spare !== undefined) this.#after(SPARE_LINGER_MS, () => this.#stopSpare())
     })
     // A failed send means that the process has exited, which the caller sees as an event.
     if (child.connected) child.send(assignment, () => undefined)
@@ -73,8 +73,8 @@ export class Processes {
   /** Called when a process is ready. Schedules the next spare; a start in the meantime cancels that. */
   prepare(): void {
     if (this.#spare !== undefined) return
-    this.#after(AHEAD, () => {
-      let spare: Started
+    this.#after(SPARE_DELAY_MS, () => {
+      let spare: StartedProcess
       try {
         spare = this.#options.start(true)
       } catch {
@@ -82,11 +82,11 @@ export class Processes {
         return
       }
       this.#spare = spare
-      hold(spare.child, false)
+      setKeepsAlive(spare.child, false)
       // A spare that dies is not replaced before the next `take`, because its replacement might die in the same way.
       const lost = (): void => void (this.#spare === spare && (this.#spare = undefined))
       spare.child.on('error', lost).once('exit', lost)
-      if (this.#used === 0) this.#after(LINGER, () => this.#dismiss())
+      if (this.#used === 0) this.#after(SPARE_LINGER_MS, () => this.#stopSpare())
     })
   }
 
@@ -94,7 +94,7 @@ export class Processes {
   close(): void {
     this.#closed = true
     this.#cancel?.()
-    this.#dismiss()
+    this.#stopSpare()
   }
 
   #after(delay: number, run: () => void): void {
@@ -102,7 +102,7 @@ export class Processes {
     if (!this.#closed) this.#cancel = this.#options.clock.after(delay, run)
   }
 
-  #dismiss(): void {
+  #stopSpare(): void {
     // A spare has nothing to clean up.
     this.#spare?.child.kill('SIGKILL')
     this.#spare = undefined
@@ -110,7 +110,7 @@ export class Processes {
 }
 
 /** Sets whether a child keeps this process from exiting. */
-function hold(child: ChildProcess, yes: boolean): void {
+function setKeepsAlive(child: ChildProcess, yes: boolean): void {
   for (const handle of [child, child.channel, child.stdout as Socket | null]) handle?.[yes ? 'ref' : 'unref']()
 }
 
@@ -118,12 +118,12 @@ function hold(child: ChildProcess, yes: boolean): void {
  * A small young generation keeps a single-tenant process small. The optimizing compilers are disabled at run time until
  * there is load, not by a flag here (`cli/commands/cluster.ts`).
  */
-const SMALL = ['--max-semi-space-size=2']
+const SMALL_NODE_FLAGS = ['--max-semi-space-size=2']
 /** Makes glibc use one arena for all threads, and return the free top of the heap to the system. */
-const SMALL_HEAP = { MALLOC_ARENA_MAX: '1', MALLOC_TRIM_THRESHOLD_: '131072' }
+const SMALL_HEAP_ENV = { MALLOC_ARENA_MAX: '1', MALLOC_TRIM_THRESHOLD_: '131072' }
 
 /** @param compiled the compile cache directory, used unless this process has one */
-export function startProcess(compiled: string, ahead: boolean): Started {
+export function startProcess(compiled: string, ahead: boolean): StartedProcess {
   // In the published build this is a separate file; see scripts/build/program.ts.
   const main = fileURLToPath(ownFile(import.meta.url, 'cli/dedicated')).replace(/\.js$/, '.cjs')
   // Node returns the subdirectory of the cache for its own version.
@@ -131,11 +131,11 @@ export function startProcess(compiled: string, ahead: boolean): Started {
   const key = randomBytes(32).toString('base64url')
   const env = {
     ...process.env,
-    ...SMALL_HEAP,
+    ...SMALL_HEAP_ENV,
     [ENGINE_KEY]: key,
     NODE_COMPILE_CACHE: cache === undefined ? compiled : dirname(cache),
   }
-  const args = [...SMALL, main, ...(ahead ? ['--ahead'] : [])]
+  const args = [...SMALL_NODE_FLAGS, main, ...(ahead ? ['--ahead'] : [])]
   // The IPC channel closes however this process exits, and the child then exits too.
   return { child: spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit', 'ipc'], env }), key }
 }

@@ -2,7 +2,7 @@
 import { parseJson } from '../../machinery/codec/json.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { parseBytes } from '../api/store-limit.ts'
-import { checkDefaults } from '../isolation/profiles.ts'
+import { validateIsolationDefaults } from '../isolation/profiles.ts'
 
 export interface PolicyDefaults {
   /** The value of `--isolation`. Absent if the installer cannot read it: then any `spec.isolation` needs `escalate`. */
@@ -39,7 +39,7 @@ export function describesDefaults(literal: string, defaults: PolicyDefaults): bo
 
 function normalize({ isolation, sandboxClass, storeLimit }: PolicyDefaults): object {
   return {
-    ...(isolation !== undefined && { isolation: { profile: 'shared', ...checkDefaults(isolation) } }),
+    ...(isolation !== undefined && { isolation: { profile: 'shared', ...validateIsolationDefaults(isolation) } }),
     sandboxClass,
     storeLimit: parseBytes(storeLimit) ?? storeLimit,
   }

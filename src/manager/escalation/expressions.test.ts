@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../machinery/object.ts'
-import { controlPlaneDefinitions } from '../cluster-api/definitions.ts'
-import { definition } from '../api/crd.ts'
+import { controlPlaneCrds } from '../cluster-api/definitions.ts'
+import { virtualClusterCrd } from '../api/crd.ts'
 import { describesDefaults, formatCelLiteral } from './defaults.ts'
 import { MATCH_CONDITIONS, VALIDATIONS, VARIABLES } from './expressions.ts'
 
@@ -51,7 +51,7 @@ function listFields(schema: Schema, prefix = ''): string[] {
 }
 
 test('every field of VirtualCluster and TenantryControlPlane is classified for the escalation policy', () => {
-  const fields = new Set([definition, controlPlaneDefinitions[0]!].flatMap((crd) => listFields(specOf(crd))))
+  const fields = new Set([virtualClusterCrd, controlPlaneCrds[0]!].flatMap((crd) => listFields(specOf(crd))))
   assert.deepEqual(
     [...fields].toSorted(),
     [...CHECKED, ...Object.keys(HARMLESS)].toSorted(),

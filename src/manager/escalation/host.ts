@@ -1,13 +1,13 @@
 /** Inspects the escalation policy on a host, and keeps it current for a manager that may write it. */
 import type { Client, Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import type { Log } from '../../controllers/contract.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import { includes, installedIn } from '../api/install-crd.ts'
+import { isSuperset, getInstallationNamespace } from '../api/install-crd.ts'
 import { DEFAULT_STORE_LIMIT } from '../api/store-limit.ts'
-import { INSTALLATION } from '../api/virtual-cluster.ts'
+import { INSTALLATION_ANNOTATION } from '../api/virtual-cluster.ts'
 import type { IsolationDefaults } from '../isolation/profiles.ts'
 import { describesDefaults, formatCelLiteral, type PolicyDefaults } from './defaults.ts'
 import {
@@ -43,8 +43,8 @@ export async function inspectPolicy(host: Client, defaults: PolicyDefaults): Pro
   const literal = (policy['spec'].variables?.[0]?.expression as string | undefined) ?? ''
   const isCurrent =
     describesDefaults(literal, defaults) &&
-    includes(policy['spec'], buildPolicySpec(literal)) &&
-    includes(binding['spec'], BINDING_SPEC)
+    isSuperset(policy['spec'], buildPolicySpec(literal)) &&
+    isSuperset(binding['spec'], BINDING_SPEC)
   return isCurrent ? 'current' : 'different'
 }
 
@@ -69,7 +69,7 @@ export async function reconcilePolicy(options: EscalationOptions): Promise<void>
   const state = await inspectPolicy(host, defaults)
   if (state === 'current') return
   // An installation without the policy has turned it off, or is older. That is the installer's decision.
-  const isOwn = state === 'different' || (state === 'missing' && (await installedIn(host)) === undefined)
+  const isOwn = state === 'different' || (state === 'missing' && (await getInstallationNamespace(host)) === undefined)
   if (isOwn && (await writePolicy(host, defaults))) return
   // A manager that is confined to namespaces can never read the policy, which is no fault.
   if (state === 'unreadable' && host.namespaces !== undefined) log.info(POLICY_WARNINGS[state])
@@ -90,8 +90,8 @@ export async function removeUnownedPolicy(host: Client): Promise<void> {
     [BINDINGS, binding],
     [POLICIES, policy],
   ] as const)
-    if (object !== undefined && object.metadata.annotations?.[INSTALLATION] === undefined)
-      await unlessForbidden(ifThere(host.delete(resource, POLICY_NAME)))
+    if (object !== undefined && object.metadata.annotations?.[INSTALLATION_ANNOTATION] === undefined)
+      await unlessForbidden(ignoreNotFound(host.delete(resource, POLICY_NAME)))
 }
 
 function collectDefaults({ isolation = {}, storeLimitBytes }: EscalationOptions): PolicyDefaults {
@@ -101,11 +101,13 @@ function collectDefaults({ isolation = {}, storeLimitBytes }: EscalationOptions)
 
 /** Returns the policy and its binding, or undefined without permission. */
 function readPolicy(host: Client): Promise<(KubeObject | undefined)[] | undefined> {
-  return unlessForbidden(Promise.all([POLICIES, BINDINGS].map((resource) => ifThere(host.get(resource, POLICY_NAME)))))
+  return unlessForbidden(
+    Promise.all([POLICIES, BINDINGS].map((resource) => ignoreNotFound(host.get(resource, POLICY_NAME)))),
+  )
 }
 
 async function servesPolicies(host: Client): Promise<boolean> {
-  const list = await ifThere(host.raw('GET', `/apis/${POLICY_API_VERSION}`))
+  const list = await ignoreNotFound(host.raw('GET', `/apis/${POLICY_API_VERSION}`))
   if (list === undefined) return false
   const { resources } = parseJson(list) as { readonly resources: readonly { readonly name: string }[] }
   return resources.some(({ name }) => name === POLICIES.resource)

@@ -1,43 +1,48 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { checkDefaults, IsolationError, wallsOf } from './profiles.ts'
+import { validateIsolationDefaults, IsolationError, resolveIsolation } from './profiles.ts'
 
 const owner = { namespace: 'tenants', name: 'team-a' }
 
 test('resolveIsolation defaults to shared nodes and the baseline standard', () => {
-  assert.deepEqual(wallsOf(undefined, owner), { podSecurity: 'baseline' })
-  assert.deepEqual(wallsOf({ podSecurity: 'restricted' }, owner), { podSecurity: 'restricted' })
-  assert.deepEqual(wallsOf({}, owner, { profile: 'trusted' }), { podSecurity: 'privileged' })
+  assert.deepEqual(resolveIsolation(undefined, owner), { podSecurity: 'baseline' })
+  assert.deepEqual(resolveIsolation({ podSecurity: 'restricted' }, owner), { podSecurity: 'restricted' })
+  assert.deepEqual(resolveIsolation({}, owner, { profile: 'trusted' }), { podSecurity: 'privileged' })
 })
 
 test('resolveIsolation requires a RuntimeClass for the profile sandboxed', () => {
   const networkPolicy = { enabled: true }
   const walls = { podSecurity: 'baseline', runtimeClass: 'gvisor', runtimeClasses: ['gvisor'], networkPolicy }
-  assert.deepEqual(wallsOf({ profile: 'sandboxed' }, owner, { sandbox: 'gvisor' }), walls)
-  assert.deepEqual(wallsOf({ profile: 'sandboxed', runtimeClass: 'gvisor' }, owner), walls)
-  assert.throws(() => wallsOf({ profile: 'sandboxed' }, owner), IsolationError)
+  assert.deepEqual(resolveIsolation({ profile: 'sandboxed' }, owner, { sandbox: 'gvisor' }), walls)
+  assert.deepEqual(resolveIsolation({ profile: 'sandboxed', runtimeClass: 'gvisor' }, owner), walls)
+  assert.throws(() => resolveIsolation({ profile: 'sandboxed' }, owner), IsolationError)
 })
 
 test('resolveIsolation accepts services: node only if the node agent is installed', () => {
   const walls = { podSecurity: 'baseline', services: 'node', gate: 'tenantry:1' }
-  assert.deepEqual(wallsOf({ services: 'node' }, owner, { gate: 'tenantry:1' }), walls)
-  assert.deepEqual(wallsOf({ services: 'host' }, owner, { gate: 'tenantry:1' }).gate, undefined)
+  assert.deepEqual(resolveIsolation({ services: 'node' }, owner, { gate: 'tenantry:1' }), walls)
+  assert.deepEqual(resolveIsolation({ services: 'host' }, owner, { gate: 'tenantry:1' }).gate, undefined)
   assert.throws(
-    () => wallsOf({ services: 'node' }, owner),
+    () => resolveIsolation({ services: 'node' }, owner),
     /^Error: spec\.isolation\.services is node, but .* nodeServices\.enabled$/,
   )
 })
 
 test('resolveIsolation selects dedicated nodes by a label', () => {
-  const { nodeSelector, tolerations } = wallsOf({ profile: 'dedicated' }, owner)
+  const { nodeSelector, tolerations } = resolveIsolation({ profile: 'dedicated' }, owner)
   assert.deepEqual(nodeSelector, { 'tenantry.dev/virtual-cluster': 'tenants.team-a' })
   assert.deepEqual(tolerations, [{ key: 'tenantry.dev/virtual-cluster', operator: 'Equal', value: 'tenants.team-a' }])
-  assert.deepEqual(wallsOf({ profile: 'dedicated', nodeSelector: { pool: 'a' } }, owner).nodeSelector, { pool: 'a' })
-  assert.throws(() => wallsOf({ profile: 'dedicated' }, { ...owner, namespace: 'n'.repeat(63) }), IsolationError)
+  assert.deepEqual(resolveIsolation({ profile: 'dedicated', nodeSelector: { pool: 'a' } }, owner).nodeSelector, {
+    pool: 'a',
+  })
+  assert.throws(
+    () => resolveIsolation({ profile: 'dedicated' }, { ...owner, namespace: 'n'.repeat(63) }),
+    IsolationError,
+  )
 })
 
 test('resolveIsolation takes network isolation from the profile, unless the spec overrides it', () => {
-  const wallOf = (isolation: object, defaults = {}) => wallsOf(isolation, owner, defaults).networkPolicy
+  const wallOf = (isolation: object, defaults = {}) => resolveIsolation(isolation, owner, defaults).networkPolicy
   assert.deepEqual(wallOf({ profile: 'dedicated' }), { enabled: true })
   assert.equal(wallOf({ profile: 'dedicated', networkPolicy: { enabled: false } }), undefined)
   assert.equal(wallOf({}), undefined)
@@ -60,11 +65,14 @@ test('resolveIsolation takes network isolation from the profile, unless the spec
 })
 
 test('resolveIsolation applies the default podSecurity to every profile but trusted, unless the spec sets its own', () => {
-  const restricted = checkDefaults({ podSecurity: 'restricted' })
-  assert.equal(wallsOf({}, owner, restricted).podSecurity, 'restricted')
-  assert.equal(wallsOf({ profile: 'dedicated' }, owner, restricted).podSecurity, 'restricted')
-  assert.equal(wallsOf({ profile: 'trusted' }, owner, restricted).podSecurity, 'privileged')
-  assert.equal(wallsOf({ podSecurity: 'baseline' }, owner, restricted).podSecurity, 'baseline')
-  assert.equal(wallsOf({ profile: 'dedicated' }, owner, { podSecurity: 'privileged' }).podSecurity, 'baseline')
-  assert.throws(() => checkDefaults({ podSecurity: 'strict' }), /podSecurity is "strict"; it must be one of privileged/)
+  const restricted = validateIsolationDefaults({ podSecurity: 'restricted' })
+  assert.equal(resolveIsolation({}, owner, restricted).podSecurity, 'restricted')
+  assert.equal(resolveIsolation({ profile: 'dedicated' }, owner, restricted).podSecurity, 'restricted')
+  assert.equal(resolveIsolation({ profile: 'trusted' }, owner, restricted).podSecurity, 'privileged')
+  assert.equal(resolveIsolation({ podSecurity: 'baseline' }, owner, restricted).podSecurity, 'baseline')
+  assert.equal(resolveIsolation({ profile: 'dedicated' }, owner, { podSecurity: 'privileged' }).podSecurity, 'baseline')
+  assert.throws(
+    () => validateIsolationDefaults({ podSecurity: 'strict' }),
+    /podSecurity is "strict"; it must be one of privileged/,
+  )
 })

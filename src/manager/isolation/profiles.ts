@@ -7,9 +7,9 @@
  */
 import { networkPolicyRules } from '../../machinery/kinds/networking/policy.ts'
 import type { Level } from '../../machinery/podsecurity/policy.ts'
-import type { NetworkWall } from '../../syncer/policy/network-isolation.ts'
-import type { Walls } from '../../syncer/policy/isolation.ts'
-import { checkAllowance } from './quota.ts'
+import type { NetworkIsolation } from '../../syncer/policy/network-isolation.ts'
+import type { IsolationPolicy } from '../../syncer/policy/isolation.ts'
+import { validateQuotaAndLimits } from './quota.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 
@@ -17,7 +17,7 @@ export type Isolation = NonNullable<VirtualClusterSpec['isolation']>
 export type Profile = NonNullable<Isolation['profile']>
 
 /** The host administrator's defaults for fields that `spec.isolation` does not set. */
-export interface IsolationDefaults extends Pick<Walls, 'quota' | 'limits' | 'networkPolicy'> {
+export interface IsolationDefaults extends Pick<IsolationPolicy, 'quota' | 'limits' | 'networkPolicy'> {
   /** @default 'shared' */
   readonly profile?: Profile
   /** See `defaultPodSecurity`. @default that of the profile */
@@ -29,28 +29,33 @@ export interface IsolationDefaults extends Pick<Walls, 'quota' | 'limits' | 'net
 }
 
 /** The key of the label and of the taint on nodes that are dedicated to one virtual cluster. */
-const NODES = 'tenantry.dev/virtual-cluster'
-const MAX_VALUE = 63
+const DEDICATED_NODE_KEY = 'tenantry.dev/virtual-cluster'
+const MAX_LABEL_VALUE_LENGTH = 63
 
-const UNSERVED = 'services is node, but the node agent is not installed: install Tenantry with nodeServices.enabled'
+const NO_NODE_AGENT_MESSAGE =
+  'services is node, but the node agent is not installed: install Tenantry with nodeServices.enabled'
 
 /** The isolation settings are invalid or incomplete. */
 export class IsolationError extends Error {}
 
 /** @throws IsolationError */
-export function wallsOf(isolation: Isolation = {}, owner: Owner, defaults: IsolationDefaults = {}): Walls {
+export function resolveIsolation(
+  isolation: Isolation = {},
+  owner: Owner,
+  defaults: IsolationDefaults = {},
+): IsolationPolicy {
   const { profile = defaults.profile ?? 'shared', quota = defaults.quota, limits = defaults.limits, ...own } = isolation
   const podSecurity = defaultPodSecurity(profile, defaults)
   const given = { ...(podSecurity && { podSecurity }), networkPolicy: defaults.networkPolicy, ...own }
-  const { networkPolicy, ...policy } = { ...PROFILES[profile](owner, own, defaults), ...definedOf(given) }
+  const { networkPolicy, ...policy } = { ...PROFILES[profile](owner, own, defaults), ...omitNullish(given) }
   try {
-    const network = networkPolicy && checkNetwork(networkPolicy)
-    if (policy.services === 'node' && defaults.gate === undefined) throw new Error(UNSERVED)
+    const network = networkPolicy && validateNetworkPolicy(networkPolicy)
+    if (policy.services === 'node' && defaults.gate === undefined) throw new Error(NO_NODE_AGENT_MESSAGE)
     return {
       ...policy,
       ...(network && { networkPolicy: network }),
       ...(policy.services === 'node' && { gate: defaults.gate! }),
-      ...checkAllowance({ ...(quota && { quota }), ...(limits && { limits }) }),
+      ...validateQuotaAndLimits({ ...(quota && { quota }), ...(limits && { limits }) }),
     }
   } catch (error) {
     throw new IsolationError(`spec.isolation.${(error as Error).message}`)
@@ -67,12 +72,12 @@ function defaultPodSecurity(profile: Profile, defaults: IsolationDefaults): Leve
 }
 
 /** Drops null and undefined fields, so that they do not override the profile. */
-function definedOf<T extends object>(object: T): T {
+function omitNullish<T extends object>(object: T): T {
   return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined && value !== null)) as T
 }
 
 /** Returns undefined if network isolation is disabled. @throws Error that names the invalid field */
-function checkNetwork(network: NetworkWall): NetworkWall | undefined {
+function validateNetworkPolicy(network: NetworkIsolation): NetworkIsolation | undefined {
   const { publicEgress: { cidr = '0.0.0.0/0', except = [] } = {}, ingress = [], egress = [] } = network
   const range = [{ to: [{ ipBlock: { cidr, except } }] }]
   for (const [path, rules] of [
@@ -92,7 +97,7 @@ function checkNetwork(network: NetworkWall): NetworkWall | undefined {
 const LEVELS: readonly Level[] = ['privileged', 'baseline', 'restricted']
 
 /** Validates the value of `--isolation`. @throws Error for anything but a profile or {profile, podSecurity, quota, limits, networkPolicy} */
-export function checkDefaults(given: unknown): IsolationDefaults {
+export function validateIsolationDefaults(given: unknown): IsolationDefaults {
   const { profile, podSecurity, quota, limits, networkPolicy, ...others } = (
     typeof given === 'object' ? (given ?? {}) : { profile: given }
   ) as Isolation
@@ -103,16 +108,18 @@ export function checkDefaults(given: unknown): IsolationDefaults {
     throw new Error(`podSecurity is ${JSON.stringify(podSecurity)}; it must be one of ${LEVELS.join(', ')}`)
   if (profile !== undefined && !PROFILE_NAMES.includes(profile))
     throw new Error(`unknown profile "${String(profile)}": it must be one of ${PROFILE_NAMES.join(', ')}`)
-  if (networkPolicy !== undefined) checkNetwork(networkPolicy)
+  if (networkPolicy !== undefined) validateNetworkPolicy(networkPolicy)
   return {
     ...(profile && { profile }),
     ...(podSecurity && { podSecurity }),
     ...(networkPolicy && { networkPolicy }),
-    ...checkAllowance({ ...(quota && { quota }), ...(limits && { limits }) }),
+    ...validateQuotaAndLimits({ ...(quota && { quota }), ...(limits && { limits }) }),
   }
 }
 
-const PROFILES: Readonly<Record<Profile, (owner: Owner, own: Isolation, defaults: IsolationDefaults) => Walls>> = {
+const PROFILES: Readonly<
+  Record<Profile, (owner: Owner, own: Isolation, defaults: IsolationDefaults) => IsolationPolicy>
+> = {
   shared: () => ({ podSecurity: 'baseline' }),
   sandboxed(_, own, { sandbox }) {
     const runtimeClass = own.runtimeClass ?? sandbox
@@ -124,14 +131,14 @@ const PROFILES: Readonly<Record<Profile, (owner: Owner, own: Isolation, defaults
   },
   dedicated({ namespace, name }, own) {
     const value = `${namespace}.${name}`
-    if (own.nodeSelector === undefined && value.length > MAX_VALUE)
+    if (own.nodeSelector === undefined && value.length > MAX_LABEL_VALUE_LENGTH)
       throw new IsolationError(
         `spec.isolation: ${value} is too long for a node label value; select the dedicated nodes with spec.isolation.nodeSelector`,
       )
     return {
       podSecurity: 'baseline',
-      nodeSelector: { [NODES]: value },
-      tolerations: [{ key: NODES, operator: 'Equal', value }],
+      nodeSelector: { [DEDICATED_NODE_KEY]: value },
+      tolerations: [{ key: DEDICATED_NODE_KEY, operator: 'Equal', value }],
       networkPolicy: {},
     }
   },

@@ -1,5 +1,5 @@
 /** Validates and defaults `quota` and `limits` of `spec.isolation` with the rules of ResourceQuota and LimitRange. */
-import type { Allowance } from '../../apiserver/allowance/contract.ts'
+import type { ClusterQuota } from '../../apiserver/allowance/contract.ts'
 import type { FieldError } from '../../machinery/field.ts'
 import { limitRangeRules, resourceQuotaRules } from '../../machinery/kinds/core/limits.ts'
 import type { KindRules } from '../../machinery/kinds/contract.ts'
@@ -7,11 +7,11 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { canonicalQuantity } from '../../machinery/quantity.ts'
 import { isCounted } from '../../machinery/quota/usage.ts'
 
-type Given = Pick<Allowance, 'quota' | 'limits'>
+type QuotaAndLimits = Pick<ClusterQuota, 'quota' | 'limits'>
 
 /** An empty quota or list of limits is omitted from the result. @throws Error that names the invalid field */
-export function checkAllowance({ quota, limits }: Given): Given {
-  const hard = amounts(quota ?? {}, 'quota')
+export function validateQuotaAndLimits({ quota, limits }: QuotaAndLimits): QuotaAndLimits {
+  const hard = toQuantities(quota ?? {}, 'quota')
   for (const name of Object.keys(hard))
     if (!isCounted(name))
       throw new Error(`quota[${name}]: unknown resource name; see "Resource Quotas" in the Kubernetes documentation`)
@@ -19,12 +19,12 @@ export function checkAllowance({ quota, limits }: Given): Given {
     Object.fromEntries(
       Object.entries(item).map(([key, value]) => [
         key,
-        key === 'type' ? value : amounts(value as object, `limits[${i}].${key}`),
+        key === 'type' ? value : toQuantities(value as object, `limits[${i}].${key}`),
       ]),
     ),
   )
-  const quotaSpec = checked(resourceQuotaRules, { hard }, 'spec.hard', 'quota')
-  const rangeSpec = checked(limitRangeRules, { limits: items }, 'spec.limits', 'limits')
+  const quotaSpec = validateAs(resourceQuotaRules, { hard }, 'spec.hard', 'quota')
+  const rangeSpec = validateAs(limitRangeRules, { limits: items }, 'spec.limits', 'limits')
   return {
     ...(Object.keys(hard).length > 0 && { quota: quotaSpec.hard }),
     ...(items.length > 0 && { limits: rangeSpec.limits }),
@@ -32,7 +32,7 @@ export function checkAllowance({ quota, limits }: Given): Given {
 }
 
 /** Converts to canonical quantity strings, because YAML yields numbers for plain amounts. */
-function amounts(given: object, path: string): Record<string, string> {
+function toQuantities(given: object, path: string): Record<string, string> {
   return Object.fromEntries(
     Object.entries(given).map(([name, value]) => {
       const text = canonicalQuantity(String(value))
@@ -43,7 +43,7 @@ function amounts(given: object, path: string): Record<string, string> {
   )
 }
 
-function checked(rules: KindRules, spec: object, field: string, shown: string): KubeObject['spec'] {
+function validateAs(rules: KindRules, spec: object, field: string, shown: string): KubeObject['spec'] {
   const object: KubeObject = { metadata: {}, spec }
   rules.defaults?.(object, () => '')
   const errors = (rules.validate?.(object) ?? []) as readonly FieldError[]

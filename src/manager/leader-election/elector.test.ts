@@ -4,17 +4,17 @@ import { systemClock } from '../../client/clock.ts'
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { Cluster } from '../../cluster/contract.ts'
-import { silent } from '../../cluster/log.ts'
+import { silentLog } from '../../cluster/log.ts'
 import { Runtime } from '../../cluster/runtime/runtime.ts'
 import { StatusError } from '../../machinery/status.ts'
 import { memoryStore } from '../../store/memory.ts'
 import { startHost } from '../setup.ts'
-import { LEASE, Tenure } from './elector.ts'
+import { MANAGER_LEASE_NAME, LeaderElector } from './elector.ts'
 
 let runtime: Runtime
 let host: Cluster
 before(async () => {
-  runtime = new Runtime({ log: silent, store: memoryStore() })
+  runtime = new Runtime({ log: silentLog, store: memoryStore() })
   host = await startHost(runtime, { nodes: 0 })
 })
 after(async () => {
@@ -31,11 +31,11 @@ function tenure(client: Client = host.client, life = seconds) {
   const clock = { now: Date.now(), steady: 0 }
   const lost: string[] = []
   let returned = 0
-  const made = new Tenure({
+  const made = new LeaderElector({
     host: client,
     clock: { ...systemClock, now: () => clock.now, steady: () => clock.steady },
     seconds: life,
-    log: silent,
+    log: silentLog,
     onReturn: async () => void returned++,
     onLost: (reason) => lost.push(reason),
   })
@@ -46,47 +46,47 @@ const holding = (place?: string) => ({ namespace: 'default', data: 'one', ...(pl
 
 test('LeaderElector renews before writing after a suspend or a clock change', async () => {
   const { made, clock, lost, returned } = tenure()
-  await made.take(holding(), never)
+  await made.acquire(holding(), never)
   for (const which of ['now', 'steady'] as const) {
-    assert.equal(made.valid, true)
+    assert.equal(made.isLeader, true)
     clock[which] += (seconds * 1000 * 5) / 6
-    assert.equal(made.valid, false)
+    assert.equal(made.isLeader, false)
     assert.throws(() => made.guard(), /the leader election Lease has expired/)
     const before = returned()
-    assert.equal(await made.within(async () => 'written'), 'written')
+    assert.equal(await made.runAsLeader(async () => 'written'), 'written')
     assert.equal(returned(), before + 1)
   }
   clock.now -= 86_400_000
-  assert.equal(made.valid, true)
+  assert.equal(made.isLeader, true)
   assert.deepEqual(lost, [])
-  await made.end()
-  assert.equal(made.valid, false)
+  await made.release()
+  assert.equal(made.isLeader, false)
 })
 
 test('LeaderElector acquires at once from a holder of the same place, which stops writing', async () => {
   const [one, two] = [tenure(), tenure()]
-  await one.made.take(holding('here'), never)
-  await two.made.take(holding('here'), never)
+  await one.made.acquire(holding('here'), never)
+  await two.made.acquire(holding('here'), never)
   one.clock.steady += seconds * 1000
   await assert.rejects(
-    one.made.within(async () => assert.fail('it has written')),
+    one.made.runAsLeader(async () => assert.fail('it has written')),
     /has taken over/,
   )
   assert.equal(one.lost.length, 1)
-  await two.made.end()
+  await two.made.release()
 })
 
 test('LeaderElector does not reacquire a deleted Lease', async () => {
   const { made, clock, lost } = tenure()
-  await made.take(holding(), never)
-  await host.client.delete(resources.leases, LEASE, { namespace: 'default' })
+  await made.acquire(holding(), never)
+  await host.client.delete(resources.leases, MANAGER_LEASE_NAME, { namespace: 'default' })
   clock.now += seconds * 1000
   await assert.rejects(
-    made.within(async () => assert.fail('it has written')),
+    made.runAsLeader(async () => assert.fail('it has written')),
     /was deleted or cleared/,
   )
   assert.equal(lost.length, 1)
-  await made.end()
+  await made.release()
 })
 
 test('LeaderElector recognizes its own Lease if the response to the create was lost', async () => {
@@ -110,8 +110,8 @@ test('LeaderElector recognizes its own Lease if the response to the create was l
     },
   })
   const { made } = tenure(client, 1)
-  await host.client.delete(resources.leases, LEASE, { namespace: 'default' }).catch(() => undefined)
-  await made.take(holding(), never)
+  await host.client.delete(resources.leases, MANAGER_LEASE_NAME, { namespace: 'default' }).catch(() => undefined)
+  await made.acquire(holding(), never)
   assert.equal(lost, 1)
-  await made.end()
+  await made.release()
 })

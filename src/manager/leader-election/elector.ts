@@ -8,28 +8,28 @@ import { hostname } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
 import { pause, type Clock } from '../../client/clock.ts'
 import type { Client } from '../../client/contract.ts'
-import { ifThere, isAway } from '../../client/errors.ts'
+import { ignoreNotFound, isUnavailable } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
-import { insist } from '../../client/retry.ts'
+import { retryTransient } from '../../client/retry.ts'
 import type { Log } from '../../controllers/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 
-export const LEASE = 'tenantry-manager'
+export const MANAGER_LEASE_NAME = 'tenantry-manager'
 
 /** Annotations of the Lease: the `data` and the `place` of its holder. See {@link Candidate}. */
-const DATA = 'tenantry.dev/data'
-const PLACE = 'tenantry.dev/place'
+const DATA_ANNOTATION = 'tenantry.dev/data'
+const PLACE_ANNOTATION = 'tenantry.dev/place'
 
-const SECONDS = 30
+const DEFAULT_LEASE_SECONDS = 30
 /** The delay after a lost race for the Lease, or while its namespace does not exist yet. */
-const AGAIN = 100
+const RETRY_DELAY_MS = 100
 /** Acquisition fails after this many writes to an unavailable host. */
-const LOST = 5
+const MAX_FAILED_WRITES = 5
 
-export interface TenureOptions {
+export interface LeaderElectorOptions {
   readonly host: Client
-  /** Name of the Lease. @default {@link LEASE} */
+  /** Name of the Lease. @default {@link MANAGER_LEASE_NAME} */
   readonly lease?: string
   /** The word for a holder in messages. @default 'the manager' */
   readonly holders?: string
@@ -43,7 +43,7 @@ export interface TenureOptions {
   onLost(reason: string): void
 }
 
-export interface Holding {
+export interface Candidate {
   /** The namespace of the Lease. */
   readonly namespace: string
   /** Identifies the candidate's data. A candidate waits for an active holder with the same data, and fails otherwise. */
@@ -57,10 +57,10 @@ export interface Holding {
 }
 
 /** An active holder with different data has the Lease. */
-export class TakenError extends Error {}
+export class LeaseHeldError extends Error {}
 
 /** Leadership has expired locally and has not been renewed yet. */
-class Lapsed extends Error {}
+class LeaseExpiredError extends Error {}
 
 /** A time on the wall clock and on the monotonic clock. */
 interface Moment {
@@ -72,14 +72,14 @@ export interface Lease extends KubeObject {
   spec: { holderIdentity?: string | null; leaseDurationSeconds?: number; leaseTransitions?: number }
 }
 
-export class Tenure {
-  readonly #options: TenureOptions
-  readonly #name = `${hostname()}_${randomBytes(4).toString('hex')}`
-  readonly #milliseconds: number
+export class LeaderElector {
+  readonly #options: LeaderElectorOptions
+  readonly #identity = `${hostname()}_${randomBytes(4).toString('hex')}`
+  readonly #leaseDurationMs: number
   readonly #lease: string
   readonly #holders: string
-  readonly #ending = new AbortController()
-  #holding: Holding | undefined
+  readonly #stopping = new AbortController()
+  #candidate: Candidate | undefined
   #version = ''
   /**
    * When leadership expires. Both clocks count: the monotonic one stops during suspend, and the wall clock can be set
@@ -90,110 +90,111 @@ export class Tenure {
   #renewing: Promise<void> | undefined
   #loop: Promise<void> | undefined
 
-  constructor(options: TenureOptions) {
+  constructor(options: LeaderElectorOptions) {
     this.#options = options
-    this.#milliseconds = (options.seconds ?? SECONDS) * 1000
-    this.#lease = options.lease ?? LEASE
+    this.#leaseDurationMs = (options.seconds ?? DEFAULT_LEASE_SECONDS) * 1000
+    this.#lease = options.lease ?? MANAGER_LEASE_NAME
     this.#holders = options.holders ?? 'the manager'
   }
 
   /** The namespace of the Lease. Available once `acquire` has been called. */
   get namespace(): string {
-    return this.#holding!.namespace
+    return this.#candidate!.namespace
   }
 
   /** The time after which all candidates consider an unrenewed Lease expired. */
-  get milliseconds(): number {
-    return this.#milliseconds
+  get leaseDurationMs(): number {
+    return this.#leaseDurationMs
   }
 
-  get valid(): boolean {
+  get isLeader(): boolean {
     const { now, steady } = this.#until
     return this.#lost === undefined && this.#options.clock.now() < now && this.steady() < steady
   }
 
   /** Called just before a write is sent. Throws unless this process is the leader. */
   readonly guard = (): void => {
-    if (!this.valid) throw this.#lost ?? new Lapsed('cannot write to the host: the leader election Lease has expired')
+    if (!this.isLeader)
+      throw this.#lost ?? new LeaseExpiredError('cannot write to the host: the leader election Lease has expired')
   }
 
   /** Runs a write as the leader, and renews the Lease first if necessary. @throws Error if leadership is lost */
-  async within<T>(write: () => Promise<T>): Promise<T> {
+  async runAsLeader<T>(write: () => Promise<T>): Promise<T> {
     for (;;) {
-      while (!this.valid) await this.#renew()
+      while (!this.isLeader) await this.#renew()
       try {
         return await write()
       } catch (error) {
         // Leadership lapsed while the request waited for a connection. Nothing was sent, so a retry is safe.
-        if (!(error instanceof Lapsed)) throw error
+        if (!(error instanceof LeaseExpiredError)) throw error
       }
     }
   }
 
   /** Waits until this process holds the Lease. @throws LeaseHeldError */
-  async take(candidate: Holding, signal: AbortSignal): Promise<void> {
-    this.#holding = candidate
+  async acquire(candidate: Candidate, signal: AbortSignal): Promise<void> {
+    this.#candidate = candidate
     const { log } = this.#options
     let seen: { readonly version: string; readonly since: number } | undefined
     let lost = 0
     for (let logged = false; ;) {
       signal.throwIfAborted()
       const sent = this.#clocks()
-      const lease = await insist(() => this.#read())
-      const holder = holderOf(lease)
+      const lease = await retryTransient(() => this.#read())
+      const holder = getHolder(lease)
       const { resourceVersion: version = '', annotations = {} } = lease?.metadata ?? {}
       // An earlier write succeeded, but its response was lost.
-      const own = holder === this.#name
-      const ended = candidate.place !== undefined && annotations[PLACE] === candidate.place
-      const expired = seen?.version === version && this.steady() - seen.since >= lifetime(lease!)
+      const own = holder === this.#identity
+      const ended = candidate.place !== undefined && annotations[PLACE_ANNOTATION] === candidate.place
+      const expired = seen?.version === version && this.steady() - seen.since >= getLeaseDurationMs(lease!)
       if (holder === undefined || own || ended || expired) {
         try {
           if (await this.#write(lease, sent)) break
-          await delay(AGAIN, undefined, { signal })
+          await delay(RETRY_DELAY_MS, undefined, { signal })
         } catch (error) {
-          if (!isAway(error) || ++lost > LOST) throw error
-          await delay(this.#milliseconds / 60, undefined, { signal })
+          if (!isUnavailable(error) || ++lost > MAX_FAILED_WRITES) throw error
+          await delay(this.#leaseDurationMs / 60, undefined, { signal })
         }
         continue
       }
-      if (seen !== undefined && seen.version !== version && annotations[DATA] !== candidate.data)
-        throw new TakenError(
+      if (seen !== undefined && seen.version !== version && annotations[DATA_ANNOTATION] !== candidate.data)
+        throw new LeaseHeldError(
           `${this.#holders} ${holder} is already running on this host with different data; stop it first`,
         )
       if (seen?.version !== version) seen = { version, since: this.steady() }
       if (!logged) log.info(`${this.#holders} ${holder} holds the Lease; waiting until it is released or expires`)
       logged = true
-      await delay(this.#milliseconds / 15, undefined, { signal })
+      await delay(this.#leaseDurationMs / 15, undefined, { signal })
     }
-    this.#loop = this.#keep()
+    this.#loop = this.#renewPeriodically()
   }
 
   /** Releases the Lease, so that the next candidate need not wait. No write is allowed afterwards. */
-  async end(): Promise<void> {
-    this.#ending.abort()
+  async release(): Promise<void> {
+    this.#stopping.abort()
     await this.#loop
     await this.#renewing?.catch(() => undefined)
-    const { valid } = this
+    const { isLeader: valid } = this
     this.#until = { now: 0, steady: 0 }
     if (!valid) return
     const body = { metadata: { resourceVersion: this.#version }, spec: { holderIdentity: null } }
-    const signal = AbortSignal.timeout(Math.ceil(this.#milliseconds / 10))
+    const signal = AbortSignal.timeout(Math.ceil(this.#leaseDurationMs / 10))
     await this.#options.host
       .patch(resources.leases, this.#lease, { type: 'merge', body }, { namespace: this.namespace, signal })
       // The Lease then expires by itself.
       .catch(() => undefined)
   }
 
-  async #keep(): Promise<void> {
-    const { signal } = this.#ending
-    for (let wait = this.#milliseconds / 3; !signal.aborted && this.#lost === undefined;) {
+  async #renewPeriodically(): Promise<void> {
+    const { signal } = this.#stopping
+    for (let wait = this.#leaseDurationMs / 3; !signal.aborted && this.#lost === undefined;) {
       await pause(this.#options.clock, wait, signal).catch(() => undefined)
       if (signal.aborted) return
       const renewed = this.#renew().then(
         () => true,
         () => false,
       )
-      wait = this.#milliseconds / ((await renewed) ? 3 : 15)
+      wait = this.#leaseDurationMs / ((await renewed) ? 3 : 15)
     }
   }
 
@@ -206,10 +207,10 @@ export class Tenure {
   async #renewOnce(): Promise<void> {
     for (;;) {
       if (this.#lost !== undefined) throw this.#lost
-      this.#ending.signal.throwIfAborted()
+      this.#stopping.signal.throwIfAborted()
       const sent = this.#clocks()
-      const body = { metadata: { resourceVersion: this.#version }, spec: { renewTime: microTime(sent.now) } }
-      const signal = AbortSignal.timeout(Math.ceil(this.#milliseconds / 3))
+      const body = { metadata: { resourceVersion: this.#version }, spec: { renewTime: formatMicroTime(sent.now) } }
+      const signal = AbortSignal.timeout(Math.ceil(this.#leaseDurationMs / 3))
       try {
         const { host } = this.#options
         const lease = await host.patch(
@@ -219,14 +220,14 @@ export class Tenure {
           { namespace: this.namespace, signal },
         )
         this.#version = lease.metadata.resourceVersion!
-        if (!this.valid) await this.#options.onReturn()
+        if (!this.isLeader) await this.#options.onReturn()
         return this.#extend(sent)
       } catch (error) {
         if (!isReason(error, 'Conflict') && !isReason(error, 'NotFound')) throw error
       }
       const lease = await this.#read()
-      const holder = holderOf(lease) ?? ''
-      if (holder === this.#name) this.#version = lease!.metadata.resourceVersion!
+      const holder = getHolder(lease) ?? ''
+      if (holder === this.#identity) this.#version = lease!.metadata.resourceVersion!
       else {
         // Even a free Lease ends leadership: a holder in between may have changed anything.
         const reason =
@@ -240,25 +241,25 @@ export class Tenure {
   }
 
   async #read(): Promise<Lease | undefined> {
-    return ifThere(this.#options.host.get<Lease>(resources.leases, this.#lease, { namespace: this.namespace }))
+    return ignoreNotFound(this.#options.host.get<Lease>(resources.leases, this.#lease, { namespace: this.namespace }))
   }
 
   /** Returns whether the Lease was acquired, which fails if another process has written it since it was read. */
   async #write(before: Lease | undefined, sent: Moment): Promise<boolean> {
     const { host } = this.#options
-    const time = microTime(sent.now)
-    const { data, place } = this.#holding!
-    const metadata = { annotations: { [DATA]: data, [PLACE]: place ?? null } }
+    const time = formatMicroTime(sent.now)
+    const { data, place } = this.#candidate!
+    const metadata = { annotations: { [DATA_ANNOTATION]: data, [PLACE_ANNOTATION]: place ?? null } }
     const spec = {
-      holderIdentity: this.#name,
-      leaseDurationSeconds: Math.ceil(this.#milliseconds / 1000),
+      holderIdentity: this.#identity,
+      leaseDurationSeconds: Math.ceil(this.#leaseDurationMs / 1000),
       acquireTime: time,
       renewTime: time,
       leaseTransitions: (before?.spec.leaseTransitions ?? 0) + (before === undefined ? 0 : 1),
     }
     try {
       if (before === undefined) {
-        const annotations = { [DATA]: data, ...(place !== undefined && { [PLACE]: place }) }
+        const annotations = { [DATA_ANNOTATION]: data, ...(place !== undefined && { [PLACE_ANNOTATION]: place }) }
         const lease = { metadata: { name: this.#lease, annotations }, spec }
         this.#version = (
           await host.create(resources.leases, lease, { namespace: this.namespace })
@@ -286,7 +287,7 @@ export class Tenure {
    * flight.
    */
   #extend(sent: Moment): void {
-    const validMs = (this.#milliseconds * 5) / 6
+    const validMs = (this.#leaseDurationMs * 5) / 6
     this.#until = { now: sent.now + validMs, steady: sent.steady + validMs }
   }
 
@@ -301,15 +302,15 @@ export class Tenure {
 }
 
 /** Returns undefined if the Lease is missing or was released. */
-export function holderOf(lease: Lease | undefined): string | undefined {
+export function getHolder(lease: Lease | undefined): string | undefined {
   return lease?.spec.holderIdentity ?? undefined
 }
 
-export function lifetime({ spec }: Lease): number {
-  return (spec.leaseDurationSeconds ?? SECONDS) * 1000
+export function getLeaseDurationMs({ spec }: Lease): number {
+  return (spec.leaseDurationSeconds ?? DEFAULT_LEASE_SECONDS) * 1000
 }
 
 /** Formats a Kubernetes MicroTime. */
-function microTime(milliseconds: number): string {
+function formatMicroTime(milliseconds: number): string {
   return new Date(milliseconds).toISOString().replace('Z', '000Z')
 }

@@ -7,14 +7,14 @@
  */
 import type { Client } from '../../client/contract.ts'
 import { ClientMiddleware, type Write } from '../../client/middleware/base.ts'
-import type { Tenure } from './elector.ts'
+import type { LeaderElector } from './elector.ts'
 
 export class FencedClient extends ClientMiddleware {
   readonly namespaces?: readonly string[]
   protected readonly inner: Client
-  readonly #tenure: Tenure
+  readonly #tenure: LeaderElector
 
-  constructor(client: Client, tenure: Tenure) {
+  constructor(client: Client, tenure: LeaderElector) {
     super()
     this.inner = client
     this.#tenure = tenure
@@ -27,6 +27,6 @@ export class FencedClient extends ClientMiddleware {
   }
 
   protected override write<T, Q extends object>(query: Q | undefined, send: Write<T, Q>): Promise<T> {
-    return this.#tenure.within(() => send(this.inner, { ...query, guard: this.#tenure.guard } as Q))
+    return this.#tenure.runAsLeader(() => send(this.inner, { ...query, guard: this.#tenure.guard } as Q))
   }
 }

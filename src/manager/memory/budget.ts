@@ -7,7 +7,7 @@
 import { formatBytes, type StoreLimits } from '../../apiserver/registry/store-limit.ts'
 import type { Clock } from '../../client/clock.ts'
 import { NO_USAGE, type Usage } from '../../store/usage.ts'
-import { Undecided } from '../state/recovery.ts'
+import { RecoveryRequiredError } from '../state/recovery.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import {
   BUDGET_SHARE,
@@ -132,7 +132,7 @@ export class MemoryBudget implements Totals {
     const shortage = this.explainShortage(stateId, engine, usage)
     if (shortage !== undefined) {
       this.#waiting.set(stateId, { cluster: { stateId, namespace, name }, engine, usage })
-      throw new Undecided('InsufficientMemory', `${shortage}. The data is kept, and the virtual cluster starts as soon as it fits`) // prettier-ignore
+      throw new RecoveryRequiredError('InsufficientMemory', `${shortage}. The data is kept, and the virtual cluster starts as soon as it fits`) // prettier-ignore
     }
     this.#waiting.delete(stateId)
     let account = this.#accounts.get(stateId)
@@ -145,10 +145,10 @@ export class MemoryBudget implements Totals {
     return account
   }
 
-  /** Opens an account for a stopped cluster whose data is loaded into the manager for a backup. @throws Undecided */
+  /** Opens an account for a stopped cluster whose data is loaded into the manager for a backup. @throws RecoveryRequiredError */
   admitBackup(cluster: Applicant, usage: Usage): void {
     const shortage = this.explainShortage(cluster.stateId, 'packed', usage)
-    if (shortage !== undefined) throw new Undecided('InsufficientMemory', shortage)
+    if (shortage !== undefined) throw new RecoveryRequiredError('InsufficientMemory', shortage)
     this.admit(cluster, 'packed', usage)
   }
 

@@ -1,8 +1,8 @@
 /** The size of a backup, and whether a virtual cluster may be restored from it. */
 import { createReadStream } from 'node:fs'
 import { EVENT_SHARE, formatBytes, MAX_HEADROOM_SHARE } from '../../apiserver/registry/store-limit.ts'
-import { partsOf } from '../../cluster/backup/file.ts'
-import type { Incoming } from '../../cluster/backup/restore.ts'
+import { readBackup } from '../../cluster/backup/file.ts'
+import type { RestoreSource } from '../../cluster/backup/restore.ts'
 import { UsageCounter, type Usage } from '../../store/usage.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import type { MemoryBudget } from './budget.ts'
@@ -11,10 +11,10 @@ import type { MemoryBudget } from './budget.ts'
 const SLACK_BYTES = 3 << 20
 
 /** Returns what a state needs while it is loaded and, with `incoming`, while it is restored. */
-export async function measureWithBackup(stored: Usage, incoming: Incoming | undefined): Promise<Usage> {
+export async function measureWithBackup(stored: Usage, incoming: RestoreSource | undefined): Promise<Usage> {
   if (incoming === undefined) return stored
   const usage = new UsageCounter()
-  for await (const part of partsOf(createReadStream(incoming.file)))
+  for await (const part of readBackup(createReadStream(incoming.file)))
     if ('item' in part) usage.replace(part.item.key, undefined, part.item.bytes.length)
   return usage.memoryBytes > stored.memoryBytes ? usage : stored
 }

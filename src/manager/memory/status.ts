@@ -1,12 +1,12 @@
 /** What the status of a VirtualCluster says about its stored data. */
 import { formatBytes } from '../../apiserver/registry/store-limit.ts'
-import type { Finding } from '../api/reasons.ts'
+import type { ConditionUpdate } from '../api/reasons.ts'
 import type { VirtualClusterStatus } from '../api/virtual-cluster.ts'
 
 export interface StoreStatus {
   readonly store: NonNullable<VirtualClusterStatus['store']>
   /** The condition StorePressure, or nothing while there is room. */
-  readonly findings: readonly Finding[]
+  readonly findings: readonly ConditionUpdate[]
 }
 
 export interface StoreFacts {
@@ -31,7 +31,7 @@ export function describeStore({ storedBytes, limitBytes, budgetShare }: StoreFac
   const raiseLimit = 'Delete objects, or raise spec.storeLimit'
   const raiseMemory = "Delete objects, pause virtual clusters, or raise the manager's memory limit"
   const report = (
-    reason: Extract<Finding, readonly ['StorePressure', ...unknown[]]>[2],
+    reason: Extract<ConditionUpdate, readonly ['StorePressure', ...unknown[]]>[2],
     message: string,
   ): StoreStatus => ({
     store,

@@ -10,12 +10,12 @@ export type ApiServerAddress = { readonly host: string; readonly port: number } 
  *
  * @param endpoint `status.endpoint`, or undefined if the cluster is not exposed
  */
-export function addressOf(endpoint: string | undefined): ApiServerAddress {
-  return endpoint === undefined ? 'here' : partsOf(endpoint)
+export function toApiServerAddress(endpoint: string | undefined): ApiServerAddress {
+  return endpoint === undefined ? 'here' : parseEndpoint(endpoint)
 }
 
 /** `https://[2001:db8::1]:6443` is `2001:db8::1` and 6443. */
-export function partsOf(endpoint: string): { readonly host: string; readonly port: number } {
+export function parseEndpoint(endpoint: string): { readonly host: string; readonly port: number } {
   const url = new URL(endpoint)
   return { host: hostOf(url), port: Number(url.port || 443) }
 }

@@ -11,14 +11,14 @@ import type { NameServer } from '../../dns/name-server.ts'
 import { NameServers } from '../../dns/name-servers.ts'
 import type { Owner } from '../../syncer/host/control-plane-services.ts'
 import { DEFAULT_DNS_PORT_RANGE, DnsPorts, type PortRange } from './dns-ports.ts'
-import type { Fronts } from './host-services.ts'
+import type { ControlPlaneServices } from './host-services.ts'
 import { publishKubeDns } from './kube-dns.ts'
 import { readHostDomains, type HostDomains } from './resolv-conf.ts'
 import type { StateId } from '../api/ids.ts'
 import type { Placement } from '../../syncer/types.ts'
 
-export interface NamesOptions {
-  readonly services: Fronts
+export interface DnsServersOptions {
+  readonly services: ControlPlaneServices
   /** Where DNS servers listen. @default '127.0.0.1' */
   readonly address?: string
   /** @default DEFAULT_DNS_PORT_RANGE */
@@ -28,7 +28,7 @@ export interface NamesOptions {
 }
 
 /** A virtual cluster that needs a DNS server. */
-export interface Named extends Owner {
+export interface DnsCluster extends Owner {
   readonly stateId: StateId
   readonly placement: Placement
   /** Whether the cluster also has nodes of its own. Their DNS add-on owns the Service `kube-dns`. */
@@ -37,7 +37,7 @@ export interface Named extends Owner {
   newClient(): Client
 }
 
-interface Open {
+interface RunningServer {
   readonly listening: Promise<{ readonly server: NameServer; readonly port: number }>
   /** The cluster IPs of the host Service. The zone reads this array, so it is changed in place. */
   readonly addresses: string[]
@@ -45,15 +45,15 @@ interface Open {
   published: boolean
 }
 
-export class Names {
-  readonly #options: NamesOptions
-  readonly #open = new Map<StateId, Open>()
+export class DnsServers {
+  readonly #options: DnsServersOptions
+  readonly #open = new Map<StateId, RunningServer>()
   readonly #ports: DnsPorts
   #hostDomains: HostDomains | undefined
   /** Created with the first server, because it reads the machine's configuration. */
   #servers: NameServers | undefined
 
-  constructor(options: NamesOptions) {
+  constructor(options: DnsServersOptions) {
     this.#options = options
     this.#ports = new DnsPorts(options.portRange ?? DEFAULT_DNS_PORT_RANGE, options.services.dnsPorts)
   }
@@ -68,7 +68,7 @@ export class Names {
   }
 
   /** Whether this or an earlier process has given the cluster's pods the address of a DNS server. */
-  has(cluster: Named): boolean {
+  has(cluster: DnsCluster): boolean {
     const { services } = this.#options
     return services.reachable && (this.#open.has(cluster.stateId) || services.has(cluster, 'dns'))
   }
@@ -78,7 +78,7 @@ export class Names {
    * cannot reach this process. An idle cluster stays idle.
    * @throws ServiceNameTakenError, DnsPortsExhaustedError
    */
-  async ensure(cluster: Named): Promise<readonly string[]> {
+  async ensure(cluster: DnsCluster): Promise<readonly string[]> {
     const { services } = this.#options
     if (!services.reachable) return []
     const service = await services.ensure(cluster, 'dns')
@@ -88,12 +88,12 @@ export class Names {
       open.published = false
     }
     const { port } = await open.listening
-    await services.lead(cluster, service, 'dns', { dns: port, 'dns-tcp': port })
+    await services.setEndpoints(cluster, service, 'dns', { dns: port, 'dns-tcp': port })
     return service.addresses
   }
 
   /** Like {@link ensure}, for a cluster that is about to run a pod. */
-  async serve(cluster: Named): Promise<readonly string[]> {
+  async serve(cluster: DnsCluster): Promise<readonly string[]> {
     const addresses = await this.ensure(cluster)
     this.publish(cluster)
     return addresses
@@ -103,7 +103,7 @@ export class Names {
    * Writes the Service `kube-dns` if the cluster has a DNS server. Pods do not wait for the write, which the tenant's admission
    * webhooks can delay or deny: the zone answers the name without the Service.
    */
-  publish(cluster: Named): void {
+  publish(cluster: DnsCluster): void {
     const open = this.#open.get(cluster.stateId)
     if (open === undefined || open.published || cluster.mixed) return
     open.published = true
@@ -133,7 +133,7 @@ export class Names {
     await Promise.all([...this.#open.keys()].map((stateId) => this.close(stateId)))
   }
 
-  #start(cluster: Named): Open {
+  #start(cluster: DnsCluster): RunningServer {
     const addresses: string[] = []
     const open = { addresses, published: false, listening: this.#listen(cluster, addresses) }
     this.#open.set(cluster.stateId, open)
@@ -142,7 +142,7 @@ export class Names {
     return open
   }
 
-  async #listen(cluster: Named, addresses: readonly string[]): Open['listening'] {
+  async #listen(cluster: DnsCluster, addresses: readonly string[]): RunningServer['listening'] {
     const { address, log, now } = this.#options
     const { stateId, placement, newClient } = cluster
     const hostDomains = this.#domains.cluster

@@ -5,8 +5,8 @@
 import { isIP } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import type { Lookup } from '../../apiserver/dial/lookup.ts'
-import type { Reach } from '../../apiserver/dial/reach.ts'
-import { connectSecurely, outOfReach } from '../../apiserver/dial/secure.ts'
+import type { EgressPolicy } from '../../apiserver/dial/reach.ts'
+import { connectTls, egressDenied } from '../../apiserver/dial/secure.ts'
 import type { Clock } from '../../client/clock.ts'
 
 export interface ProbeFailure {
@@ -21,7 +21,7 @@ export interface EndpointProbeOptions {
   /** PEM of the virtual cluster's CA. */
   readonly ca: string
   /** The author of a VirtualCluster chooses the host, so the probe obeys the same egress policy as webhook calls. */
-  readonly reach: Reach
+  readonly reach: EgressPolicy
   readonly lookup: Lookup
   readonly clock: Pick<Clock, 'after' | 'now'>
   /** Called after {@link EndpointProbe.result} has changed. */
@@ -74,8 +74,8 @@ export class EndpointProbe {
     const targets = addresses
       .filter((address) => reach.way(address) !== 'no')
       .map((address) => ({ address, home: reach.way(address) === 'home' }))
-    if (targets.length === 0) throw outOfReach(host, port)
-    const socket = await connectSecurely({
+    if (targets.length === 0) throw egressDenied(host, port)
+    const socket = await connectTls({
       targets,
       port,
       serverName: host,

@@ -5,7 +5,7 @@
 import { isIP } from 'node:net'
 import type { Clock } from '../../client/clock.ts'
 import type { Client, Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { mayBeEndpoint } from '../../machinery/kinds/core/endpoint-ip.ts'
@@ -92,7 +92,7 @@ async function writeEndpoints(tenant: Client, addresses: readonly string[], port
 
 async function write(tenant: Client, resource: Resource, desired: KubeObject): Promise<void> {
   const where = { namespace: PLACE.namespace }
-  const existing = await ifThere(tenant.get(resource, PLACE.name, where))
+  const existing = await ignoreNotFound(tenant.get(resource, PLACE.name, where))
   if (existing !== undefined && existing['addressType'] === desired['addressType']) {
     const changed = Object.keys(desired).some((key) => key !== 'metadata' && !equalJson(desired[key], existing[key]))
     if (changed) await tenant.patch(resource, PLACE.name, { type: 'merge', body: desired }, where)

@@ -1,14 +1,14 @@
 /** Runs the background checks of exposed virtual clusters, and derives the condition `Exposed` from their results. */
 import { isIP } from 'node:net'
 import { createLookup, type Lookup } from '../../apiserver/dial/lookup.ts'
-import { reach, type ReachOptions } from '../../apiserver/dial/reach.ts'
+import { createEgressPolicy, type ReachOptions } from '../../apiserver/dial/reach.ts'
 import type { Clock } from '../../client/clock.ts'
 import type { Client } from '../../client/contract.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import type { StateId } from '../api/ids.ts'
-import type { Finding } from '../api/reasons.ts'
+import type { ConditionUpdate } from '../api/reasons.ts'
 import type { VirtualCluster, VirtualClusterSpec } from '../api/virtual-cluster.ts'
-import { partsOf } from './address.ts'
+import { parseEndpoint } from './address.ts'
 import { EndpointProbe, type ProbeFailure } from './endpoint-probe.ts'
 import { EndpointPublisher } from './endpoint-publisher.ts'
 import type { Exposure } from './exposure.ts'
@@ -55,7 +55,12 @@ export class ExposureMonitor {
   }
 
   /** Starts or stops the checks of a running cluster. Returns its condition `Exposed`, if it has one. */
-  observe(id: StateId, object: VirtualCluster, exposure: Exposure | undefined, plane: Plane): readonly Finding[] {
+  observe(
+    id: StateId,
+    object: VirtualCluster,
+    exposure: Exposure | undefined,
+    plane: Plane,
+  ): readonly ConditionUpdate[] {
     if (exposure?.endpoint === undefined || this.#options.signal.aborted) {
       this.forget(id)
       return exposure === undefined ? [] : [['Exposed', 'False', exposure.reason, exposure.message]]
@@ -69,7 +74,7 @@ export class ExposureMonitor {
       this.#checks.set(id, checks)
     }
     const limitation = describeSniLimitation(object.spec)
-    const [status, reason, message] = judge(object, exposure, endpoint, checks.probe?.result ?? 'verified')
+    const [status, reason, message] = deriveCondition(object, exposure, endpoint, checks.probe?.result ?? 'verified')
     return [['Exposed', status, reason, limitation === undefined ? message : `${message}; ${limitation}`]]
   }
 
@@ -84,7 +89,7 @@ export class ExposureMonitor {
     const { clock } = this.#options
     const lookup = (this.#lookup ??= createLookup())
     const warn = (reason: string, message: string) => this.#options.event(object, 'Warning', reason, message)
-    const common = { ...partsOf(endpoint), clock, onChange: () => this.#options.requeue(object, 0) }
+    const common = { ...parseEndpoint(endpoint), clock, onChange: () => this.#options.requeue(object, 0) }
     const limitation = describeSniLimitation(object.spec)
     if (limitation !== undefined) warn('InClusterClientsUnsupported', limitation)
     // kube-proxy serves a node port; no other controller is involved.
@@ -93,7 +98,7 @@ export class ExposureMonitor {
       ? new EndpointProbe({
           ...common,
           ca: parseKubeconfig(plane.kubeconfig).ca!,
-          reach: reach(this.#options.reach ?? {}),
+          reach: createEgressPolicy(this.#options.reach ?? {}),
           lookup,
           onFailure: (failure) => warn(failure.reason, describeFailure(object.spec, endpoint, failure)),
         })
@@ -114,7 +119,7 @@ export class ExposureMonitor {
 const hasOwnNodes = ({ nodes }: VirtualClusterSpec): boolean => nodes === 'own' || nodes === 'mixed'
 
 /** `Unverified` has the status True, because clients outside the host may reach an endpoint that the manager cannot. */
-function judge(
+function deriveCondition(
   { spec, status }: VirtualCluster,
   { message }: Exposure,
   endpoint: string,

@@ -3,17 +3,17 @@ import { after, before, suite, test } from 'node:test'
 import { createCluster, resources, type HostCluster, type KubeObject } from '../../index.ts'
 import { eventually } from '../../../test/support/eventually.ts'
 import { expose, ExposeError, type Expose } from './exposure.ts'
-import { Fronts } from './host-services.ts'
+import { ControlPlaneServices } from './host-services.ts'
 
 const at = { namespace: 'outside' }
 
 suite('expose', () => {
   let host: HostCluster
-  let fronts: Fronts
+  let fronts: ControlPlaneServices
   before(async () => {
     host = await createCluster({ nodes: 1 })
     await host.client.create(resources.namespaces, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: at.namespace } }) // prettier-ignore
-    fronts = new Fronts(host.client, ['10.244.0.5'])
+    fronts = new ControlPlaneServices(host.client, ['10.244.0.5'])
     await fronts.ready()
   })
   after(() => host[Symbol.asyncDispose]())

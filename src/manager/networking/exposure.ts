@@ -1,11 +1,11 @@
 /** Applies `spec.expose`: creates the load balancer, node port, Ingress or TLSRoute, and returns the external endpoint. */
 import type { Client, Resource } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import { ANSWERS, type Owner } from '../../syncer/host/control-plane-services.ts'
-import { CLUSTER, type Front } from './host-services.ts'
+import { CONTROL_PLANE_ROLE_LABEL, type Owner } from '../../syncer/host/control-plane-services.ts'
+import { CLUSTER_ANNOTATION, type ControlPlaneService } from './host-services.ts'
 import type { VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import type { Reason } from '../api/reasons.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
@@ -27,13 +27,13 @@ export interface Exposure {
 }
 
 /** A VirtualCluster, as its objects on the host refer to it. */
-export interface Exposed extends Owner {
+export interface ExposedCluster extends Owner {
   readonly uid: string
 }
 
 /** Records on the Service which exposure was last applied, so that an unchanged spec needs no requests. */
-const WAY = 'tenantry.dev/exposed'
-const MANAGER = 'tenantry-expose'
+const EXPOSED_ANNOTATION = 'tenantry.dev/exposed'
+const FIELD_MANAGER = 'tenantry-expose'
 const GATEWAY = 'gateway.networking.k8s.io'
 const HTTPS = { name: 'https', protocol: 'TCP', port: 443 } as const
 /** Part of {@link EXPOSED_ANNOTATION}. Raising it updates the Ingresses that earlier versions wrote. */
@@ -45,12 +45,12 @@ export class ExposeError extends Error {}
 /** Creates and deletes the objects that route to the API server's host Service. Returns undefined without `spec.expose`. */
 export async function expose(
   host: Client,
-  owner: Exposed,
-  { name, service }: Front,
+  owner: ExposedCluster,
+  { name, service }: ControlPlaneService,
   requested: Expose | undefined,
 ): Promise<Exposure | undefined> {
-  const method = wayOf(requested)
-  const before = service.metadata.annotations?.[WAY]
+  const method = getExposeMethod(requested)
+  const before = service.metadata.annotations?.[EXPOSED_ANNOTATION]
   const revision = method === 'ingress' ? ` ${INGRESS_REVISION}` : ''
   const text = method === undefined ? undefined : `${method} ${JSON.stringify(requested![method])}${revision}`
   const balancerName = `${name}-lb`
@@ -63,14 +63,14 @@ export async function expose(
     if (balancer === undefined && before?.startsWith('loadBalancer ') === true)
       await deleteLoadBalancer(host, owner, balancerName)
     for (const other of ['ingress', 'gateway'] as const)
-      if (method !== other && before?.startsWith(`${other} `) === true) await unroute(host, owner, other, name)
+      if (method !== other && before?.startsWith(`${other} `) === true) await deleteRoute(host, owner, other, name)
     if (method === 'ingress') await applyIngress(host, owner, name, requested!.ingress!)
     if (method === 'gateway') await applyRoute(host, owner, name, requested!.gateway!)
     // The Service is updated last, so that an interrupted change is applied again.
     now = await applyService(host, service, requested, text)
   }
   if (requested === undefined) return undefined
-  const reached = await addressOf(host, balancer ?? now, requested)
+  const reached = await findExternalAddress(host, balancer ?? now, requested)
   const second = balancer && { service: balancerName }
   const names = [...(requested.names ?? []), ...(reached === undefined ? [] : [reached.host])]
   if (reached === undefined) {
@@ -95,9 +95,9 @@ function describeWaiting({ loadBalancer }: Expose): string {
   )
 }
 
-type Way = 'loadBalancer' | 'nodePort' | 'ingress' | 'gateway'
+type ExposeMethod = 'loadBalancer' | 'nodePort' | 'ingress' | 'gateway'
 
-function wayOf(requested: Expose | undefined): Way | undefined {
+function getExposeMethod(requested: Expose | undefined): ExposeMethod | undefined {
   const methods = (['loadBalancer', 'nodePort', 'ingress', 'gateway'] as const).filter(
     (method) => requested?.[method] !== undefined,
   )
@@ -114,7 +114,7 @@ async function applyService(
   text: string | undefined,
 ): Promise<KubeObject> {
   const { name, namespace } = service.metadata as { name: string; namespace: string }
-  const metadata = { name, namespace, annotations: { ...(text !== undefined && { [WAY]: text }) } }
+  const metadata = { name, namespace, annotations: { ...(text !== undefined && { [EXPOSED_ANNOTATION]: text }) } }
   if (loadBalancer === undefined || needsOwnService(loadBalancer)) {
     const port = { ...HTTPS, ...(nodePort?.port && { nodePort: nodePort.port }) }
     const spec = { type: nodePort === undefined ? 'ClusterIP' : 'NodePort', ports: [port] }
@@ -168,29 +168,32 @@ const needsOwnService = ({ port = HTTPS.port }: LoadBalancer): boolean => port !
 /** Applies the separate Service of a load balancer if it is missing or `changed` is set. */
 async function ensureLoadBalancer(
   host: Client,
-  owner: Exposed,
+  owner: ExposedCluster,
   name: string,
   requested: LoadBalancer,
   changed: boolean,
 ): Promise<KubeObject> {
-  const existing = await free(host, resources.services, owner, name)
+  const existing = await getOwnedOrThrow(host, resources.services, owner, name)
   if (existing !== undefined && !changed) return existing
   const { namespace } = owner
-  const annotations = { [CLUSTER]: `${namespace}/${owner.name}` }
+  const annotations = { [CLUSTER_ANNOTATION]: `${namespace}/${owner.name}` }
   // With this label, ControlPlaneServices watches the Service and deletes it with the virtual cluster.
-  const desired = buildLoadBalancer({ name, namespace, annotations, labels: { [ANSWERS]: 'api' } }, requested)
+  const desired = buildLoadBalancer(
+    { name, namespace, annotations, labels: { [CONTROL_PLANE_ROLE_LABEL]: 'api' } },
+    requested,
+  )
   desired['spec'].ipFamilyPolicy = 'PreferDualStack'
   return apply(host, resources.services, desired)
 }
 
-async function deleteLoadBalancer(host: Client, owner: Exposed, name: string): Promise<void> {
+async function deleteLoadBalancer(host: Client, owner: ExposedCluster, name: string): Promise<void> {
   await deleteOwned(host, resources.services, owner, name)
   for (const family of ['ipv4', 'ipv6']) await deleteOwned(host, resources.endpointslices, owner, `${name}-${family}`)
 }
 
 async function apply(host: Client, resource: Resource, body: KubeObject): Promise<KubeObject> {
   const { name, namespace } = body.metadata
-  const where = { namespace: namespace!, fieldManager: MANAGER }
+  const where = { namespace: namespace!, fieldManager: FIELD_MANAGER }
   try {
     return await host.patch(resource, name!, { type: 'apply', body, force: true }, where)
   } catch (error) {
@@ -200,12 +203,16 @@ async function apply(host: Client, resource: Resource, body: KubeObject): Promis
   }
 }
 
-function owned({ uid, namespace, name }: Exposed, own: string, annotations: StringMap = {}): KubeObject['metadata'] {
+function buildOwnedMetadata(
+  { uid, namespace, name }: ExposedCluster,
+  own: string,
+  annotations: StringMap = {},
+): KubeObject['metadata'] {
   const reference = { apiVersion: 'tenantry.dev/v1alpha1', kind: 'VirtualCluster', name, uid }
   return {
     name: own,
     namespace,
-    annotations: { ...annotations, [CLUSTER]: `${namespace}/${name}` },
+    annotations: { ...annotations, [CLUSTER_ANNOTATION]: `${namespace}/${name}` },
     ownerReferences: [reference],
   }
 }
@@ -221,19 +228,19 @@ const PASSTHROUGH: StringMap = {
 
 async function applyIngress(
   host: Client,
-  owner: Exposed,
+  owner: ExposedCluster,
   name: string,
   { host: hostname, class: className, annotations }: NonNullable<Expose['ingress']>,
 ): Promise<void> {
   const backend = { service: { name, port: { name: 'https' } } }
-  await free(host, resources.ingresses, owner, name)
+  await getOwnedOrThrow(host, resources.ingresses, owner, name)
   // OpenShift creates no passthrough Route from a rule with a path, or from a TLS entry that names a host but no Secret.
-  const isOpenShift = (await ifThere(host.raw('GET', '/apis/route.openshift.io'))) !== undefined
+  const isOpenShift = (await ignoreNotFound(host.raw('GET', '/apis/route.openshift.io'))) !== undefined
   const path = isOpenShift ? { pathType: 'ImplementationSpecific' } : { path: '/', pathType: 'Prefix' }
   await apply(host, resources.ingresses, {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'Ingress',
-    metadata: owned(owner, name, { ...PASSTHROUGH, ...annotations }),
+    metadata: buildOwnedMetadata(owner, name, { ...PASSTHROUGH, ...annotations }),
     spec: {
       ...(className !== undefined && { ingressClassName: className }),
       rules: [{ host: hostname, http: { paths: [{ ...path, backend }] } }],
@@ -244,18 +251,18 @@ async function applyIngress(
 
 async function applyRoute(
   host: Client,
-  owner: Exposed,
+  owner: ExposedCluster,
   name: string,
   gateway: NonNullable<Expose['gateway']>,
 ): Promise<void> {
-  const resource = await tlsRoutes(host)
+  const resource = await discoverTlsRoutes(host)
   if (resource === undefined)
     throw new ExposeError('spec.expose.gateway: the host has no TLSRoute; install it with the Gateway API')
-  await free(host, resource, owner, name)
+  await getOwnedOrThrow(host, resource, owner, name)
   await apply(host, resource, {
     apiVersion: `${GATEWAY}/${resource.version}`,
     kind: 'TLSRoute',
-    metadata: owned(owner, name),
+    metadata: buildOwnedMetadata(owner, name),
     spec: {
       parentRefs: [
         {
@@ -271,7 +278,7 @@ async function applyRoute(
 }
 
 /** Returns the newest version of TLSRoute that the host serves. */
-async function tlsRoutes(host: Client): Promise<Resource | undefined> {
+async function discoverTlsRoutes(host: Client): Promise<Resource | undefined> {
   try {
     const group = parseJson(await host.raw('GET', `/apis/${GATEWAY}`)) as { versions: { version: string }[] }
     for (const { version } of group.versions) {
@@ -286,21 +293,31 @@ async function tlsRoutes(host: Client): Promise<Resource | undefined> {
 }
 
 /** Returns the virtual cluster's object of this name, if it exists. @throws ExposeError if another object has the name */
-async function free(host: Client, resource: Resource, owner: Exposed, name: string): Promise<KubeObject | undefined> {
+async function getOwnedOrThrow(
+  host: Client,
+  resource: Resource,
+  owner: ExposedCluster,
+  name: string,
+): Promise<KubeObject | undefined> {
   const existing = await find(host, resource, owner, name)
-  if (existing !== undefined && !isOf(existing, owner))
+  if (existing !== undefined && !belongsTo(existing, owner))
     throw new ExposeError(`spec.expose: the ${resource.kind} ${owner.namespace}/${name} is not this virtual cluster's`)
   return existing
 }
 
-async function unroute(host: Client, owner: Exposed, method: 'ingress' | 'gateway', name: string): Promise<void> {
-  const resource = method === 'ingress' ? resources.ingresses : await tlsRoutes(host)
+async function deleteRoute(
+  host: Client,
+  owner: ExposedCluster,
+  method: 'ingress' | 'gateway',
+  name: string,
+): Promise<void> {
+  const resource = method === 'ingress' ? resources.ingresses : await discoverTlsRoutes(host)
   if (resource !== undefined) await deleteOwned(host, resource, owner, name)
 }
 
-async function deleteOwned(host: Client, resource: Resource, owner: Exposed, name: string): Promise<void> {
+async function deleteOwned(host: Client, resource: Resource, owner: ExposedCluster, name: string): Promise<void> {
   const existing = await find(host, resource, owner, name)
-  if (existing === undefined || !isOf(existing, owner)) return
+  if (existing === undefined || !belongsTo(existing, owner)) return
   await host.delete(resource, name, { namespace: owner.namespace, preconditions: { uid: existing.metadata.uid! } })
 }
 
@@ -310,11 +327,11 @@ async function find(
   { namespace }: Owner,
   name: string,
 ): Promise<KubeObject | undefined> {
-  return ifThere(host.get(resource, name, { namespace }))
+  return ignoreNotFound(host.get(resource, name, { namespace }))
 }
 
-function isOf({ metadata }: KubeObject, { namespace, name }: Owner): boolean {
-  return metadata.annotations?.[CLUSTER] === `${namespace}/${name}`
+function belongsTo({ metadata }: KubeObject, { namespace, name }: Owner): boolean {
+  return metadata.annotations?.[CLUSTER_ANNOTATION] === `${namespace}/${name}`
 }
 
 interface Address {
@@ -322,7 +339,7 @@ interface Address {
   readonly port: number
 }
 
-async function addressOf(host: Client, service: KubeObject, requested: Expose): Promise<Address | undefined> {
+async function findExternalAddress(host: Client, service: KubeObject, requested: Expose): Promise<Address | undefined> {
   const { loadBalancer, nodePort, ingress, gateway } = requested
   if (ingress !== undefined) return { host: ingress.host, port: ingress.port ?? 443 }
   if (gateway !== undefined) return { host: gateway.host, port: gateway.port ?? 443 }
@@ -335,12 +352,12 @@ async function addressOf(host: Client, service: KubeObject, requested: Expose): 
   }
   if (nodePort === undefined) return undefined
   const port = service['spec'].ports[0].nodePort as number
-  const found = nodePort.host ?? (await nodeAddress(host))
+  const found = nodePort.host ?? (await findNodeAddress(host))
   return found === undefined ? undefined : { host: found, port }
 }
 
 /** Returns the address of a ready node, preferably an external one. */
-async function nodeAddress(host: Client): Promise<string | undefined> {
+async function findNodeAddress(host: Client): Promise<string | undefined> {
   const { items } = await host.list(resources.nodes, { limit: 100 })
   const ready = items.filter((node) =>
     (node['status']?.conditions ?? []).some((c: KubeObject) => c['type'] === 'Ready' && c['status'] === 'True'),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { createCluster, resources, type HostCluster } from '../../index.ts'
-import { Fronts, FrontTaken } from './host-services.ts'
+import { ControlPlaneServices, ServiceNameTakenError } from './host-services.ts'
 
 const namespace = 'fronts'
 const where = { namespace }
@@ -15,7 +15,7 @@ suite('ControlPlaneServices', () => {
   after(() => host[Symbol.asyncDispose]())
 
   const start = async (...addresses: string[]) => {
-    const fronts = new Fronts(host.client, addresses)
+    const fronts = new ControlPlaneServices(host.client, addresses)
     await fronts.ready()
     return fronts
   }
@@ -28,12 +28,12 @@ suite('ControlPlaneServices', () => {
     const front = await first.ensure(owner, 'api')
     assert.equal(front.name, 'team-a')
     assert.deepEqual(front.names.slice(0, 2), ['team-a.fronts.svc', 'team-a.fronts'])
-    await first.lead(owner, front, 'api', { https: 40_001 })
+    await first.setEndpoints(owner, front, 'api', { https: 40_001 })
     assert.deepEqual(await ports('team-a'), [40_001])
 
     const second = await start('10.244.0.9')
     assert.deepEqual(await second.ensure(owner, 'api'), front)
-    await second.lead(owner, front, 'api', { https: 40_002 })
+    await second.setEndpoints(owner, front, 'api', { https: 40_002 })
     const slice = await host.client.get(resources.endpointslices, 'team-a-ipv4', where)
     assert.deepEqual(slice['endpoints'][0].addresses, ['10.244.0.9'])
     assert.deepEqual(await ports('team-a'), [40_002])
@@ -52,7 +52,7 @@ suite('ControlPlaneServices', () => {
     assert.equal(front.name, 'web-api')
     await host.client.create(resources.services, { ...theirs, metadata: { name: 'web-dns' } }, where)
     await host.client.create(resources.services, { ...theirs, metadata: { name: 'web-names' } }, where)
-    await assert.rejects(fronts.ensure({ namespace, name: 'web' }, 'dns'), FrontTaken)
+    await assert.rejects(fronts.ensure({ namespace, name: 'web' }, 'dns'), ServiceNameTakenError)
     await fronts.remove({ namespace, name: 'web' })
     const left = (await host.client.list(resources.services, where)).items
     assert.deepEqual(
@@ -76,7 +76,7 @@ suite('ControlPlaneServices', () => {
       else run()
       return () => {}
     }
-    const fronts = new Fronts(host.client, ['10.244.0.5'], { clock: { after: pause } })
+    const fronts = new ControlPlaneServices(host.client, ['10.244.0.5'], { clock: { after: pause } })
     await fronts.ready()
     const { addresses } = await fronts.ensure(owner, 'api')
     await host.client.delete(resources.services, 'deleted', where)
@@ -90,9 +90,9 @@ suite('ControlPlaneServices', () => {
   test("refers to the manager's pod in endpoints", async () => {
     const owner = { namespace, name: 'targeted' }
     const pod = { namespace: 'tenantry', name: 'tenantry-0' }
-    const fronts = new Fronts(host.client, ['10.244.0.5'], { pod })
+    const fronts = new ControlPlaneServices(host.client, ['10.244.0.5'], { pod })
     await fronts.ready()
-    await fronts.lead(owner, await fronts.ensure(owner, 'api'), 'api', { https: 40_001 })
+    await fronts.setEndpoints(owner, await fronts.ensure(owner, 'api'), 'api', { https: 40_001 })
     const slice = await host.client.get(resources.endpointslices, 'targeted-ipv4', where)
     assert.deepEqual(slice['endpoints'][0].targetRef, { kind: 'Pod', ...pod })
   })
@@ -101,7 +101,7 @@ suite('ControlPlaneServices', () => {
     const fronts = await start('127.0.0.1')
     assert.equal(fronts.reachable, false)
     const owner = { namespace, name: 'local' }
-    await fronts.lead(owner, await fronts.ensure(owner, 'api'), 'api', { https: 40_001 })
+    await fronts.setEndpoints(owner, await fronts.ensure(owner, 'api'), 'api', { https: 40_001 })
     assert.equal((await host.client.list(resources.endpointslices, where)).items.some((s) => s.metadata.name === 'local-ipv4'), false) // prettier-ignore
   })
 })

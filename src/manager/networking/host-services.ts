@@ -14,19 +14,23 @@ import { createHash } from 'node:crypto'
 import { isIP } from 'node:net'
 import { systemClock, type Clock } from '../../client/clock.ts'
 import type { Client, Informer } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import { ADDRESSES, ANSWERS, type Owner } from '../../syncer/host/control-plane-services.ts'
+import {
+  CLUSTER_IPS_ANNOTATION,
+  CONTROL_PLANE_ROLE_LABEL,
+  type Owner,
+} from '../../syncer/host/control-plane-services.ts'
 import type { PublishedPorts } from './dns-ports.ts'
 
 /** The server behind a Service. */
-export type Answers = 'api' | 'dns'
+export type ServiceRole = 'api' | 'dns'
 
 /** `namespace/name` of the VirtualCluster. */
-export const CLUSTER = 'tenantry.dev/cluster'
+export const CLUSTER_ANNOTATION = 'tenantry.dev/cluster'
 
 interface Port {
   readonly name: string
@@ -39,7 +43,7 @@ export const DNS_PORTS: readonly Port[] = [
   { name: 'dns-tcp', protocol: 'TCP', port: 53 },
 ]
 
-const PORTS: Readonly<Record<Answers, readonly Port[]>> = {
+const PORTS: Readonly<Record<ServiceRole, readonly Port[]>> = {
   api: [{ name: 'https', protocol: 'TCP', port: 443 }],
   dns: DNS_PORTS,
 }
@@ -47,14 +51,14 @@ const PORTS: Readonly<Record<Answers, readonly Port[]>> = {
 /** Pauses between attempts to get a deleted Service's cluster IPs again. An API server releases them after the deletion. */
 const RECLAIM_DELAYS_MS = [20, 50, 100, 200, 400, 800, 1600, 3200] as const
 
-export interface FrontsOptions {
+export interface ControlPlaneServicesOptions {
   /** The pod that the manager runs in. @default none */
   readonly pod?: { readonly namespace: string; readonly name: string } | undefined
   /** @default systemClock */
   readonly clock?: Pick<Clock, 'after'>
 }
 
-export interface Front {
+export interface ControlPlaneService {
   /** The Service's name, in the VirtualCluster's namespace. */
   readonly name: string
   /** The cluster IPs, primary first. */
@@ -66,41 +70,41 @@ export interface Front {
 }
 
 /** Unrelated Services have all candidate names. They are left unchanged. */
-export class FrontTaken extends Error {}
+export class ServiceNameTakenError extends Error {}
 
-export class Fronts {
+export class ControlPlaneServices {
   readonly #host: Client
   readonly #addresses: readonly string[]
   readonly #services: Informer
   readonly #slices: Informer
-  readonly #options: FrontsOptions
+  readonly #options: ControlPlaneServicesOptions
   /** The last cluster IPs of each Service, by `namespace/cluster/service`, in case its EndpointSlices are deleted with it. */
   readonly #lastAddresses = new Map<string, readonly string[]>()
   /** Unreported address changes, by `namespace/name` of the VirtualCluster. */
-  readonly #moves = new Map<string, Map<Answers, string>>()
+  readonly #moves = new Map<string, Map<ServiceRole, string>>()
 
   /** The ports that the EndpointSlices of DNS Services name. */
   readonly dnsPorts: PublishedPorts = {
-    portOf: (cluster) => this.#slices.byIndex(OWNER, cluster).flatMap(listDnsPorts)[0],
-    clustersAt: (port) => this.#slices.byIndex(DNS_PORT, String(port)).map((slice) => keyOf(ownerOf(slice)!)),
+    portOf: (cluster) => this.#slices.byIndex(OWNER_INDEX, cluster).flatMap(listDnsPorts)[0],
+    clustersAt: (port) => this.#slices.byIndex(DNS_PORT_INDEX, String(port)).map((slice) => keyOf(ownerOf(slice)!)),
   }
 
   /**
    * @param addresses where pods reach this process, one per IP family. Without any, the Services get cluster IPs but no
    * endpoints.
    */
-  constructor(host: Client, addresses: readonly string[] = [], options: FrontsOptions = {}) {
+  constructor(host: Client, addresses: readonly string[] = [], options: ControlPlaneServicesOptions = {}) {
     this.#options = options
     this.#host = host
     this.#addresses = addresses.filter(mayBeEndpoint)
-    this.#services = host.informer(resources.services, { labelSelector: ANSWERS })
-    this.#slices = host.informer(resources.endpointslices, { labelSelector: ANSWERS })
+    this.#services = host.informer(resources.services, { labelSelector: CONTROL_PLANE_ROLE_LABEL })
+    this.#slices = host.informer(resources.endpointslices, { labelSelector: CONTROL_PLANE_ROLE_LABEL })
     for (const informer of [this.#services, this.#slices])
-      informer.addIndex(OWNER, (object) => {
+      informer.addIndex(OWNER_INDEX, (object) => {
         const owner = ownerOf(object)
         return owner === undefined ? [] : [keyOf(owner)]
       })
-    this.#slices.addIndex(DNS_PORT, (slice) => listDnsPorts(slice).map(String))
+    this.#slices.addIndex(DNS_PORT_INDEX, (slice) => listDnsPorts(slice).map(String))
   }
 
   /** The addresses that the Services forward to. */
@@ -136,55 +140,63 @@ export class Fronts {
   }
 
   /** Whether the address may be in use: the Service exists, or its previous cluster IPs are known. */
-  has(owner: Owner, role: Answers): boolean {
-    return serviceNames(owner.name, role).some((name) => {
+  has(owner: Owner, role: ServiceRole): boolean {
+    return listServiceNames(owner.name, role).some((name) => {
       const service = this.#services.get(owner.namespace, name)
-      return (service !== undefined && isOf(service, owner, role)) || this.#before(owner, name) !== undefined
+      return (
+        (service !== undefined && belongsTo(service, owner, role)) ||
+        this.#getPreviousAddresses(owner, name) !== undefined
+      )
     })
   }
 
   /** Returns the Service, and creates it if it is missing. @throws ServiceNameTakenError */
-  async ensure(owner: Owner, role: Answers): Promise<Front> {
-    for (const name of serviceNames(owner.name, role)) {
+  async ensure(owner: Owner, role: ServiceRole): Promise<ControlPlaneService> {
+    for (const name of listServiceNames(owner.name, role)) {
       const service = this.#services.get(owner.namespace, name) ?? (await this.#create(owner, name, role))
-      const addresses = isOf(service, owner, role) ? clusterIps(service) : undefined
+      const addresses = belongsTo(service, owner, role) ? clusterIps(service) : undefined
       if (addresses === undefined) continue
       this.#remember(owner, name, role, addresses)
       const full = `${name}.${owner.namespace}.svc`
       const names = [full, `${name}.${owner.namespace}`, name, `${full}.cluster.local`]
       return { name, addresses, names, service }
     }
-    throw new FrontTaken(
-      `the Services ${serviceNames(owner.name, role).join(' and ')} in namespace ${owner.namespace} are not this virtual cluster's; rename one of them`,
+    throw new ServiceNameTakenError(
+      `the Services ${listServiceNames(owner.name, role).join(' and ')} in namespace ${owner.namespace} are not this virtual cluster's; rename one of them`,
     )
   }
 
-  #remember(owner: Owner, name: string, role: Answers, addresses: readonly string[]): void {
-    const previous = this.#before(owner, name)?.[0]
+  #remember(owner: Owner, name: string, role: ServiceRole, addresses: readonly string[]): void {
+    const previous = this.#getPreviousAddresses(owner, name)?.[0]
     this.#lastAddresses.set(`${keyOf(owner)}/${name}`, addresses)
     if (previous === undefined || previous === addresses[0]) return
     const message =
       `the Service ${owner.namespace}/${name} was deleted and its address ${previous} is no longer available; ` +
       `the ${role === 'api' ? 'API server' : 'DNS server'} is now at ${addresses[0]}. Running pods keep the old address: delete them so that their replacements get the new one`
-    const moves = this.#moves.get(keyOf(owner)) ?? new Map<Answers, string>()
+    const moves = this.#moves.get(keyOf(owner)) ?? new Map<ServiceRole, string>()
     this.#moves.set(keyOf(owner), moves.set(role, message))
   }
 
   /** Points the Service's EndpointSlices at this process. `ports` is keyed by the names in {@link PORTS}. */
-  async lead(owner: Owner, service: Front, role: Answers, ports: Readonly<Record<string, number>>): Promise<void> {
-    for (const address of this.#addresses) await this.#lead(owner, service, role, ports, address)
+  async setEndpoints(
+    owner: Owner,
+    service: ControlPlaneService,
+    role: ServiceRole,
+    ports: Readonly<Record<string, number>>,
+  ): Promise<void> {
+    for (const address of this.#addresses) await this.#setEndpointSlice(owner, service, role, ports, address)
   }
 
-  async #lead(
+  async #setEndpointSlice(
     owner: Owner,
-    { name, addresses }: Front,
-    role: Answers,
+    { name, addresses }: ControlPlaneService,
+    role: ServiceRole,
     ports: Readonly<Record<string, number>>,
     address: string,
   ): Promise<void> {
     const addressType = address.includes(':') ? 'IPv6' : 'IPv4'
-    const { annotations, ...metadata } = marks(owner, role, `${name}-${addressType.toLowerCase()}`)
-    const known = { ...annotations, [ADDRESSES]: addresses.join() }
+    const { annotations, ...metadata } = buildMetadata(owner, role, `${name}-${addressType.toLowerCase()}`)
+    const known = { ...annotations, [CLUSTER_IPS_ANNOTATION]: addresses.join() }
     const { pod } = this.#options
     // Load balancer controllers that target pod IPs skip endpoints without a reference to a pod.
     const target = pod && { targetRef: { kind: 'Pod', namespace: pod.namespace, name: pod.name } }
@@ -195,7 +207,7 @@ export class Fronts {
         ...metadata,
         annotations: known,
         labels: {
-          [ANSWERS]: role,
+          [CONTROL_PLANE_ROLE_LABEL]: role,
           'kubernetes.io/service-name': name,
           'endpointslice.kubernetes.io/managed-by': 'tenantry',
         },
@@ -216,7 +228,7 @@ export class Fronts {
     } else if (
       equalJson(existing['endpoints'], slice['endpoints']) &&
       equalJson(existing['ports'], slice['ports']) &&
-      existing.metadata.annotations?.[ADDRESSES] === known[ADDRESSES]
+      existing.metadata.annotations?.[CLUSTER_IPS_ANNOTATION] === known[CLUSTER_IPS_ANNOTATION]
     )
       return
     const body = { metadata: { annotations: known }, endpoints: slice['endpoints'], ports: slice['ports'] }
@@ -226,14 +238,14 @@ export class Fronts {
   /** Deletes the Services and EndpointSlices that were created for a virtual cluster. */
   async remove(owner: Owner): Promise<void> {
     this.#moves.delete(keyOf(owner))
-    for (const name of [...serviceNames(owner.name, 'api'), ...serviceNames(owner.name, 'dns')])
+    for (const name of [...listServiceNames(owner.name, 'api'), ...listServiceNames(owner.name, 'dns')])
       this.#lastAddresses.delete(`${keyOf(owner)}/${name}`)
     const where = { namespace: owner.namespace }
     for (const [resource, informer] of [
       [resources.endpointslices, this.#slices],
       [resources.services, this.#services],
     ] as const) {
-      for (const object of informer.byIndex(OWNER, keyOf(owner))) {
+      for (const object of informer.byIndex(OWNER_INDEX, keyOf(owner))) {
         try {
           const preconditions = { uid: object.metadata.uid! }
           await this.#host.delete(resource, object.metadata.name!, { ...where, preconditions })
@@ -245,26 +257,26 @@ export class Fronts {
   }
 
   /** Returns the cluster IPs that a Service had when it was last seen. */
-  #before(owner: Owner, name: string): readonly string[] | undefined {
+  #getPreviousAddresses(owner: Owner, name: string): readonly string[] | undefined {
     const remembered = this.#lastAddresses.get(`${keyOf(owner)}/${name}`)
     if (remembered !== undefined) return remembered
     const slice = ['ipv4', 'ipv6']
       .map((family) => this.#slices.get(owner.namespace, `${name}-${family}`))
       .find((found) => found !== undefined && ownerOf(found)?.name === owner.name)
-    return slice?.metadata.annotations?.[ADDRESSES]?.split(',')
+    return slice?.metadata.annotations?.[CLUSTER_IPS_ANNOTATION]?.split(',')
   }
 
-  async #create(owner: Owner, name: string, role: Answers): Promise<KubeObject> {
+  async #create(owner: Owner, name: string, role: ServiceRole): Promise<KubeObject> {
     const where = { namespace: owner.namespace }
     const service = (more: object): KubeObject => ({
       apiVersion: 'v1',
       kind: 'Service',
-      metadata: { ...marks(owner, role, name), labels: { [ANSWERS]: role } },
+      metadata: { ...buildMetadata(owner, role, name), labels: { [CONTROL_PLANE_ROLE_LABEL]: role } },
       // The Service is dual-stack if the host is.
       spec: { type: 'ClusterIP', ipFamilyPolicy: 'PreferDualStack', ports: PORTS[role], ...more },
     })
     try {
-      const clusterIPs = this.#before(owner, name)
+      const clusterIPs = this.#getPreviousAddresses(owner, name)
       const reclaimed = clusterIPs && (await this.#reclaim(service({ clusterIP: clusterIPs[0], clusterIPs })))
       return reclaimed ?? (await this.#host.create(resources.services, service({}), where))
     } catch (error) {
@@ -284,7 +296,7 @@ export class Fronts {
         if (!isReason(error, 'Invalid')) throw error
       }
       // The Service itself holds the addresses if the cache has not seen its creation yet.
-      const existing = await ifThere(this.#host.get(resources.services, service.metadata.name!, where))
+      const existing = await ignoreNotFound(this.#host.get(resources.services, service.metadata.name!, where))
       const delay = RECLAIM_DELAYS_MS[attempt]
       if (existing !== undefined || delay === undefined) return existing
       await new Promise<void>((resolve) => clock.after(delay, resolve))
@@ -295,44 +307,50 @@ export class Fronts {
 /** Returns the port of a DNS EndpointSlice as a list of at most one. */
 function listDnsPorts(slice: KubeObject): number[] {
   const port = slice['ports']?.[0]?.port as number | undefined
-  return slice.metadata.labels?.[ANSWERS] === 'dns' && port !== undefined && ownerOf(slice) !== undefined ? [port] : []
+  return slice.metadata.labels?.[CONTROL_PLANE_ROLE_LABEL] === 'dns' &&
+    port !== undefined &&
+    ownerOf(slice) !== undefined
+    ? [port]
+    : []
 }
 
-function marks({ namespace, name }: Owner, role: Answers, own: string): KubeObject['metadata'] {
+function buildMetadata({ namespace, name }: Owner, role: ServiceRole, own: string): KubeObject['metadata'] {
   return {
     name: own,
     namespace,
     annotations: {
-      [CLUSTER]: keyOf({ namespace, name }),
+      [CLUSTER_ANNOTATION]: keyOf({ namespace, name }),
       'tenantry.dev/about': `${role === 'api' ? 'the API server' : 'DNS'} of the virtual cluster ${name}`,
     },
   }
 }
 
 /** An index of Services and EndpointSlices by virtual cluster. */
-const OWNER = 'owner'
+const OWNER_INDEX = 'owner'
 /** An index of DNS EndpointSlices by port. */
-const DNS_PORT = 'dns-port'
+const DNS_PORT_INDEX = 'dns-port'
 const keyOf = ({ namespace, name }: Owner): string => `${namespace}/${name}`
 
 function ownerOf({ metadata }: KubeObject): Owner | undefined {
-  const [namespace, name, ...rest] = metadata.annotations?.[CLUSTER]?.split('/') ?? []
+  const [namespace, name, ...rest] = metadata.annotations?.[CLUSTER_ANNOTATION]?.split('/') ?? []
   return name === undefined || rest.length > 0 || namespace !== metadata.namespace ? undefined : { namespace: namespace!, name } // prettier-ignore
 }
 
-function isOf(service: KubeObject, { name }: Owner, role: Answers): boolean {
-  return service.metadata.labels?.[ANSWERS] === role && ownerOf(service)?.name === name
+function belongsTo(service: KubeObject, { name }: Owner, role: ServiceRole): boolean {
+  return service.metadata.labels?.[CONTROL_PLANE_ROLE_LABEL] === role && ownerOf(service)?.name === name
 }
 
 function clusterIps({
   spec,
-}: KubeObject & { spec?: { clusterIP?: string; clusterIPs?: string[] } }): Front['addresses'] | undefined {
+}: KubeObject & { spec?: { clusterIP?: string; clusterIPs?: string[] } }):
+  | ControlPlaneService['addresses']
+  | undefined {
   const [first = spec?.clusterIP ?? '', ...more] = spec?.clusterIPs ?? []
   return isIP(first) === 0 ? undefined : [first, ...more]
 }
 
 /** Returns the candidate names: first the one derived from the cluster's name, as users expect, then a fallback. */
-function serviceNames(cluster: string, role: Answers): readonly string[] {
+function listServiceNames(cluster: string, role: ServiceRole): readonly string[] {
   // Service names are stricter than those of custom resources: no dots, a letter first.
   const fits = /^[a-z]([-a-z0-9]*[a-z0-9])?$/.test(cluster)
   const hash = () => createHash('sha256').update(cluster).digest('hex').slice(0, 6)

@@ -5,7 +5,7 @@ import {
   isClusterDnsService,
 } from '../../apiserver/registry/services/cluster-dns.ts'
 import type { Client } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { DNS_PORTS } from './host-services.ts'
@@ -19,7 +19,7 @@ export async function publishKubeDns(tenant: Client, clusterIPs: readonly string
     ipFamilies: clusterIPs.map((address) => (address.includes(':') ? 'IPv6' : 'IPv4')),
     ipFamilyPolicy: clusterIPs.length > 1 ? 'PreferDualStack' : 'SingleStack',
   }
-  const existing = await ifThere(tenant.get(resources.services, name, { namespace }))
+  const existing = await ignoreNotFound(tenant.get(resources.services, name, { namespace }))
   if (existing === undefined) {
     const labels = { 'k8s-app': 'kube-dns', 'kubernetes.io/cluster-service': 'true', [CLUSTER_DNS_LABEL]: 'true' }
     const spec = { type: 'ClusterIP', ports: DNS_PORTS, ...addresses }

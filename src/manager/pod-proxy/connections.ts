@@ -4,7 +4,7 @@
  * Proxy requests go to the address that the host reports for the pod or Service. The host's nodes cannot be reached.
  */
 import type { KubeObject } from '../../machinery/object.ts'
-import type { Elsewhere } from '../../apiserver/connect/elsewhere.ts'
+import type { HostPodAccess } from '../../apiserver/connect/elsewhere.ts'
 import type { ServiceResolver } from '../../apiserver/dial/contract.ts'
 import type { UsageSource } from '../../apiserver/usage/contract.ts'
 import type { Streams } from '../../client/streams/streams.ts'
@@ -12,8 +12,8 @@ import { isSimulated } from '../../controllers/simulation/annotations.ts'
 import { nothingRuns } from '../../controllers/simulation/log.ts'
 import { errors } from '../../machinery/status.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
-import { passStream } from './forward.ts'
-import { refusalText } from './host-errors.ts'
+import { forwardStream } from './forward.ts'
+import { rewriteHostError } from './host-errors.ts'
 
 export interface HostConnectionsOptions {
   /** Streams to the host's API server, with the manager's identity. */
@@ -25,12 +25,12 @@ export interface HostConnectionsOptions {
 }
 
 /** Serves one virtual cluster. Host pods are looked up; of the tenant's input, only options become part of a host request. */
-export function hostConnections(
+export function createHostConnections(
   { streams, syncer, most = 256 }: HostConnectionsOptions,
   stateId: string,
   services: ServiceResolver,
   usage: UsageSource,
-): Elsewhere {
+): HostPodAccess {
   let open = 0
   const find = ({ metadata: { namespace = '', name = '' } }: KubeObject) => syncer().hostPod(stateId, namespace, name)
   return {
@@ -52,8 +52,8 @@ export function hostConnections(
       try {
         const { namespace, name: hostName } = found.pod.metadata
         const path = `/api/v1/namespaces/${namespace!}/pods/${hostName!}/${rest}`
-        await passStream(
-          { streams, path, told: (response) => refusalText(response, found.pod.metadata, pod.metadata) },
+        await forwardStream(
+          { streams, path, readErrorBody: (response) => rewriteHostError(response, found.pod.metadata, pod.metadata) },
           reply,
         )
       } finally {

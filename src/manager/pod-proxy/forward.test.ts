@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import type { IncomingMessage } from 'node:http'
 import type { Reply } from '../../apiserver/http/reply.ts'
 import { StatusError } from '../../machinery/status.ts'
-import { passStream } from './forward.ts'
+import { forwardStream } from './forward.ts'
 
 /** Returns what a client receives if the host sends this response instead of an upgrade. */
 async function told(statusCode: number, text: string): Promise<readonly [number, string]> {
@@ -16,7 +16,7 @@ async function told(statusCode: number, text: string): Promise<readonly [number,
     raw: (code: number, _type: string, body: string) => void (out = [code, body]),
   } as unknown as Reply
   try {
-    await passStream({ streams: streams as never, path: '/', told: async () => `told: ${text}` }, reply)
+    await forwardStream({ streams: streams as never, path: '/', readErrorBody: async () => `told: ${text}` }, reply)
   } catch (error) {
     if (!(error instanceof StatusError)) throw error
     return [error.status.code, error.status.message ?? '']

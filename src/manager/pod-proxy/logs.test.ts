@@ -4,7 +4,7 @@ import { test, type TestContext } from 'node:test'
 import type { LogQuery } from '../../apiserver/connect/logs.ts'
 import { Streams } from '../../client/streams/streams.ts'
 import { StatusError } from '../../machinery/status.ts'
-import { hostLogs } from './logs.ts'
+import { createLogSource } from './logs.ts'
 
 const ALL: LogQuery = {
   container: 'main',
@@ -42,7 +42,7 @@ async function world(t: TestContext, answer: RequestListener, most = 256) {
   })
   const hostPod = (uid: string, namespace: string, name: string) =>
     uid === 'u' && namespace === 'shop' && name === 'web' ? { pod: THERE, node: undefined } : undefined
-  return hostLogs({ streams, syncer: () => ({ hostPod }), now: () => 0, most }, 'u')
+  return createLogSource({ streams, syncer: () => ({ hostPod }), now: () => 0, most }, 'u')
 }
 
 const NEVER = new AbortController().signal

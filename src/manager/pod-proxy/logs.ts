@@ -5,8 +5,8 @@ import { isSimulated } from '../../controllers/simulation/annotations.ts'
 import { simulatedLog } from '../../controllers/simulation/log.ts'
 import { errors } from '../../machinery/status.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
-import { passLog } from './forward.ts'
-import { refusalText } from './host-errors.ts'
+import { forwardLog } from './forward.ts'
+import { rewriteHostError } from './host-errors.ts'
 
 export interface HostLogsOptions {
   /** Streams to the host's API server, with the manager's identity. */
@@ -19,7 +19,7 @@ export interface HostLogsOptions {
 }
 
 /** The log source of a virtual cluster. */
-export function hostLogs({ streams, syncer, now, most = 256 }: HostLogsOptions, stateId: string): LogSource {
+export function createLogSource({ streams, syncer, now, most = 256 }: HostLogsOptions, stateId: string): LogSource {
   let open = 0
   return async (pod, query, _node, signal) => {
     const { namespace = '', name = '' } = pod.metadata
@@ -33,13 +33,16 @@ export function hostLogs({ streams, syncer, now, most = 256 }: HostLogsOptions, 
     open++
     signal.addEventListener('abort', () => open--, { once: true })
     const hostMetadata = found.pod.metadata
-    const path = `/api/v1/namespaces/${hostMetadata.namespace!}/pods/${hostMetadata.name!}/log?${logQueryText(query)}`
-    return passLog({ streams, path, told: (response) => refusalText(response, hostMetadata, pod.metadata) }, signal)
+    const path = `/api/v1/namespaces/${hostMetadata.namespace!}/pods/${hostMetadata.name!}/log?${formatLogQuery(query)}`
+    return forwardLog(
+      { streams, path, readErrorBody: (response) => rewriteHostError(response, hostMetadata, pod.metadata) },
+      signal,
+    )
   }
 }
 
 /** Builds the query from parsed options. The only strings among them are a timestamp and a validated container name. */
-export function logQueryText(query: LogQuery): string {
+export function formatLogQuery(query: LogQuery): string {
   const { container, follow, previous, timestamps, tailLines, limitBytes, sinceSeconds, sinceTime } = query
   const out = new URLSearchParams({ container })
   if (follow) out.set('follow', 'true')

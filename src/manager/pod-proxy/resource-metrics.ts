@@ -1,5 +1,5 @@
 /** The resource usage of a tenant's pods and nodes, from the host's metrics API. */
-import type { Named, Used, UsageSource } from '../../apiserver/usage/contract.ts'
+import type { ObjectName, ResourceUsage, UsageSource } from '../../apiserver/usage/contract.ts'
 import type { Client } from '../../client/contract.ts'
 import { StatusError } from '../../machinery/status.ts'
 import type { Syncer } from '../../syncer/syncer.ts'
@@ -12,55 +12,55 @@ export interface HostUsageOptions {
   now(): number
 }
 
-type Measured = ReadonlyMap<string, Used> | undefined
+type Measured = ReadonlyMap<string, ResourceUsage> | undefined
 
 const API = '/apis/metrics.k8s.io/v1beta1'
 /** metrics-server scrapes at most every 15 seconds, so a short cache loses little. */
-const GOOD_FOR = 5000
+const CACHE_TTL_MS = 5000
 /** These status codes mean that the host has no metrics API, or that the manager may not read it. */
-const UNMEASURED: ReadonlySet<number> = new Set([403, 404, 503])
+const NO_METRICS_CODES: ReadonlySet<number> = new Set([403, 404, 503])
 
 /** One cache for all virtual clusters. */
 export class HostUsage {
   readonly #options: HostUsageOptions
   /** By path. */
-  readonly #answers = new Map<string, { readonly until: number; readonly measured: Promise<Measured> }>()
+  readonly #cache = new Map<string, { readonly until: number; readonly measured: Promise<Measured> }>()
 
   constructor(options: HostUsageOptions) {
     this.#options = options
   }
 
-  of(stateId: string): UsageSource {
+  forCluster(stateId: string): UsageSource {
     return { used: (kind, names) => (kind === 'pods' ? this.#pods(stateId, names) : this.#nodes(names)) }
   }
 
-  async #pods(stateId: string, names: readonly Named[]): Promise<(Used | null)[] | undefined> {
+  async #pods(stateId: string, names: readonly ObjectName[]): Promise<(ResourceUsage | null)[] | undefined> {
     const pods = names.map(
       ({ namespace, name }) => this.#options.syncer().hostPod(stateId, namespace, name)?.pod.metadata,
     )
     const spaces = new Set(pods.flatMap((pod) => pod?.namespace ?? []))
     const measured = new Map<string, Measured>()
-    for (const space of spaces) measured.set(space, await this.#ask(`${API}/namespaces/${space}/pods`))
+    for (const space of spaces) measured.set(space, await this.#getCached(`${API}/namespaces/${space}/pods`))
     if (spaces.size > 0 && [...measured.values()].every((one) => one === undefined)) return undefined
     return pods.map((pod) => (pod === undefined ? undefined : measured.get(pod.namespace!)?.get(pod.name!)) ?? null)
   }
 
-  async #nodes(names: readonly Named[]): Promise<(Used | null)[] | undefined> {
-    const measured = await this.#ask(`${API}/nodes`)
+  async #nodes(names: readonly ObjectName[]): Promise<(ResourceUsage | null)[] | undefined> {
+    const measured = await this.#getCached(`${API}/nodes`)
     return measured && names.map(({ name }) => measured.get(name) ?? null)
   }
 
-  #ask(path: string): Promise<Measured> {
+  #getCached(path: string): Promise<Measured> {
     const now = this.#options.now()
-    for (const [key, { until }] of this.#answers) {
+    for (const [key, { until }] of this.#cache) {
       if (until > now) break
-      this.#answers.delete(key)
+      this.#cache.delete(key)
     }
-    let answer = this.#answers.get(path)
+    let answer = this.#cache.get(path)
     if (answer === undefined) {
-      answer = { until: now + GOOD_FOR, measured: this.#read(path) }
-      answer.measured.catch(() => this.#answers.delete(path))
-      this.#answers.set(path, answer)
+      answer = { until: now + CACHE_TTL_MS, measured: this.#read(path) }
+      answer.measured.catch(() => this.#cache.delete(path))
+      this.#cache.set(path, answer)
     }
     return answer.measured
   }
@@ -70,16 +70,16 @@ export class HostUsage {
     try {
       text = await this.#options.host.raw('GET', path)
     } catch (error) {
-      if (error instanceof StatusError && UNMEASURED.has(error.code)) return undefined
+      if (error instanceof StatusError && NO_METRICS_CODES.has(error.code)) return undefined
       throw error
     }
-    const { items = [] } = parseJson(text) as { items?: readonly (Used & { metadata: { name: string } })[] }
-    return new Map(items.map((item) => [item.metadata.name, usedOf(item)]))
+    const { items = [] } = parseJson(text) as { items?: readonly (ResourceUsage & { metadata: { name: string } })[] }
+    return new Map(items.map((item) => [item.metadata.name, pickUsage(item)]))
   }
 }
 
 /** Copies only these fields, so that nothing else from the host reaches tenants. */
-function usedOf({ timestamp, window, usage, containers }: Used): Used {
+function pickUsage({ timestamp, window, usage, containers }: ResourceUsage): ResourceUsage {
   return {
     timestamp,
     window,

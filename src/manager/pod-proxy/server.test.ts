@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict'
 import type { IncomingMessage } from 'node:http'
 import { test, type TestContext } from 'node:test'
-import type { Elsewhere } from '../../apiserver/connect/elsewhere.ts'
-import type { Log } from '../../apiserver/connect/logs.ts'
+import type { HostPodAccess } from '../../apiserver/connect/elsewhere.ts'
+import type { PodLog } from '../../apiserver/connect/logs.ts'
 import type { Connection } from '../../client/connection.ts'
 import { Streams } from '../../client/streams/streams.ts'
-import { openGate } from './server.ts'
+import { startPodProxy } from './server.ts'
 
 const POD = '/api/v1/namespaces/shop/pods/web'
 const UPGRADE = { connection: 'Upgrade', upgrade: 'SPDY/3.1' }
 
 /** A pod proxy that records the requests that it forwards. */
-async function world(t: TestContext, log: Log = 'line\n', signals: AbortSignal[] = []) {
+async function world(t: TestContext, log: PodLog = 'line\n', signals: AbortSignal[] = []) {
   const through: unknown[] = []
-  const connections: Elsewhere = {
+  const connections: HostPodAccess = {
     stream: async ({ metadata }, rest, reply) => {
       through.push([metadata.namespace, metadata.name, rest])
       reply.raw(409, 'text/plain', 'refused')
@@ -22,7 +22,7 @@ async function world(t: TestContext, log: Log = 'line\n', signals: AbortSignal[]
     services: { resolve: () => assert.fail('nobody asks for Services here') },
     usage: { used: () => assert.fail('nor for what pods use') },
   }
-  const gate = await openGate({
+  const gate = await startPodProxy({
     connections,
     logs: ({ metadata }, query, _node, signal) => {
       through.push([metadata.namespace, metadata.name, query])

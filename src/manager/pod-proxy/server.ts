@@ -7,9 +7,9 @@
  * those of packed clusters.
  */
 import { connectOptions } from '../../apiserver/http/connect-options.ts'
-import { streamRest, type Elsewhere } from '../../apiserver/connect/elsewhere.ts'
+import { buildStreamPath, type HostPodAccess } from '../../apiserver/connect/elsewhere.ts'
 import { logOptions, sendLog, type LogQuery, type LogSource } from '../../apiserver/connect/logs.ts'
-import { wantsUpgrade, withConnection } from '../../apiserver/connect/proxy.ts'
+import { isUpgradeRequest, withConnection } from '../../apiserver/connect/proxy.ts'
 import type { Handler } from '../../apiserver/exchange.ts'
 import { Query } from '../../apiserver/http/query.ts'
 import { Reply } from '../../apiserver/http/reply.ts'
@@ -19,15 +19,15 @@ import type { Connection } from '../../client/connection.ts'
 import { createCa, issueCertificate } from '../../machinery/pki/certificate.ts'
 import { errors } from '../../machinery/status.ts'
 
-export interface GateOptions {
+export interface PodProxyOptions {
   /** Access to the cluster's pods. */
-  readonly connections: Elsewhere
+  readonly connections: HostPodAccess
   readonly logs: LogSource
   /** Milliseconds since the epoch. */
   now(): number
 }
 
-export interface Gate {
+export interface PodProxy {
   /** Must be given only to the cluster's own process. */
   readonly connection: Connection
   close(): Promise<void>
@@ -40,14 +40,14 @@ const PATH = /^\/api\/v1\/namespaces\/([a-z0-9-]+)\/pods\/([a-z0-9.-]+)\/(exec|a
 const OPTIONS = { exec: 'PodExecOptions', attach: 'PodAttachOptions', portforward: 'PodPortForwardOptions' } as const
 
 /** Starts the proxy on loopback, with a new CA that issues a single client certificate. */
-export async function openGate(options: GateOptions): Promise<Gate> {
+export async function startPodProxy(options: PodProxyOptions): Promise<PodProxy> {
   const now = options.now()
   const ca = createCa({ commonName: 'tenantry-gate', now })
   const server = issueCertificate(ca, { commonName: 'gate', usage: 'server', ips: [ADDRESS], now })
   const client = issueCertificate(ca, { commonName: 'control-plane', usage: 'client', now })
   const listener = await listen({
     credentials: { key: server.key, cert: server.certificate, clientCa: ca.certificate },
-    handler: gateHandler(options),
+    handler: createHandler(options),
     host: ADDRESS,
     limits: LIMITS,
   })
@@ -62,11 +62,11 @@ export async function openGate(options: GateOptions): Promise<Gate> {
   }
 }
 
-function gateHandler(options: GateOptions): Handler {
+function createHandler(options: PodProxyOptions): Handler {
   return async (exchange) => {
     const reply = new Reply(exchange, false)
     try {
-      await answer(options, reply)
+      await handleRequest(options, reply)
     } catch (error) {
       if (!exchange.signal.aborted) await reply.failure(error)
     }
@@ -74,7 +74,7 @@ function gateHandler(options: GateOptions): Handler {
 }
 
 /** The request is parsed and re-encoded, so no raw input from the child becomes part of a path on the host. */
-async function answer({ connections, logs }: GateOptions, reply: Reply): Promise<void> {
+async function handleRequest({ connections, logs }: PodProxyOptions, reply: Reply): Promise<void> {
   const { exchange } = reply
   if (exchange.clientCertificate === undefined) throw errors.unauthorized()
   const match = PATH.exec(exchange.path)
@@ -89,7 +89,7 @@ async function answer({ connections, logs }: GateOptions, reply: Reply): Promise
       sendLog((await logs(pod, options, undefined, signal)) ?? '', reply),
     )
   }
-  if (!wantsUpgrade(exchange)) throw errors.badRequest('Upgrade request required')
+  if (!isUpgradeRequest(exchange)) throw errors.badRequest('Upgrade request required')
   const options = connectOptions({ group: '', version: 'v1', kind: OPTIONS[verb] }, query, undefined)
-  await connections.stream(pod, streamRest(options, verb, options['container'] as string | undefined), reply)
+  await connections.stream(pod, buildStreamPath(options, verb, options['container'] as string | undefined), reply)
 }

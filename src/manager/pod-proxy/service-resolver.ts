@@ -1,6 +1,6 @@
 /** Resolves the Services that a tenant's API server calls to the corresponding host Services, whose pods run on the host. */
 import type { Address, ServiceResolver } from '../../apiserver/dial/contract.ts'
-import { refusedAt } from '../../apiserver/dial/failure.ts'
+import { connectionRefused } from '../../apiserver/dial/failure.ts'
 import { endpointResolver } from '../../apiserver/dial/services.ts'
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
@@ -34,7 +34,7 @@ interface Spec {
  * Returns the resolver of one virtual cluster. The tenant only names one of its own Services; the address comes from
  * the host Service that the syncer created for it.
  */
-export function hostServices(options: HostServicesOptions, stateId: string): ServiceResolver {
+export function createServiceResolver(options: HostServicesOptions, stateId: string): ServiceResolver {
   return {
     async resolve(namespace, name, port): Promise<Address> {
       const service = options.syncer().hostService(stateId, namespace, name)
@@ -46,12 +46,12 @@ export function hostServices(options: HostServicesOptions, stateId: string): Ser
         if (ports.some((each) => each.port === port)) return { host: clusterIP, port }
         throw errors.serviceUnavailable(`no service port ${port} found for service ${JSON.stringify(name)}`)
       }
-      return atEndpoints(options, service, port, name)
+      return resolveToEndpoint(options, service, port, name)
     },
   }
 }
 
-async function atEndpoints(
+async function resolveToEndpoint(
   { host, random, vacant }: HostServicesOptions,
   service: KubeObject,
   port: number,
@@ -63,7 +63,7 @@ async function atEndpoints(
   const resolver = endpointResolver({ service: () => service, slices: () => items }, random)
   try {
     const address = await resolver.resolve(namespace, name, port)
-    if (await vacant(address.host)) throw refusedAt(address.host, address.port)
+    if (await vacant(address.host)) throw connectionRefused(address.host, address.port)
     return address
   } catch (error) {
     // The error must name the tenant's Service, not the host's.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { identify, type Evidence, type Identified } from './identify.ts'
+import { identify, type Evidence, type IdentifiedState } from './identify.ts'
 import { toStateId, type ObjectUid, type StateId } from '../api/ids.ts'
 
 interface Given {
@@ -13,7 +13,7 @@ interface Given {
   readonly deleted?: readonly string[]
 }
 
-interface Expected extends Pick<Identified, 'state'> {
+interface Expected extends Pick<IdentifiedState, 'state'> {
   readonly id: string
   readonly instead?: string
 }

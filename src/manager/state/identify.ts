@@ -24,7 +24,7 @@ export interface Evidence {
   deleted(id: StateId): boolean
 }
 
-export interface Identified {
+export interface IdentifiedState {
   readonly id: StateId
   /** `kept`: this manager stores the state. `new`: no state exists yet. `lost`: a state existed but is not stored here. */
   readonly state: 'kept' | 'new' | 'lost'
@@ -32,7 +32,7 @@ export interface Identified {
   readonly instead?: StateId
 }
 
-export function identify(evidence: Evidence): Identified {
+export function identify(evidence: Evidence): IdentifiedState {
   const { recorded, onHost, ran, kept } = evidence
   const uid = toStateId(evidence.uid)
   // A copied VirtualCluster, or one applied from an old manifest, carries an annotation that is not its own.

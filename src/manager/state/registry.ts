@@ -10,8 +10,8 @@ import { equalJson } from '../../machinery/equality.ts'
 import { ownBytes } from '../../store/bytes.ts'
 import type { Range, Store } from '../../store/contract.ts'
 import { getUid, toStateId, type StateId } from '../api/ids.ts'
-import { identify, type Identified } from './identify.ts'
-import { STATE, type VirtualCluster, type VirtualClusterSpec } from '../api/virtual-cluster.ts'
+import { identify, type IdentifiedState } from './identify.ts'
+import { STATE_ANNOTATION, type VirtualCluster, type VirtualClusterSpec } from '../api/virtual-cluster.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 type EngineName = VirtualClusterSpec['engine']
@@ -31,14 +31,14 @@ export interface Tombstone {
 }
 
 /** The id of the registry's keyspace in the manager's store. */
-export const STATES = 'manager'
-const RECORDS = 'tenantry.internal/states/'
-const TOMBSTONES = 'tenantry.internal/tombstones//'
-const DELETED = 'tenantry.internal/deleted//'
+export const REGISTRY_KEYSPACE = 'manager'
+const RECORD_PREFIX = 'tenantry.internal/states/'
+const TOMBSTONE_PREFIX = 'tenantry.internal/tombstones//'
+const DELETED_PREFIX = 'tenantry.internal/deleted//'
 /** Ids of deleted states are remembered, so that a VirtualCluster applied from an old manifest gets a new state. */
 const MAX_DELETED = 1000
 
-export interface StatesOptions {
+export interface StateRegistryOptions {
   readonly store: Store
   /** Returns the ids of the states that an engine stores. */
   listStoredIds(engine: EngineName): Promise<readonly StateId[]>
@@ -50,12 +50,12 @@ export interface StatesOptions {
   arrived(id: StateId): boolean
 }
 
-export class States {
+export class StateRegistry {
   readonly #range: Range
   readonly #virtualClusters: Informer<VirtualCluster>
   readonly #arrived: (id: StateId) => boolean
   /** The engine that stores each state. */
-  readonly #kept: Map<StateId, EngineName>
+  readonly #storedBy: Map<StateId, EngineName>
   /** By `namespace/name`: the states that had host objects when this process started. */
   readonly #onHost = new Map<string, StateId[]>()
   readonly #records = new Map<string, StateRecord>()
@@ -68,24 +68,24 @@ export class States {
   private constructor(
     range: Range,
     kept: Map<StateId, EngineName>,
-    { virtualClusters, onHost, arrived }: StatesOptions,
+    { virtualClusters, onHost, arrived }: StateRegistryOptions,
   ) {
     this.#range = range
-    this.#kept = kept
+    this.#storedBy = kept
     this.#arrived = arrived
     this.#virtualClusters = virtualClusters
     virtualClusters.addIndex('uid', (object) => [object.metadata.uid!])
-    for (const { key, bytes } of range.list(RECORDS).entries) {
+    for (const { key, bytes } of range.list(RECORD_PREFIX).entries) {
       const record = parseJson(bytes.toString()) as StateRecord
-      this.#records.set(key.slice(RECORDS.length), record)
-      this.#owners.set(record.id, key.slice(RECORDS.length))
+      this.#records.set(key.slice(RECORD_PREFIX.length), record)
+      this.#owners.set(record.id, key.slice(RECORD_PREFIX.length))
     }
-    for (const { bytes } of range.list(TOMBSTONES).entries) {
+    for (const { bytes } of range.list(TOMBSTONE_PREFIX).entries) {
       const tombstone = parseJson(bytes.toString()) as Tombstone
       this.#tombstones.set(tombstone.id, tombstone)
     }
-    const deleted = [...range.list(DELETED).entries].sort((a, b) => a.revision - b.revision)
-    this.#deleted = new Set(deleted.map(({ key }) => toStateId(key.slice(DELETED.length))))
+    const deleted = [...range.list(DELETED_PREFIX).entries].sort((a, b) => a.revision - b.revision)
+    this.#deleted = new Set(deleted.map(({ key }) => toStateId(key.slice(DELETED_PREFIX.length))))
     for (const [label, owners] of onHost) {
       const id = toStateId(label)
       // A deleted state may leave a host namespace that is still terminating.
@@ -94,23 +94,23 @@ export class States {
     }
   }
 
-  static async open(options: StatesOptions): Promise<States> {
+  static async open(options: StateRegistryOptions): Promise<StateRegistry> {
     const kept = new Map<StateId, EngineName>()
     for (const engine of ['packed', 'dedicated'] as const)
       for (const id of await options.listStoredIds(engine)) kept.set(id, engine)
-    return new States(await options.store.open(STATES), kept, options)
+    return new StateRegistry(await options.store.open(REGISTRY_KEYSPACE), kept, options)
   }
 
   /** Finds the state of a virtual cluster and reserves it, so that no other cluster gets it. */
-  identify(object: VirtualCluster): Identified {
+  identify(object: VirtualCluster): IdentifiedState {
     const of = keyOf(object)
     const identified = identify({
       uid: getUid(object),
-      named: object.metadata.annotations?.[STATE] as StateId | undefined,
+      named: object.metadata.annotations?.[STATE_ANNOTATION] as StateId | undefined,
       recorded: this.#records.get(of)?.id,
       onHost: this.#onHost.get(of) ?? [],
       ran: object.status?.endpoint !== undefined || object.status?.state !== undefined,
-      kept: (id) => (this.#kept.has(id) || this.#arrived(id)) && !this.#tombstones.has(id),
+      kept: (id) => (this.#storedBy.has(id) || this.#arrived(id)) && !this.#tombstones.has(id),
       deleted: (id) => this.#deleted.has(id),
       ownerOf: (id) => {
         const owner = this.#owners.get(id) ?? this.#virtualClusters.byIndex('uid', id).map(keyOf)[0]
@@ -122,10 +122,10 @@ export class States {
   }
 
   /** Returns the immutable settings that the state was created with, as far as they are known. */
-  madeWith(object: VirtualCluster, id: StateId): Partial<StateRecord> {
+  getCreationSettings(object: VirtualCluster, id: StateId): Partial<StateRecord> {
     const record = this.#records.get(keyOf(object))
     if (record?.id === id) return record
-    const engine = this.#kept.get(id)
+    const engine = this.#storedBy.get(id)
     return engine === undefined ? {} : { engine }
   }
 
@@ -134,10 +134,10 @@ export class States {
     const { engine, placement } = object.spec
     const record: StateRecord = { id, engine, placement }
     const of = keyOf(object)
-    this.#kept.set(id, engine)
+    this.#storedBy.set(id, engine)
     const before = this.#records.get(of)
     if (before !== undefined && equalJson(before, record)) return
-    await this.#range.write([put(RECORDS + of, record)])
+    await this.#range.write([put(RECORD_PREFIX + of, record)])
     this.#records.set(of, record)
   }
 
@@ -146,33 +146,33 @@ export class States {
   }
 
   /** Marks a state and its host objects for deletion. */
-  async condemn(tombstone: Tombstone): Promise<void> {
+  async addTombstone(tombstone: Tombstone): Promise<void> {
     const { id, of } = tombstone
     if (this.#tombstones.has(id)) return
     const recorded = this.#records.get(of)?.id === id
     await this.#range.write([
-      put(TOMBSTONES + id, tombstone),
-      ...(recorded ? [{ type: 'delete', key: RECORDS + of, encode } as const] : []),
+      put(TOMBSTONE_PREFIX + id, tombstone),
+      ...(recorded ? [{ type: 'delete', key: RECORD_PREFIX + of, encode } as const] : []),
     ])
     this.#tombstones.set(id, tombstone)
     if (recorded) this.#records.delete(of)
   }
 
   /** Records that a state has been deleted completely. */
-  async buried(id: StateId): Promise<void> {
+  async removeTombstone(id: StateId): Promise<void> {
     const tombstone = this.#tombstones.get(id)
     if (tombstone === undefined) return
     const forgotten = this.#deleted.size < MAX_DELETED ? undefined : this.#deleted.values().next().value
     if (forgotten !== undefined) this.#deleted.delete(forgotten)
     await this.#range.write([
-      { type: 'delete', key: TOMBSTONES + id, encode },
-      put(DELETED + id, {}),
-      ...(forgotten === undefined ? [] : [{ type: 'delete', key: DELETED + forgotten, encode } as const]),
+      { type: 'delete', key: TOMBSTONE_PREFIX + id, encode },
+      put(DELETED_PREFIX + id, {}),
+      ...(forgotten === undefined ? [] : [{ type: 'delete', key: DELETED_PREFIX + forgotten, encode } as const]),
     ])
     this.#deleted.add(id)
     this.#tombstones.delete(id)
     this.#owners.delete(id)
-    this.#kept.delete(id)
+    this.#storedBy.delete(id)
     const left = this.#onHost.get(tombstone.of)?.filter((other) => other !== id)
     if (left !== undefined) this.#onHost.set(tombstone.of, left)
   }

@@ -5,13 +5,13 @@ import { readRows, removed, rowSize, tombstone, writeRow } from './frame.ts'
 import type { DatabaseOptions, Opened, Page, RangeRecord } from './protocol.ts'
 
 /** "TNRY" */
-const APPLICATION = 0x544e5259
+const APPLICATION_ID = 0x544e5259
 const VERSION = 1
 
 /** The size of a page of rows: large enough to be efficient, and small enough to load in one event-loop tick. */
 const PAGE_BYTES = 512 * 1024
 /** The number of entries of a dropped keyspace that one transaction removes. */
-const SLICE = 256
+const DELETE_BATCH_ROWS = 256
 
 /**
  * Entries have a row id and an index on their key. In a table ordered by key, values larger than a quarter of a page
@@ -36,7 +36,7 @@ const SCHEMA = `
   );
   -- Ranges that are gone, while their entries are being removed.
   CREATE TABLE dropped (range INTEGER PRIMARY KEY);
-  PRAGMA application_id = ${APPLICATION};
+  PRAGMA application_id = ${APPLICATION_ID};
   PRAGMA user_version = ${VERSION};
 `
 
@@ -50,9 +50,9 @@ export class Database {
   readonly #remove: StatementSync
   readonly #setRevision: StatementSync
   readonly #findRange: StatementSync
-  readonly #makeRange: StatementSync
+  readonly #createRange: StatementSync
   readonly #dropRange: StatementSync
-  readonly #noteDropped: StatementSync
+  readonly #markDropped: StatementSync
   readonly #page: StatementSync
   #sizes: StatementSync | undefined
   #garbage: number[]
@@ -88,9 +88,9 @@ export class Database {
     this.#remove = db.prepare('DELETE FROM entries WHERE range = ? AND key = ?')
     this.#setRevision = db.prepare('UPDATE ranges SET revision = ? WHERE number = ?')
     this.#findRange = db.prepare('SELECT number, seed, created_at, revision FROM ranges WHERE id = ?')
-    this.#makeRange = db.prepare('INSERT INTO ranges (id, seed, created_at, revision) VALUES (?, ?, ?, 1)')
+    this.#createRange = db.prepare('INSERT INTO ranges (id, seed, created_at, revision) VALUES (?, ?, ?, 1)')
     this.#dropRange = db.prepare('DELETE FROM ranges WHERE id = ? RETURNING number')
-    this.#noteDropped = db.prepare('INSERT INTO dropped (range) VALUES (?)')
+    this.#markDropped = db.prepare('INSERT INTO dropped (range) VALUES (?)')
     this.#page = db.prepare(
       'SELECT key, value, revision, created FROM entries WHERE range = ? AND key > ? ORDER BY key',
     )
@@ -110,7 +110,7 @@ export class Database {
       for (const id of drops) {
         const number = this.#dropRange.get(id)?.['number'] as number | undefined
         if (number === undefined) continue
-        this.#noteDropped.run(number)
+        this.#markDropped.run(number)
         dropped.push(number)
       }
       return found
@@ -185,13 +185,15 @@ export class Database {
     if (range === undefined) return
     const done = this.#transaction(() => {
       const { changes } = this.#db
-        .prepare(`DELETE FROM entries WHERE number IN (SELECT number FROM entries WHERE range = ? LIMIT ${SLICE})`)
+        .prepare(
+          `DELETE FROM entries WHERE number IN (SELECT number FROM entries WHERE range = ? LIMIT ${DELETE_BATCH_ROWS})`,
+        )
         .run(range)
-      if (changes === SLICE) return false
+      if (changes === DELETE_BATCH_ROWS) return false
       this.#db.prepare('DELETE FROM dropped WHERE range = ?').run(range)
       return true
     })
-    this.#logged += SLICE * 4096
+    this.#logged += DELETE_BATCH_ROWS * 4096
     if (done) this.#garbage.shift()
   }
 
@@ -213,7 +215,7 @@ export class Database {
   #prepareSchema(): void {
     const pragma = (name: string) => this.#db.prepare(`PRAGMA ${name}`).get()?.[name]
     const version = pragma('user_version')
-    if (pragma('application_id') === APPLICATION) {
+    if (pragma('application_id') === APPLICATION_ID) {
       if (version !== VERSION)
         throw new FormatError(`the file has version ${String(version)}, this program reads ${VERSION}`)
       return
@@ -234,7 +236,7 @@ export class Database {
         revision: found['revision'] as number,
       }
     }
-    const { lastInsertRowid } = this.#makeRange.run(id, seed, createdAt)
+    const { lastInsertRowid } = this.#createRange.run(id, seed, createdAt)
     return { id, number: Number(lastInsertRowid), seed, createdAt, revision: 1 }
   }
 

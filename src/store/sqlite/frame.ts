@@ -19,11 +19,11 @@ export interface Row {
 export const tombstone = -1
 export const removed = -2
 
-const HEADER = 32
+const HEADER_BYTES = 32
 
 /** Returns the encoded size of a row in bytes. */
 export function rowSize(keyBytes: number, valueBytes: number): number {
-  return HEADER + keyBytes + valueBytes
+  return HEADER_BYTES + keyBytes + valueBytes
 }
 
 /** Writes a row and returns the offset after it. `key` is a string or its UTF-8 bytes. */
@@ -36,14 +36,14 @@ export function writeRow(
   revision: number,
   created: number,
 ): number {
-  let end = at + HEADER
+  let end = at + HEADER_BYTES
   if (typeof key === 'string') end += buffer.write(key, end, 'utf8')
   else {
     buffer.set(key, end)
     end += key.length
   }
   buffer.writeUInt32LE(range, at)
-  buffer.writeUInt32LE(end - at - HEADER, at + 4)
+  buffer.writeUInt32LE(end - at - HEADER_BYTES, at + 4)
   buffer.writeInt32LE(typeof value === 'number' ? value : value.length, at + 8)
   buffer.writeUInt32LE(0, at + 12)
   buffer.writeDoubleLE(revision, at + 16)
@@ -56,7 +56,7 @@ export function writeRow(
 /** Yields the rows of a buffer. Keys and values are views of that buffer. */
 export function* readRows(buffer: Buffer): Generator<Row> {
   for (let at = 0; at < buffer.length;) {
-    const key = at + HEADER
+    const key = at + HEADER_BYTES
     const value = key + buffer.readUInt32LE(at + 4)
     const length = buffer.readInt32LE(at + 8)
     const end = length < 0 ? value : value + length

@@ -6,7 +6,7 @@ import type { DatabaseOptions, Reply, Request } from './protocol.ts'
 import { serve } from './serve.ts'
 
 /** The part of a worker's interface that `DatabaseThread` uses. */
-export interface Side {
+export interface WorkerLike {
   postMessage(request: Request): void
   on(event: 'message', handler: (reply: Reply) => void): unknown
   ref(): void
@@ -14,25 +14,25 @@ export interface Side {
   terminate(): Promise<unknown>
 }
 
-export class Here implements Side {
-  #ask: (request: Request) => void = () => undefined
-  #tell: (reply: Reply) => void = () => undefined
+export class InProcessWorker implements WorkerLike {
+  #onRequest: (request: Request) => void = () => undefined
+  #onReply: (reply: Reply) => void = () => undefined
 
   constructor(options: DatabaseOptions) {
     serve(options, {
       // Lets other work run between two commits.
-      postMessage: (reply) => void setImmediate(() => this.#tell(reply)),
-      on: (_, handler) => (this.#ask = handler),
+      postMessage: (reply) => void setImmediate(() => this.#onReply(reply)),
+      on: (_, handler) => (this.#onRequest = handler),
       close: () => undefined,
     })
   }
 
   postMessage(request: Request): void {
-    this.#ask(request)
+    this.#onRequest(request)
   }
 
   on(_: 'message', handler: (reply: Reply) => void): void {
-    this.#tell = handler
+    this.#onReply = handler
   }
 
   ref(): void {}

@@ -3,8 +3,8 @@ import { Database, FormatError } from './database.ts'
 import type { DatabaseOptions, Failure, Reply, Request } from './protocol.ts'
 
 /** A log larger than this is checkpointed after `IDLE_MS` without a request. */
-const LOG_IDLE = 1 << 20
-const IDLE = 100
+const IDLE_CHECKPOINT_BYTES = 1 << 20
+const IDLE_MS = 100
 /** SQLITE_NOTADB */
 const NOT_A_DATABASE = 26
 
@@ -15,7 +15,7 @@ interface Port {
   close(): void
 }
 
-function failureOf(error: unknown): Failure {
+function toFailure(error: unknown): Failure {
   const message = error instanceof Error ? error.message : String(error)
   if (error instanceof FormatError) return { type: 'failure', message, code: NOT_A_DATABASE }
   const code = (error as { errcode?: unknown }).errcode
@@ -79,7 +79,7 @@ export function serve(options: DatabaseOptions, port: Port): void {
       collecting = true
       setImmediate(collect)
     }
-    if (db.logged > LOG_IDLE) timer ??= setTimeout(whenIdle, IDLE)
+    if (db.logged > IDLE_CHECKPOINT_BYTES) timer ??= setTimeout(whenIdle, IDLE_MS)
   }
 
   function collect(): void {
@@ -90,7 +90,7 @@ export function serve(options: DatabaseOptions, port: Port): void {
   function whenIdle(): void {
     timer = undefined
     attempt((db) => {
-      if (performance.now() - used >= IDLE) db.checkpoint()
+      if (performance.now() - used >= IDLE_MS) db.checkpoint()
     })
   }
 
@@ -101,7 +101,7 @@ export function serve(options: DatabaseOptions, port: Port): void {
       keepHouse(database)
     } catch (error) {
       // Maintenance is retried after the next request.
-      reply({ type: 'trouble', failure: failureOf(error) })
+      reply({ type: 'trouble', failure: toFailure(error) })
     }
   }
 
@@ -117,12 +117,12 @@ export function serve(options: DatabaseOptions, port: Port): void {
       try {
         answer(db, request)
       } catch (error) {
-        reply(failureOf(error))
+        reply(toFailure(error))
       }
       attempt(() => undefined)
     })
     attempt(() => undefined)
   } catch (error) {
-    reply(failureOf(error))
+    reply(toFailure(error))
   }
 }

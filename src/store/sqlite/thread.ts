@@ -1,10 +1,10 @@
 import { Worker } from 'node:worker_threads'
 import { ownFile } from '../../machinery/own-file.ts'
 import { StoreError } from '../error.ts'
-import type { Side } from './here.ts'
+import type { WorkerLike } from './here.ts'
 import type { DatabaseOptions, Failure, Reply, Request } from './protocol.ts'
 
-type Answer<T extends Request['type']> = Extract<
+type ReplyTo<T extends Request['type']> = Extract<
   Reply,
   { type: T extends 'commit' ? 'committed' : T extends 'close' ? 'closed' : T extends 'check' ? 'checked' : T }
 >
@@ -12,9 +12,9 @@ type Answer<T extends Request['type']> = Extract<
 /** The event loop's handle to the database. It keeps the process alive only while a reply is outstanding. */
 export class DatabaseThread {
   readonly #options: DatabaseOptions
-  #worker!: Side
-  readonly #owed: PromiseWithResolvers<Reply>[] = []
-  readonly #onTrouble: (error: StoreError) => void
+  #worker!: WorkerLike
+  readonly #pending: PromiseWithResolvers<Reply>[] = []
+  readonly #onBackgroundError: (error: StoreError) => void
   /** The reason why the database no longer replies. */
   dead: StoreError | undefined
   /** The commits per second above which the database moves to a worker thread, or 0 if it runs in one. */
@@ -27,10 +27,10 @@ export class DatabaseThread {
   private constructor(options: DatabaseOptions, loopCommits: number, onTrouble: (error: StoreError) => void) {
     this.#options = options
     this.#loopCommits = loopCommits
-    this.#onTrouble = onTrouble
+    this.#onBackgroundError = onTrouble
   }
 
-  #newThread(): Side {
+  #newThread(): WorkerLike {
     const worker = new Worker(ownFile(import.meta.url, 'store/sqlite/worker'), {
       name: 'store',
       workerData: this.#options,
@@ -39,13 +39,13 @@ export class DatabaseThread {
       resourceLimits: { maxOldGenerationSizeMb: 64, maxYoungGenerationSizeMb: 4 },
     })
     worker.on('error', (error) =>
-      this.#die(new StoreError('failed', `store ${this.#options.file} lost its worker`, error)),
+      this.#fail(new StoreError('failed', `store ${this.#options.file} lost its worker`, error)),
     )
-    worker.on('exit', () => this.#die(new StoreError('closed', `store ${this.#options.file} is closed`)))
+    worker.on('exit', () => this.#fail(new StoreError('closed', `store ${this.#options.file} is closed`)))
     return this.#listen(worker)
   }
 
-  #listen<T extends Side>(worker: T): T {
+  #listen<T extends WorkerLike>(worker: T): T {
     worker.on('message', (reply) => this.#receive(reply))
     return worker
   }
@@ -58,9 +58,9 @@ export class DatabaseThread {
   ): Promise<DatabaseThread> {
     const thread = new DatabaseThread(options, loopCommits, onTrouble)
     if (loopCommits === 0) thread.#worker = thread.#newThread()
-    else thread.#worker = thread.#listen(new (await import('./here.ts')).Here(options))
+    else thread.#worker = thread.#listen(new (await import('./here.ts')).InProcessWorker(options))
     try {
-      await thread.#answer()
+      await thread.#nextReply()
       return thread
     } catch (error) {
       await thread.#worker.terminate()
@@ -69,12 +69,12 @@ export class DatabaseThread {
   }
 
   /** Rejects with a StoreError. */
-  async request<R extends Request>(request: R): Promise<Answer<R['type']>> {
+  async request<R extends Request>(request: R): Promise<ReplyTo<R['type']>> {
     if (request.type === 'commit' && this.#isBusy()) this.#moving ??= this.#move()
     if (this.#moving !== undefined) await this.#moving
     if (this.dead !== undefined) throw this.dead
     this.#worker.postMessage(request)
-    return (await this.#answer()) as Answer<R['type']>
+    return (await this.#nextReply()) as ReplyTo<R['type']>
   }
 
   /** Counts a commit, and returns whether the commit rate is too high for the event loop. */
@@ -93,11 +93,11 @@ export class DatabaseThread {
     this.#loopCommits = 0
     try {
       this.#worker.postMessage({ type: 'close' })
-      await this.#answer()
+      await this.#nextReply()
       this.#worker = this.#newThread()
-      await this.#answer()
+      await this.#nextReply()
     } catch (error) {
-      this.#die(error as StoreError)
+      this.#fail(error as StoreError)
     } finally {
       this.#moving = undefined
     }
@@ -112,29 +112,29 @@ export class DatabaseThread {
     }
   }
 
-  #answer(): Promise<Reply> {
+  #nextReply(): Promise<Reply> {
     const pending = Promise.withResolvers<Reply>()
-    if (this.#owed.push(pending) === 1) this.#worker.ref()
+    if (this.#pending.push(pending) === 1) this.#worker.ref()
     return pending.promise
   }
 
   #receive(reply: Reply): void {
     if (reply.type === 'trouble') {
-      this.#onTrouble(this.#errorOf(reply.failure))
+      this.#onBackgroundError(this.#toError(reply.failure))
       return
     }
-    const pending = this.#owed.shift()!
-    if (this.#owed.length === 0) this.#worker.unref()
-    if (reply.type === 'failure') pending.reject(this.#errorOf(reply))
+    const pending = this.#pending.shift()!
+    if (this.#pending.length === 0) this.#worker.unref()
+    if (reply.type === 'failure') pending.reject(this.#toError(reply))
     else pending.resolve(reply)
   }
 
-  #die(error: StoreError): void {
+  #fail(error: StoreError): void {
     this.dead ??= error
-    for (const pending of this.#owed.splice(0)) pending.reject(this.dead)
+    for (const pending of this.#pending.splice(0)) pending.reject(this.dead)
   }
 
-  #errorOf({ code, message }: Failure): StoreError {
+  #toError({ code, message }: Failure): StoreError {
     // The low byte of an extended code is the primary one.
     switch (code === undefined ? undefined : code & 0xff) {
       case 5:

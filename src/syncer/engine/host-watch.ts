@@ -6,14 +6,14 @@ import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Host } from '../host/host.ts'
 import { annotations, identityOf } from '../identity.ts'
-import { extendedOf } from '../from-host/nodes/resources.ts'
-import { isNews } from '../from-host/nodes/mirrored-node.ts'
+import { listExtendedResources } from '../from-host/nodes/resources.ts'
+import { isVisibleNodeChange } from '../from-host/nodes/mirrored-node.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import type { Queues } from './queues.ts'
-import { sameBody } from '../tenant/changes.ts'
+import { hasSameBody } from '../tenant/changes.ts'
 import type { Session } from '../tenant/session.ts'
-import { madeFor } from '../from-host/generated-secrets.ts'
-import { isProjected, makeAgain, type Projected } from '../resources/projected/projected.ts'
+import { getGeneratedSecretOwner } from '../from-host/generated-secrets.ts'
+import { isProjected, requeueProjected, type Projected } from '../resources/projected/projected.ts'
 import type { HooksOf } from '../lifecycle/hooks.ts'
 
 export interface HostWatchOptions {
@@ -29,15 +29,15 @@ export interface HostWatchOptions {
 }
 
 /** Limit on unknown objects whose Events are buffered. Most host Events are about foreign objects, which never appear. */
-const MAX_EARLY = 200
+const MAX_BUFFERED_OBJECTS = 200
 /** Limit on buffered Events per object. */
-const MAX_ABOUT = 10
+const MAX_BUFFERED_EVENTS_PER_OBJECT = 10
 
 export class HostWatch {
   readonly #options: HostWatchOptions
   readonly #stops: (() => void)[] = []
   /** Events that arrived before their involved object was in the cache, by its uid, the newest last. */
-  readonly #early = new Map<string, KubeObject[]>()
+  readonly #bufferedEvents = new Map<string, KubeObject[]>()
 
   constructor(options: HostWatchOptions) {
     this.#options = options
@@ -63,40 +63,42 @@ export class HostWatch {
   }
 
   /** Queues all host objects of a tenant: either side may have changed or been deleted while the tenant was not synced. */
-  revisit(session: Session): void {
+  enqueueAll(session: Session): void {
     const { host } = this.#options
     const { uid } = session.tenant
-    for (const kind of host.kinds.all) for (const object of host.ofTenant(kind, uid)) this.changed(kind, object, true)
-    this.namespaces(session)
-    if (session.seesAll) for (const node of host.nodes.list()) this.#options.queues.node(session, node.metadata.name!)
+    for (const kind of host.kinds.all)
+      for (const object of host.listByTenant(kind, uid)) this.handleChange(kind, object, true)
+    this.enqueueNamespaces(session)
+    if (session.seesAllNodes)
+      for (const node of host.nodes.list()) this.#options.queues.addNode(session, node.metadata.name!)
   }
 
   /** Queues a check of whether each host namespace of a tenant is still needed. */
-  namespaces(session: Session): void {
-    for (const namespace of this.#options.host.ofTenant('Namespace', session.tenant.uid)) {
+  enqueueNamespaces(session: Session): void {
+    for (const namespace of this.#options.host.listByTenant('Namespace', session.tenant.uid)) {
       const identity = identityOf(namespace)
-      if (identity !== undefined) this.#options.queues.namespace(session, identity.name)
+      if (identity !== undefined) this.#options.queues.addNamespace(session, identity.name)
     }
   }
 
   /** @param lost whether the host object or its tenant object is, or may be, gone */
-  changed(kind: SyncedKind, object: KubeObject, lost: boolean): void {
+  handleChange(kind: SyncedKind, object: KubeObject, lost: boolean): void {
     const { queues, projected, sessions } = this.#options
     const identity = identityOf(object)
     const session = identity && sessions.get(identity.tenant)
     if (session === undefined) return
     const { namespace, name } = identity!
     if (isProjected(projected, kind, object)) {
-      projected.certificates.arrived(session, object)
-      if (lost || madeFor(object) !== undefined) makeAgain(projected, queues, session, object)
-      if (lost) queues.namespace(session, namespace)
+      projected.certificates.onSecretObserved(session, object)
+      if (lost || getGeneratedSecretOwner(object) !== undefined) requeueProjected(projected, queues, session, object)
+      if (lost) queues.addNamespace(session, namespace)
       return
     }
     this.#options.hooksOf(kind).onHostChange?.(session, object, identity!, lost)
-    if (session.kinds.of(kind).toTenant !== undefined) queues.object('up', session, kind, namespace, name)
+    if (session.kinds.of(kind).toTenant !== undefined) queues.addObject('up', session, kind, namespace, name)
     if (!lost) return
-    queues.object('down', session, kind, namespace, name)
-    queues.namespace(session, namespace)
+    queues.addObject('down', session, kind, namespace, name)
+    queues.addNamespace(session, namespace)
   }
 
   #watch(kind: SyncedKind): void {
@@ -105,21 +107,21 @@ export class HostWatch {
     this.#stops.push(
       host.informers[kind].onEvent((event) => {
         if (event.type === 'delete') hooks.onHostDeleted?.(event.object)
-        this.changed(kind, event.object, event.type === 'delete')
+        this.handleChange(kind, event.object, event.type === 'delete')
         hooks.afterHostEvent?.(event)
         if (event.type !== 'update') onChange(event.object, event.type === 'delete')
         if (event.type === 'delete') return
-        this.#tellEarly(event.object)
-        const wrote = event.type === 'add' || rewritten(event.old, event.object)
-        if (!wrote && (hooks.ignoresHostEdits === true || !edited(event.old, event.object))) return
+        this.#flushEvents(event.object)
+        const wrote = event.type === 'add' || isSyncerWrite(event.old, event.object)
+        if (!wrote && (hooks.ignoresHostEdits === true || !isForeignEdit(event.old, event.object))) return
         const identity = identityOf(event.object)
         const session = identity && sessions.get(identity.tenant)
         if (session === undefined) return
         const { namespace, name } = identity!
-        if (!wrote) queues.edited(session, kind, namespace, name)
-        else if (isProjected(projected, kind, event.object)) makeAgain(projected, queues, session, event.object)
-        else if (event.type === 'update' || this.#isOutrun(session, kind, event.object))
-          queues.object('down', session, kind, namespace, name)
+        if (!wrote) queues.addEdited(session, kind, namespace, name)
+        else if (isProjected(projected, kind, event.object)) requeueProjected(projected, queues, session, event.object)
+        else if (event.type === 'update' || this.#isStaleCreation(session, kind, event.object))
+          queues.addObject('down', session, kind, namespace, name)
       }),
     )
   }
@@ -128,10 +130,10 @@ export class HostWatch {
    * Whether the tenant object was changed, deleted or became unwanted while its host object was being created. The
    * sync of that change could not see the new host object in the cache.
    */
-  #isOutrun(session: Session, kind: SyncedKind, host: KubeObject): boolean {
+  #isStaleCreation(session: Session, kind: SyncedKind, host: KubeObject): boolean {
     const { namespace, name } = identityOf(host)!
     const now = session.get(kind, namespace, name)
-    if (now === undefined || !session.wanted(kind, now)) return true
+    if (now === undefined || !session.shouldSync(kind, now)) return true
     return now.metadata.resourceVersion !== host.metadata.annotations![annotations.revision]
   }
 
@@ -141,14 +143,14 @@ export class HostWatch {
       host.nodes.onEvent((event) => {
         const name = event.object.metadata.name!
         for (const kind of host.kinds.all) this.#options.hooksOf(kind).onHostNodeEvent?.(event)
-        if (event.type === 'update' && !isNews(event.old, event.object)) return
-        const before = event.type === 'update' ? extendedOf(event.old) : []
-        const isOther = !equalJson(before, event.type === 'delete' ? [] : extendedOf(event.object))
+        if (event.type === 'update' && !isVisibleNodeChange(event.old, event.object)) return
+        const before = event.type === 'update' ? listExtendedResources(event.old) : []
+        const isOther = !equalJson(before, event.type === 'delete' ? [] : listExtendedResources(event.object))
         for (const session of sessions.values()) {
-          if (session.seesAll || session.nodes.get(name) !== undefined) queues.node(session, name)
+          if (session.seesAllNodes || session.nodes.get(name) !== undefined) queues.addNode(session, name)
           // A resource name that any host node has belongs to the host on all nodes, so declared resources are
           // rechecked.
-          if (isOther) for (const { metadata } of session.nodes.declaring) queues.node(session, metadata.name!)
+          if (isOther) for (const { metadata } of session.nodes.declaring) queues.addNode(session, metadata.name!)
         }
       }),
     )
@@ -156,50 +158,54 @@ export class HostWatch {
 
   #watchEvents(): void {
     // Only new Events are followed, without a cache: older ones were copied or are stale, and most are foreign.
-    this.#stops.push(follow(this.#options.client, resources.events, { unmanaged: true }, (event) => this.#tell(event)))
+    this.#stops.push(
+      follow(this.#options.client, resources.events, { unmanaged: true }, (event) => this.#forwardEvent(event)),
+    )
   }
 
-  #tell(event: KubeObject): void {
+  #forwardEvent(event: KubeObject): void {
     const { host, queues, sessions } = this.#options
     const involved = event['involvedObject']
-    const kind = host.kinds.named(involved ?? {})
+    const kind = host.kinds.fromReference(involved ?? {})
     if (kind === undefined) return
     const about = host.informers[kind].get(involved.namespace ?? '', involved.name)
-    if (about === undefined || about.metadata.uid !== involved.uid) return this.#keep(event, involved.uid as string)
+    if (about === undefined || about.metadata.uid !== involved.uid)
+      return this.#bufferEvent(event, involved.uid as string)
     const session = sessions.get(identityOf(about)?.tenant ?? '')
-    if (session !== undefined) queues.event(session, kind, event, about)
+    if (session !== undefined) queues.addEvent(session, kind, event, about)
   }
 
   /** Buffers an Event. Events have their own watch, which may be ahead of the informer of the involved object. */
-  #keep(event: KubeObject, uid: string | undefined): void {
+  #bufferEvent(event: KubeObject, uid: string | undefined): void {
     if (uid === undefined) return
-    const all = this.#early.get(uid) ?? []
-    this.#early.delete(uid)
-    this.#early.set(uid, [...all, event].slice(-MAX_ABOUT))
-    if (this.#early.size > MAX_EARLY) this.#early.delete(this.#early.keys().next().value!)
+    const all = this.#bufferedEvents.get(uid) ?? []
+    this.#bufferedEvents.delete(uid)
+    this.#bufferedEvents.set(uid, [...all, event].slice(-MAX_BUFFERED_EVENTS_PER_OBJECT))
+    if (this.#bufferedEvents.size > MAX_BUFFERED_OBJECTS)
+      this.#bufferedEvents.delete(this.#bufferedEvents.keys().next().value!)
   }
 
-  #tellEarly({ metadata }: KubeObject): void {
-    const all = this.#early.get(metadata.uid!)
+  #flushEvents({ metadata }: KubeObject): void {
+    const all = this.#bufferedEvents.get(metadata.uid!)
     if (all === undefined) return
-    this.#early.delete(metadata.uid!)
-    for (const event of all) this.#tell(event)
+    this.#bufferedEvents.delete(metadata.uid!)
+    for (const event of all) this.#forwardEvent(event)
   }
 }
 
 /** Returns the last-applied hash. */
-const appliedTo = ({ metadata }: KubeObject): string | undefined => metadata.annotations?.[annotations.applied]
+const getAppliedHash = ({ metadata }: KubeObject): string | undefined => metadata.annotations?.[annotations.applied]
 
 /**
  * Whether the update is a syncer's write. The tenant may have reverted its change meanwhile, and the sync of that
  * revert would have found the stale cache up to date.
  */
-function rewritten(old: KubeObject, now: KubeObject): boolean {
-  return appliedTo(now) !== undefined && appliedTo(now) !== appliedTo(old)
+function isSyncerWrite(old: KubeObject, now: KubeObject): boolean {
+  return getAppliedHash(now) !== undefined && getAppliedHash(now) !== getAppliedHash(old)
 }
 
 /** Whether another client has changed the tenant-owned body or the last-applied hash. */
-function edited(old: KubeObject, now: KubeObject): boolean {
+function isForeignEdit(old: KubeObject, now: KubeObject): boolean {
   if (now.metadata.deletionTimestamp !== undefined) return false
-  return appliedTo(now) !== appliedTo(old) || !sameBody(old, now)
+  return getAppliedHash(now) !== getAppliedHash(old) || !hasSameBody(old, now)
 }

@@ -3,19 +3,19 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import { isHollow } from '../host/namespace-termination.ts'
+import { isEmptyButStuck } from '../host/namespace-termination.ts'
 import type { Host } from '../host/host.ts'
 import { labels } from '../identity.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import type { HooksOf } from '../lifecycle/hooks.ts'
 
 /** Initial delay before the host is listed again while the caches are behind it. */
-const BEHIND = 100
+const INITIAL_RETRY_DELAY_MS = 100
 
 type Kind = SyncedKind | 'Namespace' | 'ServiceAccount'
 type ObjectsOf = (kind: Kind) => readonly KubeObject[]
 
-export class Purges {
+export class Purger {
   readonly #host: Host
   readonly #hooksOf: HooksOf
   readonly #all: readonly Kind[]
@@ -32,25 +32,25 @@ export class Purges {
   async purge(uid: string, signal?: AbortSignal): Promise<void> {
     /** Uids of the objects whose deletion has been requested and may still be in progress. */
     const requested = new Set<string>()
-    for (let pause = BEHIND; ; pause = Math.min(pause * 2, 10_000)) {
+    for (let pause = INITIAL_RETRY_DELAY_MS; ; pause = Math.min(pause * 2, 10_000)) {
       signal?.throwIfAborted()
       // Creations that were in flight when the cluster was removed may still succeed.
-      await this.#host.settled(uid)
-      while (!this.#unseen(uid)) {
-        await this.#delete((kind) => this.#host.ofTenant(kind, uid), requested)
-        await this.#change(uid, requested, signal)
+      await this.#host.waitForCreations(uid)
+      while (!this.#isCacheEmpty(uid)) {
+        await this.#delete((kind) => this.#host.listByTenant(kind, uid), requested)
+        await this.#waitForChange(uid, requested, signal)
         signal?.throwIfAborted()
       }
       // Most virtual clusters never had a pod here.
-      if (!this.#host.wrote(uid)) return
+      if (!this.#host.hasCreatedFor(uid)) return
       // The caches may not show this process's latest writes yet, so the host is listed directly.
       const left = new Map<Kind, KubeObject[]>()
       for (const kind of this.#all) {
         signal?.throwIfAborted()
-        const objects = await this.#host.left(this.#resource(kind), uid)
+        const objects = await this.#host.listLive(this.#resource(kind), uid)
         left.set(
           kind,
-          objects.filter((object) => !isOver(kind, object)),
+          objects.filter((object) => !isEmptyStuckNamespace(kind, object)),
         )
       }
       if ([...left.values()].every((objects) => objects.length === 0)) return this.#host.forget(uid)
@@ -91,15 +91,15 @@ export class Purges {
   }
 
   /** Must be called when a host object is added or deleted. */
-  changed(object: KubeObject): void {
+  notifyChange(object: KubeObject): void {
     this.#waiting.get(object.metadata.labels?.[labels.cluster] ?? '')?.()
   }
 
   /** Resolves when the caches hold no object of a cluster, or hold one whose deletion is now due. */
-  async #change(uid: string, requested: ReadonlySet<string>, signal?: AbortSignal): Promise<void> {
+  async #waitForChange(uid: string, requested: ReadonlySet<string>, signal?: AbortSignal): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>()
     const check = (): void => {
-      if (this.#unseen(uid) || this.#fresh(uid, requested)) resolve()
+      if (this.#isCacheEmpty(uid) || this.#hasDueDeletions(uid, requested)) resolve()
     }
     let scheduled = false
     // Deletions come in bursts, so they are checked once per tick.
@@ -124,18 +124,20 @@ export class Purges {
     }
   }
 
-  #fresh(uid: string, requested: ReadonlySet<string>): boolean {
-    const deletions = this.#selectDeletions((kind) => this.#host.ofTenant(kind, uid), requested)
+  #hasDueDeletions(uid: string, requested: ReadonlySet<string>): boolean {
+    const deletions = this.#selectDeletions((kind) => this.#host.listByTenant(kind, uid), requested)
     return deletions.some(([, objects]) => objects.length > 0)
   }
 
   /** Whether the caches hold no object of a cluster. */
-  #unseen(uid: string): boolean {
-    return this.#all.every((kind) => this.#host.ofTenant(kind, uid).every((object) => isOver(kind, object)))
+  #isCacheEmpty(uid: string): boolean {
+    return this.#all.every((kind) =>
+      this.#host.listByTenant(kind, uid).every((object) => isEmptyStuckNamespace(kind, object)),
+    )
   }
 }
 
 /** A purge does not wait for an empty namespace that is stuck terminating, because its name is never reused. */
-function isOver(kind: Kind, object: KubeObject): boolean {
-  return kind === 'Namespace' && isHollow(object)
+function isEmptyStuckNamespace(kind: Kind, object: KubeObject): boolean {
+  return kind === 'Namespace' && isEmptyButStuck(object)
 }

@@ -4,26 +4,26 @@ import { createFairQueue } from '../../client/fair-queue.ts'
 import { tenantView } from '../fixture.ts'
 import { Queues } from './queues.ts'
 import type { Session } from '../tenant/session.ts'
-import { Window } from '../throttle/pending-pods.ts'
+import { PendingPodLimit } from '../throttle/pending-pods.ts'
 import { releasePendingSlot } from '../lifecycle/pod/pending-slots.ts'
 
 const { tenant } = tenantView()
 
 function session(limit = 1): Session {
-  const made: Pick<Session, 'tenant' | 'window'> = { tenant, window: new Window(limit) }
+  const made: Pick<Session, 'tenant' | 'window'> = { tenant, window: new PendingPodLimit(limit) }
   return made as Session
 }
 
 test('Queues holds a key once per direction, however often it is added', () => {
   const queues = new Queues(() => createFairQueue())
   const one = session()
-  queues.object('down', one, 'Pod', 'n', 'p')
-  queues.object('down', one, 'Pod', 'n', 'p')
-  queues.object('up', one, 'Pod', 'n', 'p')
-  queues.object('down', one, 'Secret', 'n', 'p')
-  queues.token(one, { namespace: 'n', account: 'a', audience: undefined })
-  queues.token(one, { namespace: 'n', account: 'a', audience: undefined })
-  queues.node(one, 'p')
+  queues.addObject('down', one, 'Pod', 'n', 'p')
+  queues.addObject('down', one, 'Pod', 'n', 'p')
+  queues.addObject('up', one, 'Pod', 'n', 'p')
+  queues.addObject('down', one, 'Secret', 'n', 'p')
+  queues.addToken(one, { namespace: 'n', account: 'a', audience: undefined })
+  queues.addToken(one, { namespace: 'n', account: 'a', audience: undefined })
+  queues.addNode(one, 'p')
   assert.deepEqual([queues.of('down').length(), queues.of('up').length(), queues.of('events').length()], [3, 2, 0])
   queues.remove(tenant.uid)
   assert.deepEqual([queues.of('down').length(), queues.of('up').length()], [0, 0])
@@ -33,10 +33,10 @@ test('Queues holds a key once per direction, however often it is added', () => {
 test('Queues uses the same key for delayed and immediate work', async () => {
   const queues = new Queues(() => createFairQueue())
   const one = session()
-  queues.edited(one, 'ConfigMap', 'n', 'c')
-  queues.object('down', one, 'ConfigMap', 'n', 'c')
-  queues.nodeLater(one, 'a', 60_000)
-  queues.node(one, 'a')
+  queues.addEdited(one, 'ConfigMap', 'n', 'c')
+  queues.addObject('down', one, 'ConfigMap', 'n', 'c')
+  queues.addNodeAfter(one, 'a', 60_000)
+  queues.addNode(one, 'a')
   const [down, up] = [await queues.of('down').take(), await queues.of('up').take()]
   assert.deepEqual([down?.key, up?.key], ['ConfigMap/n/c', 'Node/a'])
   assert.deepEqual([queues.of('down').length(), queues.of('up').length()], [0, 0])

@@ -40,17 +40,17 @@ export type Work =
   | { readonly what: 'request'; readonly session: Session; readonly run: () => Promise<void> }
 
 /** Delay before a host object that another client has edited is synced. */
-const EDIT_PAUSE = 500
+const EDIT_DELAY_MS = 500
 /** Delay before the check of whether a host namespace is still needed. */
-const NAMESPACE_PAUSE = 20
+const NAMESPACE_CHECK_DELAY_MS = 20
 /** Limit on queued Events per tenant. Dropping more is safe, because the objects' status has the same information. */
-const MAX_EVENTS = 1000
+const MAX_QUEUED_EVENTS = 1000
 
 export class Queues {
   readonly #queues: Readonly<Record<Direction, FairQueue<Work>>>
   readonly #onQueued: ((key: string, work: Work) => void) | undefined
   #requests = 0
-  #reviewing = false
+  #isLowPriority = false
 
   /** @param onQueued is called for work that is due for the host */
   constructor(newQueue: () => FairQueue<Work>, onQueued?: (key: string, work: Work) => void) {
@@ -64,34 +64,34 @@ export class Queues {
   }
 
   /** Runs `run`, and queues the work that it adds at low priority, behind the new work of all tenants. */
-  review(run: () => void): void {
-    this.#reviewing = true
+  withLowPriority(run: () => void): void {
+    this.#isLowPriority = true
     try {
       run()
     } finally {
-      this.#reviewing = false
+      this.#isLowPriority = false
     }
   }
 
   #add(queue: FairQueue<Work>, uid: string, key: string, work: Work): void {
     if (queue === this.#queues.down) this.#onQueued?.(key, work)
-    if (this.#reviewing) queue.addOld(uid, key, work)
+    if (this.#isLowPriority) queue.addOld(uid, key, work)
     else queue.add(uid, key, work)
   }
 
-  object(direction: 'down' | 'up', session: Session, kind: SyncedKind, namespace: string, name: string): void {
+  addObject(direction: 'down' | 'up', session: Session, kind: SyncedKind, namespace: string, name: string): void {
     const work = { what: 'object', session, kind, namespace, name } as const
     this.#add(this.#queues[direction], session.tenant.uid, `${kind}/${namespace}/${name}`, work)
   }
 
   /** Queues an object after `delay` milliseconds. */
-  later(direction: Direction, work: Work & { readonly what: 'object' }, delay: number): void {
+  addAfter(direction: Direction, work: Work & { readonly what: 'object' }, delay: number): void {
     const { session, kind, namespace, name } = work
     this.#queues[direction].addAfter(session.tenant.uid, `${kind}/${namespace}/${name}`, work, delay)
   }
 
   /** Runs `work` when the tenant's turn in the request queue comes. */
-  request<T>(session: Session, work: () => Promise<T>): Promise<T> {
+  runRequest<T>(session: Session, work: () => Promise<T>): Promise<T> {
     return new Promise<T>((resolve, reject) => {
       const run = () => work().then(resolve, reject)
       this.#queues.requests.add(session.tenant.uid, String(this.#requests++), { what: 'request', session, run })
@@ -102,20 +102,20 @@ export class Queues {
    * Queues an object that another client has edited on the host. The delay limits the rate if the two keep reverting
    * each other.
    */
-  edited(session: Session, kind: SyncedKind, namespace: string, name: string): void {
+  addEdited(session: Session, kind: SyncedKind, namespace: string, name: string): void {
     const work = { what: 'object', session, kind, namespace, name } as const
-    this.#queues.down.addAfter(session.tenant.uid, `${kind}/${namespace}/${name}`, work, EDIT_PAUSE)
+    this.#queues.down.addAfter(session.tenant.uid, `${kind}/${namespace}/${name}`, work, EDIT_DELAY_MS)
   }
 
-  token(session: Session, use: TokenUse): void {
+  addToken(session: Session, use: TokenUse): void {
     this.#add(this.#queues.down, session.tenant.uid, `Token/${JSON.stringify(use)}`, { what: 'token', session, use })
   }
 
-  trust(session: Session, use: TrustUse): void {
+  addTrustBundle(session: Session, use: TrustUse): void {
     this.#add(this.#queues.down, session.tenant.uid, `Trust/${trustKey(use)}`, { what: 'trust', session, use })
   }
 
-  certificate(session: Session, use: CertificateUse): void {
+  addCertificate(session: Session, use: CertificateUse): void {
     const key = `Certificate/${use.namespace}/${certificateKey(use)}`
     this.#add(this.#queues.down, session.tenant.uid, key, { what: 'certificate', session, use })
   }
@@ -125,45 +125,45 @@ export class Queues {
    *
    * @param delay milliseconds
    */
-  namespace(session: Session, name: string, delay: number = NAMESPACE_PAUSE): void {
+  addNamespace(session: Session, name: string, delay: number = NAMESPACE_CHECK_DELAY_MS): void {
     const work = { what: 'namespace', session, name } as const
     this.#queues.down.addAfter(session.tenant.uid, `Namespace/${name}`, work, delay)
   }
 
   /** Queues the mirroring of the host's Service CIDRs. */
-  ranges(session: Session): void {
+  addServiceCidrs(session: Session): void {
     this.#add(this.#queues.up, session.tenant.uid, 'ServiceCIDR', { what: 'ranges', session })
   }
 
   /** Queues the mirroring of the host's classes, CRDs and `fromHost` objects. */
-  classes(session: Session): void {
+  addClasses(session: Session): void {
     this.#add(this.#queues.up, session.tenant.uid, 'Classes', { what: 'classes', session })
   }
 
   /** Queues the marker that ends a tenant's initial sync. */
-  reviewed(session: Session): void {
+  addInitialSyncMarker(session: Session): void {
     this.#add(this.#queues.down, session.tenant.uid, 'Reviewed', { what: 'reviewed', session })
   }
 
   /** Queues a check of whether a mirrored volume is still needed. */
-  volume(session: Session, name: string): void {
+  addVolume(session: Session, name: string): void {
     this.#add(this.#queues.up, session.tenant.uid, `PersistentVolume/${name}`, { what: 'volume', session, name })
   }
 
-  node(session: Session, name: string): void {
+  addNode(session: Session, name: string): void {
     this.#add(this.#queues.up, session.tenant.uid, `Node/${name}`, { what: 'node', session, name })
   }
 
   /** @param delay milliseconds */
-  nodeLater(session: Session, name: string, delay: number): void {
-    if (delay <= 0) this.node(session, name)
+  addNodeAfter(session: Session, name: string, delay: number): void {
+    if (delay <= 0) this.addNode(session, name)
     else this.#queues.up.addAfter(session.tenant.uid, `Node/${name}`, { what: 'node', session, name }, delay)
   }
 
   /** @param about the host object that the host's event is about */
-  event(session: Session, kind: SyncedKind, event: KubeObject, about: KubeObject): void {
+  addEvent(session: Session, kind: SyncedKind, event: KubeObject, about: KubeObject): void {
     const { uid } = session.tenant
-    if (this.#queues.events.length(uid) >= MAX_EVENTS) return
+    if (this.#queues.events.length(uid) >= MAX_QUEUED_EVENTS) return
     const { namespace, name } = event.metadata
     this.#queues.events.add(uid, `${namespace!}/${name!}`, { what: 'event', session, kind, event, about })
   }

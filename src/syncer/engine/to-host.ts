@@ -1,48 +1,48 @@
 /** Syncs one tenant object to the host. A sync that cannot finish returns a blocker or throws: see pending/tracker.ts. */
 import { hash } from 'node:crypto'
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { apiVersionOf, type KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
-import { isApplied, metadataChange, touchedSince, withoutNotes } from '../translate/last-applied.ts'
+import { isApplied, diffMetadata, touchedSince, omitSpecHashes } from '../translate/last-applied.ts'
 import type { Descriptor, SubresourceChange } from '../types.ts'
-import { dropped } from '../translate/dropped-fields.ts'
+import { findDroppedFields } from '../translate/dropped-fields.ts'
 import { hostName, type Host } from '../host/host.ts'
 import { annotations, identityOf } from '../identity.ts'
-import type { Complain } from './warning-events.ts'
-import { REFERRED, type SyncedKind } from '../resources/registry.ts'
+import type { RecordWarning } from './warning-events.ts'
+import { SYNCED_ON_REFERENCE, type SyncedKind } from '../resources/registry.ts'
 import { keepHostAdditions } from '../translate/merge/host-additions.ts'
 import { findOverwritten } from '../translate/merge/overwritten.ts'
-import type { Namespaces } from '../host/namespaces.ts'
+import type { HostNamespaces } from '../host/namespaces.ts'
 import { BlockedError, REPLACING } from './pending/blocker.ts'
 import type { Outcome } from './pending/tracker.ts'
 import { lacksRestriction } from '../resources/publishing/annotations.ts'
 import type { Session } from '../tenant/session.ts'
 import type { HooksOf, SyncTarget } from '../lifecycle/hooks.ts'
 import { findTranslationBlocker } from '../lifecycle/dependencies.ts'
-import { listed, translated, type Translated } from '../resources/translation.ts'
+import { formatList, translateToHost, type TranslationResult } from '../resources/translation.ts'
 
-export interface DownOptions {
+export interface ToHostOptions {
   readonly host: Host
-  readonly namespaces: Namespaces
+  readonly namespaces: HostNamespaces
   readonly hooksOf: HooksOf
-  readonly complain: Complain
+  readonly recordWarning: RecordWarning
   /** Resolves who owns the addresses to which an object routes traffic. */
-  look(session: Session, addresses: readonly string[]): Promise<void>
+  resolveAddresses(session: Session, addresses: readonly string[]): Promise<void>
 }
 
-export class Down {
-  readonly #options: DownOptions
+export class ToHostReconciler {
+  readonly #options: ToHostOptions
   readonly #host: Host
-  readonly #namespaces: Namespaces
-  readonly #complain: Complain
+  readonly #namespaces: HostNamespaces
+  readonly #recordWarning: RecordWarning
   /** Hash of the last patch or repair, by the host object's uid. The same patch is not sent twice. */
-  readonly #mended = new Map<string, string>()
+  readonly #lastPatches = new Map<string, string>()
 
-  constructor(options: DownOptions) {
+  constructor(options: ToHostOptions) {
     this.#options = options
     this.#host = options.host
     this.#namespaces = options.namespaces
-    this.#complain = options.complain
+    this.#recordWarning = options.recordWarning
   }
 
   async sync(session: Session, kind: SyncedKind, namespace: string, name: string): Promise<Outcome> {
@@ -51,16 +51,16 @@ export class Down {
     if (intercepted !== undefined) return intercepted
     const { tenant } = session
     const object = session.get(kind, namespace, name)
-    const wanted = object !== undefined && session.wanted(kind, object)
-    const places = wanted ? this.#host.places(kind, tenant, namespace, name, object.metadata.uid) : []
+    const wanted = object !== undefined && session.shouldSync(kind, object)
+    const places = wanted ? this.#host.listHostNames(kind, tenant, namespace, name, object.metadata.uid) : []
     if (!wanted) hooks.onUnwanted?.(session, namespace, name)
     const both = ([0, 1] as const).map((rank) => hostName(kind, tenant, namespace, name, rank))
-    const at = (candidate: string) => this.#host.at(kind, tenant, namespace, name, candidate)
+    const at = (candidate: string) => this.#host.getByHostName(kind, tenant, namespace, name, candidate)
     // Read before the sync, so that an object that it creates under the fallback name is not deleted as misplaced.
     const misplaced = both.filter((candidate) => !places.includes(candidate)).map(at)
     let outcome: Outcome
     for (const candidate of places) {
-      const next = await this.#syncPlace({ session, kind, object: object!, hostName: candidate }, at(candidate))
+      const next = await this.#syncTarget({ session, kind, object: object!, hostName: candidate }, at(candidate))
       if (typeof outcome !== 'object') outcome = next
     }
     for (const host of misplaced) if (host !== undefined) await this.#remove(kind, host)
@@ -71,7 +71,7 @@ export class Down {
     await this.#host.delete(this.#host.resource(kind), host, this.#options.hooksOf(kind).removeOptions)
   }
 
-  async #syncPlace(target: SyncTarget, host: KubeObject | undefined): Promise<Outcome> {
+  async #syncTarget(target: SyncTarget, host: KubeObject | undefined): Promise<Outcome> {
     const { session, kind, object } = target
     // The tenant has recreated the object. The old host object is deleted first, and its deletion queues this key
     // again.
@@ -80,7 +80,7 @@ export class Down {
       return REPLACING
     }
     const addresses = session.kinds.of(kind).addresses?.(object) ?? []
-    if (addresses.length > 0) await this.#options.look(session, addresses)
+    if (addresses.length > 0) await this.#options.resolveAddresses(session, addresses)
     const hooks = this.#options.hooksOf(kind)
     if (object.metadata.deletionTimestamp !== undefined) {
       if (hooks.onTenantDeleting !== undefined) await hooks.onTenantDeleting(session, object, host)
@@ -98,30 +98,30 @@ export class Down {
     if (hooks.beforeTranslate !== undefined) await hooks.beforeTranslate(session)
     const translation = this.#translate(target)
     const { object: desired } = translation
-    if (translation.absent === true) await tellLost(session, kind, object)
+    if (translation.absent === true) await reportLost(session, kind, object)
     if (desired === undefined) return findTranslationBlocker(session, kind, object, translation)
-    const missing = this.#host.missing(kind)
+    const missing = this.#host.whyUnavailable(kind)
     if (missing !== undefined) return { reason: 'NotSynced', message: missing }
     const blocker = hooks.findCreateBlocker?.(session, object)
     if (blocker !== undefined) return blocker
-    const obstacle = namespace === '' ? undefined : this.#namespaces.obstacle(session, namespace)
+    const obstacle = namespace === '' ? undefined : this.#namespaces.whyUnavailable(session, namespace)
     if (obstacle !== undefined) throw new BlockedError({ reason: 'NotSynced', message: obstacle }, undefined)
     desired.metadata.annotations![annotations.revision] = object.metadata.resourceVersion!
     if (hooks.prepareCreate !== undefined) await hooks.prepareCreate(session, namespace, desired)
     else if (namespace !== '') await this.#namespaces.ensure(session, namespace)
     if (session.stopped) return undefined
     try {
-      await this.#insist(target, desired, async (body) => {
+      await this.#writeOmittingRejected(target, desired, async (body) => {
         const created = await this.#host.create(this.#host.resource(kind), body as unknown as KubeObject)
-        const lost = dropped(body['spec'], created['spec'], 'spec')
-        if (lost.length > 0) this.#complain(session, object, 'NotCarried', notKept(lost))
+        const lost = findDroppedFields(body['spec'], created['spec'], 'spec')
+        if (lost.length > 0) this.#recordWarning(session, object, 'NotCarried', describeDroppedFields(lost))
         return created
       })
       hooks.afterCreate?.(session, object)
       return 'created'
     } catch (error) {
       if (!isReason(error, 'AlreadyExists')) throw error
-      return this.#taken(target, desired, error)
+      return this.#handleNameConflict(target, desired, error)
     }
   }
 
@@ -129,7 +129,7 @@ export class Down {
    * Handles AlreadyExists: the name is taken by an earlier write that the cache does not show yet, or by a foreign
    * object.
    */
-  async #taken(target: SyncTarget, desired: KubeObject, error: unknown): Promise<Outcome> {
+  async #handleNameConflict(target: SyncTarget, desired: KubeObject, error: unknown): Promise<Outcome> {
     const { session, kind, object } = target
     const { name, namespace } = desired.metadata as { name: string; namespace: string }
     const existing = await this.#host.client.get(this.#host.resource(kind), name, { namespace })
@@ -143,7 +143,8 @@ export class Down {
     const other = hostName(kind, session.tenant, of, object.metadata.name!, 1)
     const usual = hostName(kind, session.tenant, of, object.metadata.name!, 0)
     // A foreign object has the readable name. Only the syncer generates the fallback name.
-    if (name === usual && other !== usual && !REFERRED.has(kind)) return this.#create({ ...target, hostName: other })
+    if (name === usual && other !== usual && !SYNCED_ON_REFERENCE.has(kind))
+      return this.#create({ ...target, hostName: other })
     const message = `${kind} ${namespace}/${name} already exists on the host and does not belong to this object, so it is left unchanged; rename this object, or ask the host administrator to remove that one`
     throw new BlockedError({ reason: 'SyncError', message }, error)
   }
@@ -161,7 +162,7 @@ export class Down {
     if (translation.absent === true) await this.#remove(kind, host)
     if (desired === undefined) return findTranslationBlocker(session, kind, object, translation)
     const descriptor = session.kinds.of(kind)
-    if (descriptor.outdated?.(desired, host, touchedSince(desired, host)) === true) {
+    if (descriptor.needsRecreate?.(desired, host, touchedSince(desired, host)) === true) {
       await this.#host.delete(descriptor.resource, host, { gracePeriodSeconds: 0, unchanged: true })
       return undefined
     }
@@ -175,7 +176,7 @@ export class Down {
       throw error
     } finally {
       // The status is written even if the spec was rejected.
-      const status = descriptor.statusChange?.(object, host)
+      const status = descriptor.buildStatusPatch?.(object, host)
       if (status !== undefined)
         await this.#host.patch(
           this.#host.resource(kind),
@@ -194,8 +195,8 @@ export class Down {
     const desired = hooks.isGenerated?.(object.metadata.name!) === true ? own : keepHostAdditions(kind, own, host)
     const touched = touchedSince(desired, host)
     const failure = await this.#writeSubresources(target, descriptor.subresources?.(desired, host, touched) ?? [], host)
-    let change = descriptor.change(desired, host, touched)
-    if (change !== undefined && isApplied(desired, host) && this.#insists(host, change.body)) {
+    let change = descriptor.buildPatch(desired, host, touched)
+    if (change !== undefined && isApplied(desired, host) && this.#isRepeatedPatch(host, change.body)) {
       this.#reportOverwritten(target, change.body, host)
       change = undefined
     }
@@ -203,21 +204,24 @@ export class Down {
       if ((await hooks.beforePatch(target, host, change.body)) === 'defer') return
     const missingOwner = hooks.findMissingOwner?.(session, object, host)
     const owner = missingOwner === undefined ? undefined : { ownerReferences: [await missingOwner] }
-    const all = metadataChange(desired, host, change !== undefined || owner !== undefined)
+    const all = diffMetadata(desired, host, change !== undefined || owner !== undefined)
     // After a failed subresource write, the last-applied hashes stay unchanged so that the write is retried.
-    const metadata = failure === undefined ? all : withoutNotes(all, desired, host)
+    const metadata = failure === undefined ? all : omitSpecHashes(all, desired, host)
     const body = { ...change?.body, metadata: { ...metadata, ...owner, uid: host.metadata.uid } }
     const hasChanges = change !== undefined || metadata !== undefined || owner !== undefined
     // If the same patch is needed twice, the host has reverted it on purpose, and it is not sent again.
-    if (hasChanges && (isApplied(desired, host) || !this.#insists(host, [object.metadata.resourceVersion, body]))) {
+    if (
+      hasChanges &&
+      (isApplied(desired, host) || !this.#isRepeatedPatch(host, [object.metadata.resourceVersion, body]))
+    ) {
       try {
         // The patch and its record of what the syncer owns are valid only for the host object that they were computed from.
         const guarded = { ...body, metadata: { ...body.metadata, resourceVersion: host.metadata.resourceVersion } }
-        await this.#insist(target, guarded, (now) =>
+        await this.#writeOmittingRejected(target, guarded, (now) =>
           this.#host.patch(this.#host.resource(kind), host, change?.type ?? 'merge', now),
         )
       } catch (error) {
-        this.#mended.delete(host.metadata.uid!)
+        this.#lastPatches.delete(host.metadata.uid!)
         throw error
       }
     }
@@ -236,9 +240,9 @@ export class Down {
         const { uid } = host.metadata
         await this.#host.patch(this.#host.resource(kind), host, 'strategic', { metadata: { uid }, ...body }, name)
       } catch (error) {
-        if (isReason(error, 'NotFound') && UNSERVED.test((error as Error).message)) {
-          const why = `the host's Kubernetes version cannot change the ${FIELDS_OF[name]} of an existing ${kind}`
-          this.#complain(session, object, 'NotCarried', why)
+        if (isReason(error, 'NotFound') && SUBRESOURCE_NOT_SERVED.test((error as Error).message)) {
+          const why = `the host's Kubernetes version cannot change the ${SUBRESOURCE_FIELDS[name]} of an existing ${kind}`
+          this.#recordWarning(session, object, 'NotCarried', why)
         } else failure = error as Error
       }
     }
@@ -246,7 +250,7 @@ export class Down {
   }
 
   /** Writes an object or a patch. If the host rejects an optional part, retries without it and records a warning. */
-  async #insist(
+  async #writeOmittingRejected(
     target: SyncTarget,
     whole: object,
     write: (body: Record<string, unknown>) => Promise<KubeObject>,
@@ -257,10 +261,10 @@ export class Down {
         this.#reportOverwritten(target, body, await write(body))
         return
       } catch (error) {
-        const lesser = error instanceof StatusError ? session.kinds.of(kind).lesser?.(body, error) : undefined
+        const lesser = error instanceof StatusError ? session.kinds.of(kind).omitRejected?.(body, error) : undefined
         if (lesser === undefined) throw error
         for (const why of lesser.left)
-          this.#complain(
+          this.#recordWarning(
             session,
             object,
             'SyncError',
@@ -275,54 +279,56 @@ export class Down {
     const { labels, annotations: notes } = (sent['metadata'] ?? {}) as KubeObject['metadata']
     const paths = findOverwritten({ ...sent, metadata: { labels, annotations: notes } }, stored)
     if (paths.length === 0) return
-    const message = `the host has replaced the values of ${listed(paths)}; "tenantry explain" shows the values in effect`
-    this.#complain(session, object, 'ChangedByHost', message)
+    const message = `the host has replaced the values of ${formatList(paths)}; "tenantry explain" shows the values in effect`
+    this.#recordWarning(session, object, 'ChangedByHost', message)
   }
 
   /** Whether the same patch was sent before, which means that the host keeps reverting it. Remembers the patch. */
-  #insists(host: KubeObject, body: object): boolean {
+  #isRepeatedPatch(host: KubeObject, body: object): boolean {
     const text = hash('sha256', JSON.stringify(body), 'base64url')
-    if (this.#mended.get(host.metadata.uid!) === text) return true
-    this.#mended.set(host.metadata.uid!, text)
+    if (this.#lastPatches.get(host.metadata.uid!) === text) return true
+    this.#lastPatches.set(host.metadata.uid!, text)
     return false
   }
 
   /** Drops the state of a deleted host object. */
-  gone(host: KubeObject): void {
-    this.#mended.delete(host.metadata.uid!)
+  forgetHostObject(host: KubeObject): void {
+    this.#lastPatches.delete(host.metadata.uid!)
   }
 
-  #translate({ session, kind, object, hostName: name }: SyncTarget, host?: KubeObject): Translated {
-    const translation = translated(session, kind, object, host)
-    const { object: desired, told } = translation
+  #translate({ session, kind, object, hostName: name }: SyncTarget, host?: KubeObject): TranslationResult {
+    const translation = translateToHost(session, kind, object, host)
+    const { object: desired, warnings: told } = translation
     if (desired === undefined) return translation
     // The warnings of an unchanged object were recorded when it was written.
     if (host === undefined || !isApplied(desired, host))
-      for (const why of told) this.#complain(session, object, 'NotCarried', why)
+      for (const why of told) this.#recordWarning(session, object, 'NotCarried', why)
     desired.metadata.name = name
     desired.apiVersion = apiVersionOf(this.#host.resource(kind))
     return translation
   }
 }
 
-function notKept(fields: readonly string[]): string {
-  return `the host dropped these fields, which its Kubernetes version may not support: ${listed(fields)}`
+function describeDroppedFields(fields: readonly string[]): string {
+  return `the host dropped these fields, which its Kubernetes version may not support: ${formatList(fields)}`
 }
 
 /** The error of an API server that does not serve a subresource. */
-const UNSERVED = /could not find the requested resource/
+const SUBRESOURCE_NOT_SERVED = /could not find the requested resource/
 /** The field that each subresource changes. */
-const FIELDS_OF: Readonly<Record<string, string>> = {
+const SUBRESOURCE_FIELDS: Readonly<Record<string, string>> = {
   ephemeralcontainers: 'ephemeralContainers',
   resize: 'resources',
 }
 
 /** Reports in the tenant object's status that its host object is gone, for kinds that cannot be recreated. */
-async function tellLost(session: Session, kind: SyncedKind, object: KubeObject): Promise<void> {
-  const status = session.kinds.of(kind).lost?.(object, session)
+async function reportLost(session: Session, kind: SyncedKind, object: KubeObject): Promise<void> {
+  const status = session.kinds.of(kind).buildLostStatus?.(object, session)
   if (status === undefined) return
   const { uid, name, namespace } = object.metadata
   const where = { namespace: namespace!, subresource: 'status' }
   const body = { metadata: { uid }, status }
-  await ifThere(session.tenant.client.patch(session.caches.resource(kind), name!, { type: 'merge', body }, where))
+  await ignoreNotFound(
+    session.tenant.client.patch(session.caches.resource(kind), name!, { type: 'merge', body }, where),
+  )
 }

@@ -2,26 +2,26 @@
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import type { Complain } from './warning-events.ts'
+import type { RecordWarning } from './warning-events.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
 import type { Host } from '../host/host.ts'
 import { identityOf } from '../identity.ts'
 import { toTenantEvent } from '../resources/event.ts'
 import type { SyncedKind } from '../resources/registry.ts'
-import { copyMade } from '../from-host/generated-secrets.ts'
+import { copyGeneratedSecrets } from '../from-host/generated-secrets.ts'
 import type { Session } from '../tenant/session.ts'
-import { showVolume } from '../resources/storage/volumes.ts'
+import { applyMirroredVolume } from '../resources/storage/volumes.ts'
 import type { HooksOf } from '../lifecycle/hooks.ts'
 
-export class Up {
+export class ToTenantReconciler {
   readonly #host: Host
   readonly #hooksOf: HooksOf
-  readonly #complain: Complain
+  readonly #recordWarning: RecordWarning
 
-  constructor(host: Host, hooksOf: HooksOf, complain: Complain) {
+  constructor(host: Host, hooksOf: HooksOf, complain: RecordWarning) {
     this.#host = host
     this.#hooksOf = hooksOf
-    this.#complain = complain
+    this.#recordWarning = complain
   }
 
   /** Returns `down` if the object also needs a sync to the host. */
@@ -33,7 +33,9 @@ export class Up {
     if (intercepted !== undefined) return intercepted
     if (object === undefined) return host === undefined ? undefined : 'down'
     if (host === undefined) {
-      const lost = this.#host.knows(kind) ? session.kinds.of(kind).lost?.(object, session) : undefined
+      const lost = this.#host.isCacheAuthoritative(kind)
+        ? session.kinds.of(kind).buildLostStatus?.(object, session)
+        : undefined
       if (lost !== undefined) await this.#patch(session, kind, object, 'merge', { status: lost }, 'status')
       return 'down'
     }
@@ -47,7 +49,7 @@ export class Up {
       return undefined
     try {
       // The patch carries a resourceVersion, so that it cannot overwrite a list that the tenant has changed meanwhile.
-      if (upward.volume !== undefined) await showVolume(session, upward.volume)
+      if (upward.volume !== undefined) await applyMirroredVolume(session, upward.volume)
       if (upward.patch !== undefined || upward.annotations !== undefined) {
         const { resourceVersion } = object.metadata
         const metadata = { resourceVersion, ...(upward.annotations && { annotations: upward.annotations }) }
@@ -61,8 +63,13 @@ export class Up {
         await this.#patch(session, kind, object, 'merge', { status }, 'status')
       }
     }
-    if (upward.made !== undefined)
-      await copyMade(this.#host, { session, kind, object, twin: host }, upward.made, this.#complain)
+    if (upward.generatedSecrets !== undefined)
+      await copyGeneratedSecrets(
+        this.#host,
+        { session, kind, object, hostObject: host },
+        upward.generatedSecrets,
+        this.#recordWarning,
+      )
     return undefined
   }
 

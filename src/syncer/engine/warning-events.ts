@@ -5,7 +5,7 @@ import { timestamp } from '../../machinery/codec/times.ts'
 import type { Session } from '../tenant/session.ts'
 
 /** The event reasons and their meanings. docs/reference/conditions-and-events.md is generated from them. */
-export const COMPLAINTS = {
+export const SYNCER_EVENT_REASONS = {
   ChangedByHost: 'of type Normal: admission or a controller of the host has replaced the values that the message names',
   NotSynced: 'the object is not on the host; the message gives the cause and the fix',
   NotCarried: 'the object is on the host without the part that the message names',
@@ -17,13 +17,13 @@ export const COMPLAINTS = {
   SyncError: 'the host rejects the object, or a foreign object has its name; the syncer retries',
 } as const
 
-export type Complaint = keyof typeof COMPLAINTS
+export type EventReason = keyof typeof SYNCER_EVENT_REASONS
 
 /** Records an event on a tenant object. */
-export type Complain = (session: Session, object: KubeObject, reason: Complaint, message: string) => void
+export type RecordWarning = (session: Session, object: KubeObject, reason: EventReason, message: string) => void
 
 /** Reasons that keep an object or a change off the host. The object's top-level owner gets these events too. */
-export const BLOCKING_REASONS: ReadonlySet<string> = new Set<Complaint>(['NotSynced', 'SyncDelayed', 'SyncError'])
+export const BLOCKING_REASONS: ReadonlySet<string> = new Set<EventReason>(['NotSynced', 'SyncDelayed', 'SyncError'])
 
 /** The `source.component` of the syncer's events. */
 export const EVENT_SOURCE = 'tenantry-syncer'
@@ -34,9 +34,9 @@ export const EVENT_SOURCE = 'tenantry-syncer'
  * @param now milliseconds since the epoch
  * @param problem identifies the problem when its message varies
  */
-export function complaint(
+export function buildWarningEvent(
   object: KubeObject,
-  reason: Complaint,
+  reason: EventReason,
   message: string,
   now: number,
   problem: string = message,

@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import { isApplied, touchedSince } from '../translate/last-applied.ts'
 import { BLOCKING_REASONS } from '../engine/warning-events.ts'
-import type { Upward, Descriptor, TenantView } from '../types.ts'
+import type { TenantUpdate, Descriptor, TenantView } from '../types.ts'
 import { identityOf } from '../identity.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { keepHostAdditions } from '../translate/merge/host-additions.ts'
@@ -11,10 +11,10 @@ import { REPLACING } from '../engine/pending/blocker.ts'
 import { VOLUME_PROBLEM } from '../lifecycle/pod/volume-users.ts'
 import { renameReferences, type ReferredKind } from '../resources/pod/references.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
-import type { Translated } from '../resources/translation.ts'
+import type { TranslationResult } from '../resources/translation.ts'
 
 /** Why an object of each kind may not be synced at all. */
-const UNWANTED: Partial<Readonly<Record<SyncedKind, string>>> = {
+const NOT_SYNCED_REASONS: Partial<Readonly<Record<SyncedKind, string>>> = {
   Service: "the Service is the virtual cluster's own API server, which the manager serves",
   ConfigMap: 'no synced object refers to it, so it stays in the virtual cluster',
   Secret: 'no synced object refers to it, so it stays in the virtual cluster',
@@ -22,40 +22,40 @@ const UNWANTED: Partial<Readonly<Record<SyncedKind, string>>> = {
   EndpointSlice: 'the host generates the endpoints of this Service itself',
 }
 
-export function holdsOf(known: Known): string[] {
+export function findBlockers(known: InspectedObject): string[] {
   const { kind, object, host, wanted } = known
-  const ending = endingOf(object)
-  if (!wanted) return [...ending, UNWANTED[kind] ?? 'the object stays in the virtual cluster']
-  if (host === undefined) return [...ending, ...absence(known)]
+  const ending = describeDeletion(object)
+  if (!wanted) return [...ending, NOT_SYNCED_REASONS[kind] ?? 'the object stays in the virtual cluster']
+  if (host === undefined) return [...ending, ...describeAbsence(known)]
   const isReplaced = kind !== 'Pod' && host.metadata.deletionTimestamp !== undefined && ending.length === 0
   if (identityOf(host)?.uid !== object.metadata.uid || isReplaced) return [...ending, REPLACING.message]
   return [
     ...ending,
-    ...underWay(known, host),
-    ...(kind === 'Pod' && host['status']?.phase === 'Pending' ? blockedVolumes(known) : []),
-    ...saidOf({ ...known, events: known.events.host, who: 'the host' }, host),
+    ...describePendingWrites(known, host),
+    ...(kind === 'Pod' && host['status']?.phase === 'Pending' ? describeBlockedVolumes(known) : []),
+    ...describeStatus({ ...known, events: known.events.host, who: 'the host' }, host),
   ]
 }
 
-export function endingOf({ metadata }: KubeObject): string[] {
+export function describeDeletion({ metadata }: KubeObject): string[] {
   const { deletionTimestamp, finalizers = [] } = metadata
   if (deletionTimestamp === undefined) return []
   return [`the object is being deleted${finalizers.length === 0 ? '' : `, and waits for ${finalizers.join(', ')}`}`]
 }
 
 /** Returns why the object is not on the host, in the words of the syncer's event. */
-function absence(known: Known): string[] {
+function describeAbsence(known: InspectedObject): string[] {
   const { kind, object, view, missing, translated, hasService = () => true } = known
   if (translated.object === undefined) {
-    if (translated.told.length > 0) return [...translated.told]
+    if (translated.warnings.length > 0) return [...translated.warnings]
     return [findDependency(view, kind, object, hasService)?.message ?? 'the object stays in the virtual cluster']
   }
   if (missing !== undefined) return [missing]
-  return [latestBlocker(known) ?? 'the manager has not synced the object to the host yet']
+  return [findLatestBlocker(known) ?? 'the manager has not synced the object to the host yet']
 }
 
 /** Only the syncer knows of rejections, errors and queues, and its latest event has the current one. */
-function latestBlocker({ events }: Known): string | undefined {
+function findLatestBlocker({ events }: InspectedObject): string | undefined {
   const latest = events.tenant
     .filter(({ reason }) => BLOCKING_REASONS.has(reason as string))
     .toSorted((a, b) => Number(a.metadata.resourceVersion ?? 0) - Number(b.metadata.resourceVersion ?? 0))
@@ -65,38 +65,38 @@ function latestBlocker({ events }: Known): string | undefined {
 }
 
 /** Tokens, trust bundles and certificates are not tenant objects, so their events are recorded on the pod. */
-function blockedVolumes({ events }: Known): string[] {
+function describeBlockedVolumes({ events }: InspectedObject): string[] {
   const latest = events.tenant.findLast(({ message }) => VOLUME_PROBLEM.test(message as string))
   return latest === undefined ? [] : [latest['message'] as string]
 }
 
 /** Describes the writes that the syncer has not made yet, in either direction. */
-function underWay(known: Known, host: KubeObject): string[] {
+function describePendingWrites(known: InspectedObject, host: KubeObject): string[] {
   const { kind, descriptor, object, view, translated } = known
   const desired = translated.object
-  const out = desired === undefined ? [...translated.told] : []
+  const out = desired === undefined ? [...translated.warnings] : []
   if (desired !== undefined && !isApplied(desired, host)) {
     const touched = touchedSince(desired, host)
-    const change = descriptor.change(keepHostAdditions(kind, desired, host), host, touched)
+    const change = descriptor.buildPatch(keepHostAdditions(kind, desired, host), host, touched)
     const changes = [
       ...(change === undefined ? [] : [change]),
       ...(descriptor.subresources?.(desired, host, touched) ?? []),
     ]
-    const blocker = latestBlocker(known)
-    for (const { body } of changes) out.push(`changes to ${partsOf(body)} are not synced to the host yet`)
+    const blocker = findLatestBlocker(known)
+    for (const { body } of changes) out.push(`changes to ${formatPatchedFields(body)} are not synced to the host yet`)
     if (changes.length > 0 && blocker !== undefined) out.push(blocker)
   }
   const back = descriptor.toTenant?.(object, host, view) ?? {}
-  if (isNews(back)) out.push("the host's status is not synced to the virtual cluster yet")
+  if (hasTenantUpdate(back)) out.push("the host's status is not synced to the virtual cluster yet")
   return out
 }
 
-const partsOf = (body: Record<string, unknown>): string =>
+const formatPatchedFields = (body: Record<string, unknown>): string =>
   Object.entries(body)
     .flatMap(([part, value]) => (part === 'spec' ? Object.keys(value as object).map((key) => `spec.${key}`) : [part]))
     .join(', ')
 
-const isNews = ({ bind, status, statusPatch, patch }: Upward): boolean =>
+const hasTenantUpdate = ({ bind, status, statusPatch, patch }: TenantUpdate): boolean =>
   [bind, status, statusPatch, patch].some((part) => part !== undefined)
 
 interface Condition {
@@ -106,7 +106,7 @@ interface Condition {
   readonly message?: string
 }
 
-interface Said extends Pick<Known, 'kind' | 'object' | 'there'> {
+interface StatusSource extends Pick<InspectedObject, 'kind' | 'object' | 'there'> {
   /** Events from the cluster that runs the object, oldest first. */
   readonly events: readonly KubeObject[]
   /** The cluster that runs the object. */
@@ -117,28 +117,34 @@ interface Said extends Pick<Known, 'kind' | 'object' | 'there'> {
  * Returns the blockers that the running cluster reports in the object's status. `there` is that cluster's copy of the
  * object.
  */
-export function saidOf(said: Said, there: KubeObject): string[] {
+export function describeStatus(said: StatusSource, there: KubeObject): string[] {
   const { kind, who, events } = said
   const status = (there['status'] ?? {}) as KubeObject['status']
   const conditions = (status.conditions ?? []) as Condition[]
-  if (kind === 'Pod') return ofPod(said, there, conditions)
+  if (kind === 'Pod') return describePodStatus(said, there, conditions)
   if (kind === 'PersistentVolumeClaim')
-    return status.phase === 'Bound' ? [] : [`${who} has not bound a volume to the claim yet${latest(events)}`]
+    return status.phase === 'Bound'
+      ? []
+      : [`${who} has not bound a volume to the claim yet${formatLatestEvent(events)}`]
   if (kind === 'Service')
     return there['spec'].type === 'LoadBalancer' && (status.loadBalancer?.ingress ?? []).length === 0
-      ? [`${who} has not provisioned a load balancer yet${latest(events)}`]
+      ? [`${who} has not provisioned a load balancer yet${formatLatestEvent(events)}`]
       : []
   return conditions
     .filter((one) => one.status === 'False')
     .map(({ type, reason, message }) => `${who} reports ${type}=False: ${[reason, message].filter(Boolean).join(': ')}`)
 }
 
-function latest(events: readonly KubeObject[]): string {
+function formatLatestEvent(events: readonly KubeObject[]): string {
   const message = events.at(-1)?.['message'] as string | undefined
   return message === undefined ? '' : `: ${message}`
 }
 
-function ofPod({ object, there, who }: Said, host: KubeObject, conditions: readonly Condition[]): string[] {
+function describePodStatus(
+  { object, there, who }: StatusSource,
+  host: KubeObject,
+  conditions: readonly Condition[],
+): string[] {
   const { phase, message, reason, containerStatuses = [], initContainerStatuses = [] } = host['status'] ?? {}
   if (phase === 'Succeeded') return []
   if (phase === 'Failed')
@@ -148,7 +154,7 @@ function ofPod({ object, there, who }: Said, host: KubeObject, conditions: reado
   if (scheduled?.status === 'False')
     out.push(`${who} cannot schedule the pod: ${scheduled.message ?? scheduled.reason}`)
   const waits = [...initContainerStatuses, ...containerStatuses].some(({ state }) => state?.waiting !== undefined)
-  if (phase !== 'Running' || waits) out.push(...lacking(object, there))
+  if (phase !== 'Running' || waits) out.push(...describeMissingReferences(object, there))
   for (const { name, state } of [...initContainerStatuses, ...containerStatuses])
     if (state?.waiting !== undefined)
       out.push(
@@ -161,7 +167,7 @@ function ofPod({ object, there, who }: Said, host: KubeObject, conditions: reado
 }
 
 /** Describes the required references of a pod that are missing on the host. */
-function lacking({ metadata, spec }: KubeObject, there: Known['there']): string[] {
+function describeMissingReferences({ metadata, spec }: KubeObject, there: InspectedObject['there']): string[] {
   const needed = parseJson(
     JSON.stringify(spec, (_, value: { optional?: boolean } | null) => (value?.optional === true ? undefined : value)),
   ) as KubeObject['spec']
@@ -177,10 +183,10 @@ function lacking({ metadata, spec }: KubeObject, there: Known['there']): string[
 }
 
 /** Locates an object that a pod refers to. */
-export type There = (kind: ReferredKind, name: string) => 'nowhere' | 'tenant' | 'host'
+export type LocateReference = (kind: ReferredKind, name: string) => 'nowhere' | 'tenant' | 'host'
 
 /** The state of one object in both clusters. */
-export interface Known {
+export interface InspectedObject {
   readonly kind: SyncedKind
   readonly descriptor: Descriptor
   readonly view: TenantView
@@ -188,14 +194,14 @@ export interface Known {
   readonly object: KubeObject
   /** Whether the object should be synced to the host at all. */
   readonly wanted: boolean
-  readonly translated: Translated
+  readonly translated: TranslationResult
   /** The namespace and name that the host object has, or would have. */
   readonly place: { readonly namespace: string; readonly name: string }
   readonly host: KubeObject | undefined
   /** Why the host does not serve this kind, if it does not. */
   readonly missing: string | undefined
   /** Locates the objects that a pod refers to. */
-  readonly there: There
+  readonly there: LocateReference
   /** Whether a Service exists in the virtual cluster. @default always true */
   readonly hasService?: (namespace: string, name: string) => boolean
   /** The object's events in each cluster, oldest first. */

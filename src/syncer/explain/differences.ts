@@ -9,33 +9,33 @@ export interface Difference {
   readonly to?: unknown
 }
 
-export function differences(from: unknown, to: unknown, path: string): Difference[] {
+export function diffObjects(from: unknown, to: unknown, path: string): Difference[] {
   if (equalJson(from, to) || (isEmpty(from) && isEmpty(to))) return []
   if (isMap(from) && isMap(to))
     return [...new Set([...Object.keys(from), ...Object.keys(to)])].flatMap((key) =>
-      differences(own(from, key), own(to, key), inner(path, key)),
+      diffObjects(getOwn(from, key), getOwn(to, key), joinFieldPath(path, key)),
     )
-  if (Array.isArray(from) && Array.isArray(to)) return ofLists(from, to, path)
-  if (Array.isArray(to) && isEmpty(from) && namesOf(to) !== undefined) return ofLists([], to, path)
+  if (Array.isArray(from) && Array.isArray(to)) return diffLists(from, to, path)
+  if (Array.isArray(to) && isEmpty(from) && indexByName(to) !== undefined) return diffLists([], to, path)
   return [{ path, ...(from !== undefined && { from }), ...(to !== undefined && { to }) }]
 }
 
 /** Appends a key to a field path. */
-export function inner(path: string, key: string): string {
+export function joinFieldPath(path: string, key: string): string {
   return /^[A-Za-z_][\w-]*$/.test(key) ? `${path}.${key}` : `${path}['${key}']`
 }
 
-function ofLists(from: readonly unknown[], to: readonly unknown[], path: string): Difference[] {
-  const names = [from, to].map(namesOf)
+function diffLists(from: readonly unknown[], to: readonly unknown[], path: string): Difference[] {
+  const names = [from, to].map(indexByName)
   if (names[0] !== undefined && names[1] !== undefined) {
     const [before, after] = names as [Map<string, unknown>, Map<string, unknown>]
-    const renamed = renames(before, after)
+    const renamed = findRenames(before, after)
     const taken = new Set(renamed.values())
     return [...before.keys(), ...[...after.keys()].filter((name) => !before.has(name) && !taken.has(name))].flatMap(
-      (name) => differences(before.get(name), after.get(renamed.get(name) ?? name), `${path}[${name}]`),
+      (name) => diffObjects(before.get(name), after.get(renamed.get(name) ?? name), `${path}[${name}]`),
     )
   }
-  if (from.length === to.length) return from.flatMap((one, i) => differences(one, to[i], `${path}[${i}]`))
+  if (from.length === to.length) return from.flatMap((one, i) => diffObjects(one, to[i], `${path}[${i}]`))
   const only = (these: readonly unknown[], those: readonly unknown[]) =>
     these.filter((one) => !those.some((other) => equalJson(one, other)))
   return [
@@ -45,24 +45,24 @@ function ofLists(from: readonly unknown[], to: readonly unknown[], path: string)
 }
 
 /** Maps old item names to new ones. Items count as renamed only if as many were removed as added. */
-function renames(before: ReadonlyMap<string, unknown>, after: ReadonlyMap<string, unknown>): Map<string, string> {
+function findRenames(before: ReadonlyMap<string, unknown>, after: ReadonlyMap<string, unknown>): Map<string, string> {
   const gone = [...before.keys()].filter((name) => !after.has(name))
   const come = [...after.keys()].filter((name) => !before.has(name))
   return new Map(gone.length === come.length ? gone.map((name, i) => [name, come[i]!]) : [])
 }
 
 /** Indexes items by name. Returns undefined unless every item has a unique name. */
-function namesOf(list: readonly unknown[]): Map<string, unknown> | undefined {
+function indexByName(list: readonly unknown[]): Map<string, unknown> | undefined {
   const out = new Map<string, unknown>()
   for (const item of list) {
-    const name = isMap(item) ? own(item, 'name') : undefined
+    const name = isMap(item) ? getOwn(item, 'name') : undefined
     if (typeof name !== 'string' || out.has(name)) return undefined
     out.set(name, item)
   }
   return out
 }
 
-const own = (of: Record<string, unknown>, key: string): unknown => (Object.hasOwn(of, key) ? of[key] : undefined)
+const getOwn = (of: Record<string, unknown>, key: string): unknown => (Object.hasOwn(of, key) ? of[key] : undefined)
 
 function isMap(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)

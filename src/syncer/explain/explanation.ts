@@ -7,18 +7,18 @@ import type { TenantView } from '../types.ts'
 import { DOMAIN, identityOf } from '../identity.ts'
 import { toTenantEvent } from '../resources/event.ts'
 import type { SyncedKind } from '../resources/registry.ts'
-import { labelKey } from '../translate/metadata.ts'
+import { translateLabelKey } from '../translate/metadata.ts'
 import { isOwnershipKey } from '../policy/host-keys.ts'
 import { matches } from '../policy/host-rules.ts'
-import { differences, inner, type Difference } from './differences.ts'
-import { holdsOf, type Known } from './blockers.ts'
-import { givenFields, reasonOf } from './reasons.ts'
+import { diffObjects, joinFieldPath, type Difference } from './differences.ts'
+import { findBlockers, type InspectedObject } from './blockers.ts'
+import { getHostAssignedFields, getChangeReason } from './reasons.ts'
 
 export interface Change extends Difference {
   readonly why: string
 }
 
-export interface ToldEvent {
+export interface ExplainedEvent {
   readonly where: 'host' | 'tenant' | 'both'
   readonly time: string
   readonly count: number
@@ -48,25 +48,25 @@ export interface Explanation {
   readonly told: readonly string[]
   /** What the object is waiting for; empty if nothing blocks it. */
   readonly holds: readonly string[]
-  readonly events: readonly ToldEvent[]
+  readonly events: readonly ExplainedEvent[]
 }
 
-/** Adds `warnings` and `blockers`, the standard names for `told` and `holds` in JSON and YAML output. */
+/** Adds `warnings` and `blockers`, the standard names for `toExplainedEvent` and `holds` in JSON and YAML output. */
 export function addAliases(
   explanation: Explanation,
 ): Explanation & { readonly warnings: readonly string[]; readonly blockers: readonly string[] } {
   return { ...explanation, warnings: explanation.told, blockers: explanation.holds }
 }
 
-export function explanationOf(known: Known): Explanation {
+export function buildExplanation(known: InspectedObject): Explanation {
   const { kind, view, object, wanted, translated, place, host } = known
   const desired = wanted ? translated.object : undefined
-  const given = givenFields(kind)
+  const given = getHostAssignedFields(kind)
   const isGiven = ({ path }: Difference): boolean => given.includes(path.replace(/^spec\./, ''))
-  const changed = desired === undefined ? [] : differences(bodyOf(object), bodyOf(desired), '')
+  const changed = desired === undefined ? [] : diffObjects(getBody(object), getBody(desired), '')
   const own = host !== undefined && identityOf(host)?.uid === object.metadata.uid
   // A field that the syncer omits and the host defaults to the same value is not a change.
-  const differing = own ? new Set(differences(bodyOf(object), bodyOf(host), '').map(({ path }) => path)) : undefined
+  const differing = own ? new Set(diffObjects(getBody(object), getBody(host), '').map(({ path }) => path)) : undefined
   return {
     kind: known.descriptor.kind,
     namespace: object.metadata.namespace ?? '',
@@ -76,97 +76,105 @@ export function explanationOf(known: Known): Explanation {
     changed: [
       ...changed
         .filter(({ path, to }) => to !== undefined || differing?.has(path) !== false)
-        .map(rooted)
+        .map(trimLeadingDot)
         // Host-assigned fields are never sent, so their absence is not a change.
         .filter((one) => !(isGiven(one) && one.to === undefined))
-        .map((one) => ({ ...one, why: reasonOf(kind, one.path) })),
-      ...(desired === undefined ? [] : metadataChanges(kind, view, object, desired)),
-    ].map((one) => veiled(kind, one)),
-    otherwise: (desired === undefined || !own ? [] : differences(bodyOf(desired), bodyOf(host), ''))
-      .map(rooted)
-      .filter((one) => !isGiven(one) && (one.from !== undefined || ADDED.test(one.path)))
-      .map((one) => veiled(kind, one)),
+        .map((one) => ({ ...one, why: getChangeReason(kind, one.path) })),
+      ...(desired === undefined ? [] : diffMetadata(kind, view, object, desired)),
+    ].map((one) => redactSecretData(kind, one)),
+    otherwise: (desired === undefined || !own ? [] : diffObjects(getBody(desired), getBody(host), ''))
+      .map(trimLeadingDot)
+      .filter((one) => !isGiven(one) && (one.from !== undefined || REPORTED_ADDITIONS.test(one.path)))
+      .map((one) => redactSecretData(kind, one)),
     given: Object.fromEntries(
       given.flatMap((field) => {
         const value = object['spec']?.[field] as unknown
         return !own || value === undefined ? [] : [[`spec.${field}`, value] as const]
       }),
     ),
-    told: desired === undefined ? [] : translated.told,
-    holds: holdsOf(known),
-    events: eventsOf(known),
+    told: desired === undefined ? [] : translated.warnings,
+    holds: findBlockers(known),
+    events: mergeEvents(known),
   }
 }
 
 /** The additions by the host that are worth reporting. */
-const ADDED = /^spec\.(containers|initContainers|volumes)\[[^\]]*\]$/
+const REPORTED_ADDITIONS = /^spec\.(containers|initContainers|volumes)\[[^\]]*\]$/
 
-const rooted = <T extends Difference>(one: T): T => ({ ...one, path: one.path.replace(/^\./, '') })
+const trimLeadingDot = <T extends Difference>(one: T): T => ({ ...one, path: one.path.replace(/^\./, '') })
 
 /** Returns an object without its type, metadata and status. */
-function bodyOf(object: KubeObject): Record<string, unknown> {
-  return Object.fromEntries(Object.entries(object).filter(([part]) => !NO_BODY.has(part)))
+function getBody(object: KubeObject): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(object).filter(([part]) => !NON_BODY_FIELDS.has(part)))
 }
 
-const NO_BODY: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata', 'status'])
+const NON_BODY_FIELDS: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata', 'status'])
 
 /** Redacts the values of a Secret's data. Only the keys are shown. */
-function veiled<T extends Difference>(kind: SyncedKind, one: T): T {
+function redactSecretData<T extends Difference>(kind: SyncedKind, one: T): T {
   if (kind !== 'Secret' || !one.path.startsWith('data')) return one
   const { from: _, to: __, ...rest } = one
   return rest as T
 }
 
-const SHARED = 'labels are renamed in a shared host namespace, so that no foreign selector matches the object'
-const HEARD = 'controllers on the host act on this label (rule reservedLabels)'
-const OWNED = 'GitOps tools on the host would adopt and prune an object with this label'
-const READ = 'controllers on the host select objects of this kind by label'
-const GROUPS = 'tools on the host group objects by this label'
-const UNSAID = 'the host administrator does not allow this annotation (rule annotations)'
+const SHARED_NAMESPACE_REASON =
+  'labels are renamed in a shared host namespace, so that no foreign selector matches the object'
+const RESERVED_LABEL_REASON = 'controllers on the host act on this label (rule reservedLabels)'
+const OWNERSHIP_LABEL_REASON = 'GitOps tools on the host would adopt and prune an object with this label'
+const DROPPED_LABEL_REASON = 'controllers on the host select objects of this kind by label'
+const ADDED_LABEL_REASON = 'tools on the host group objects by this label'
+const DROPPED_ANNOTATION_REASON = 'the host administrator does not allow this annotation (rule annotations)'
 
 /** Returns the changes to labels and annotations, except for those that the syncer adds for itself. */
-function metadataChanges(kind: SyncedKind, view: TenantView, object: KubeObject, desired: KubeObject): Change[] {
+function diffMetadata(kind: SyncedKind, view: TenantView, object: KubeObject, desired: KubeObject): Change[] {
   const out: Change[] = []
   const labels = desired.metadata.labels ?? {}
   const known = new Set<string>()
   for (const [key, value] of Object.entries(object.metadata.labels ?? {})) {
-    const hostKey = [key, labelKey(view, key)].find((one) => labels[one] === value)
+    const hostKey = [key, translateLabelKey(view, key)].find((one) => labels[one] === value)
     if (hostKey !== undefined) known.add(hostKey)
     if (hostKey === key) continue
-    const path = inner('metadata.labels', key)
-    const renamed = isOwnershipKey(key) ? OWNED : SHARED
-    const why = matches(view.rules.reservedLabels, key) ? HEARD : hostKey === undefined ? READ : renamed
+    const path = joinFieldPath('metadata.labels', key)
+    const renamed = isOwnershipKey(key) ? OWNERSHIP_LABEL_REASON : SHARED_NAMESPACE_REASON
+    const why = matches(view.rules.reservedLabels, key)
+      ? RESERVED_LABEL_REASON
+      : hostKey === undefined
+        ? DROPPED_LABEL_REASON
+        : renamed
     out.push({ path, from: value, ...(hostKey !== undefined && { to: `${hostKey}=${value}` }), why })
   }
   for (const [key, value] of Object.entries(labels))
-    if (!known.has(key) && !isMark(key)) out.push({ path: inner('metadata.labels', key), to: value, why: GROUPS })
+    if (!known.has(key) && !isSyncerLabel(key))
+      out.push({ path: joinFieldPath('metadata.labels', key), to: value, why: ADDED_LABEL_REASON })
   for (const [key, value] of Object.entries(object.metadata.annotations ?? {}))
     if (desired.metadata.annotations?.[key] !== value && key !== LAST_APPLIED)
-      out.push({ path: inner('metadata.annotations', key), from: value, why: UNSAID })
+      out.push({ path: joinFieldPath('metadata.annotations', key), from: value, why: DROPPED_ANNOTATION_REASON })
   return out
 }
 
 /** Only kubectl reads this annotation, so dropping it is not reported. */
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
-const isMark = (key: string): boolean => key.startsWith(`${DOMAIN}/`) || key.startsWith('vcluster.loft.sh/')
+const isSyncerLabel = (key: string): boolean => key.startsWith(`${DOMAIN}/`) || key.startsWith('vcluster.loft.sh/')
 
-function eventsOf({ view, object, host, events }: Known): ToldEvent[] {
+function mergeEvents({ view, object, host, events }: InspectedObject): ExplainedEvent[] {
   const copies = new Set<string>()
   const ofHost = events.host.map((event) => {
     const copy = host && toTenantEvent(event, host, object, view.tenant).metadata.name!
     const both = copy !== undefined && events.tenant.some(({ metadata }) => metadata.name === copy)
     if (both) copies.add(copy)
-    return told(event, both ? 'both' : 'host')
+    return toExplainedEvent(event, both ? 'both' : 'host')
   })
-  const ofTenant = events.tenant.filter(({ metadata }) => !copies.has(metadata.name!)).map((one) => told(one, 'tenant'))
+  const ofTenant = events.tenant
+    .filter(({ metadata }) => !copies.has(metadata.name!))
+    .map((one) => toExplainedEvent(one, 'tenant'))
   return [...ofHost, ...ofTenant].toSorted((a, b) => (a.time < b.time ? -1 : a.time > b.time ? 1 : 0))
 }
 
-export function told(event: KubeObject, where: ToldEvent['where']): ToldEvent {
+export function toExplainedEvent(event: KubeObject, where: ExplainedEvent['where']): ExplainedEvent {
   return {
     where,
-    time: timeOf(event),
+    time: getEventTime(event),
     count: (event['series']?.count ?? event['count'] ?? 1) as number,
     type: (event['type'] ?? 'Normal') as string,
     reason: (event['reason'] ?? '') as string,
@@ -175,7 +183,7 @@ export function told(event: KubeObject, where: ToldEvent['where']): ToldEvent {
 }
 
 /** Returns when an event was last observed. */
-export function timeOf(event: KubeObject): string {
+export function getEventTime(event: KubeObject): string {
   const times = [event['series']?.lastObservedTime, event['lastTimestamp'], event['eventTime'], event['firstTimestamp']]
   return (times.find(Boolean) as string | undefined) ?? event.metadata.creationTimestamp ?? ''
 }

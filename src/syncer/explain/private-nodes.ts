@@ -3,36 +3,36 @@
  * is queried.
  */
 import type { Client } from '../../client/contract.ts'
-import { ifThere } from '../../client/errors.ts'
-import { isView } from '../../apiserver/home.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
+import { isMirroredNode } from '../../apiserver/home.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { SyncedKind, Kinds } from '../resources/registry.ts'
 import { renameReferences, type ReferredKind } from '../resources/pod/references.ts'
-import { told, type Explanation } from './explanation.ts'
-import { endingOf, saidOf } from './blockers.ts'
-import { eventsOf, type Named } from './inspect.ts'
+import { toExplainedEvent, type Explanation } from './explanation.ts'
+import { describeDeletion, describeStatus } from './blockers.ts'
+import { listEvents, type ExplainTarget } from './inspect.ts'
 
-const REFERRED = {
+const REFERENCED_RESOURCES = {
   ConfigMap: resources.configmaps,
   Secret: resources.secrets,
   PersistentVolumeClaim: resources.persistentvolumeclaims,
 }
 
 /** Returns undefined if the object does not exist. `cluster` is the VirtualCluster's `namespace/name`. */
-export async function explainAtHome(
+export async function explainOnPrivateNodes(
   client: Client,
   cluster: string,
   kinds: Kinds,
-  { kind, namespace, name }: Named,
+  { kind, namespace, name }: ExplainTarget,
 ): Promise<Explanation | undefined> {
   const { kind: shown, resource } = kinds.of(kind)
   const at = resource.namespaced ? { namespace } : {}
-  const object = await ifThere(client.get(resource, name, at))
+  const object = await ignoreNotFound(client.get(resource, name, at))
   if (object === undefined) return undefined
-  const [events, missing] = await Promise.all([eventsOf(client, object), missingOf(client, kind, object)])
+  const [events, missing] = await Promise.all([listEvents(client, object), findMissingReferences(client, kind, object)])
   const there = (of: ReferredKind, called: string) => (missing.has(`${of}/${called}`) ? 'nowhere' : 'host')
-  const said = saidOf({ kind, object, there, events, who: 'the virtual cluster' }, object)
+  const said = describeStatus({ kind, object, there, events, who: 'the virtual cluster' }, object)
   return {
     kind: shown,
     namespace: object.metadata.namespace ?? '',
@@ -42,27 +42,31 @@ export async function explainAtHome(
     otherwise: [],
     given: {},
     told: [],
-    holds: [...endingOf(object), ...(await withoutNodes(client, kind, object)), ...said],
-    events: events.map((event) => told(event, 'tenant')),
+    holds: [...describeDeletion(object), ...(await describeMissingNodes(client, kind, object)), ...said],
+    events: events.map((event) => toExplainedEvent(event, 'tenant')),
   }
 }
 
 /** Reports that no node has joined yet, which is the first thing that blocks a pod in a new cluster. */
-async function withoutNodes(client: Client, kind: SyncedKind, object: KubeObject): Promise<string[]> {
+async function describeMissingNodes(client: Client, kind: SyncedKind, object: KubeObject): Promise<string[]> {
   if (kind !== 'Pod' || object['spec'].nodeName) return []
   const { items } = await client.list(resources.nodes)
-  return items.some((node) => !isView(node))
+  return items.some((node) => !isMirroredNode(node))
     ? []
     : ['no node has joined the virtual cluster yet: "tenantry node-token" lets one join']
 }
 
 /** Returns the objects that a pod refers to and that do not exist, as `Kind/name`. */
-async function missingOf(client: Client, kind: SyncedKind, object: KubeObject): Promise<ReadonlySet<string>> {
+async function findMissingReferences(
+  client: Client,
+  kind: SyncedKind,
+  object: KubeObject,
+): Promise<ReadonlySet<string>> {
   const referred = new Map<string, Promise<KubeObject | undefined>>()
   if (kind === 'Pod')
     renameReferences(object['spec'], (of, name) => {
       const at = { namespace: object.metadata.namespace! }
-      referred.set(`${of}/${name}`, ifThere(client.get(REFERRED[of], name, at)))
+      referred.set(`${of}/${name}`, ignoreNotFound(client.get(REFERENCED_RESOURCES[of], name, at)))
       return name
     })
   const all = await Promise.all([...referred].map(async ([key, one]) => [key, await one] as const))

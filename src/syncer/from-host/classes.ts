@@ -8,14 +8,14 @@ import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
 import { annotations } from '../identity.ts'
-import { GROUP } from '../resources/gateway/shape.ts'
+import { GATEWAY_API_GROUP } from '../resources/gateway/shape.ts'
 import { OptionalInformer } from '../host/optional-informer.ts'
 import { volumeSnapshotClasses } from '../resources/storage/snapshot-api.ts'
 import { matches, type HostRules } from '../policy/host-rules.ts'
-import type { ClassKind, Priority, Runtime } from '../types.ts'
-import { isView, VIEW } from '../resources/classes.ts'
+import type { ClassKind, HostPriorityClass, HostRuntimeClass } from '../types.ts'
+import { isMirrored, MIRROR_MARKER } from '../resources/classes.ts'
 
-interface Kind {
+interface ClassKindSpec {
   readonly resource: Resource
   /** Name patterns of the offered classes. */
   offered(rules: HostRules): readonly string[]
@@ -33,7 +33,7 @@ interface Kind {
 const pick = (object: KubeObject, ...fields: readonly string[]): Record<string, unknown> =>
   Object.fromEntries(fields.filter((field) => object[field] !== undefined).map((field) => [field, object[field]]))
 
-const HIGHEST_OF_USERS = 1_000_000_000
+const HIGHEST_USER_PRIORITY = 1_000_000_000
 const preempts = (host: KubeObject): boolean => host['preemptionPolicy'] !== 'Never'
 
 const KINDS = {
@@ -84,10 +84,16 @@ const KINDS = {
     annotations: [],
     mirroredFields: (host) => pick(host, 'value', 'preemptionPolicy', 'description'),
     // Higher values are reserved for the host's system components.
-    isEligible: (host, { preemption }) => host['value'] <= HIGHEST_OF_USERS && (preemption || !preempts(host)),
+    isEligible: (host, { preemption }) => host['value'] <= HIGHEST_USER_PRIORITY && (preemption || !preempts(host)),
   },
   GatewayClass: {
-    resource: { group: GROUP, version: 'v1', resource: 'gatewayclasses', kind: 'GatewayClass', namespaced: false },
+    resource: {
+      group: GATEWAY_API_GROUP,
+      version: 'v1',
+      resource: 'gatewayclasses',
+      kind: 'GatewayClass',
+      namespaced: false,
+    },
     offered: (rules) => rules.gatewayClasses,
     annotations: [],
     // Clients wait for the Accepted condition.
@@ -96,14 +102,14 @@ const KINDS = {
       spec: pick(host['spec'] as KubeObject, 'controllerName', 'description'),
     }),
   },
-} as const satisfies Readonly<Record<ClassKind, Kind>>
+} as const satisfies Readonly<Record<ClassKind, ClassKindSpec>>
 
 export const CLASS_KINDS = Object.keys(KINDS) as readonly ClassKind[]
 
 export const classResource = (kind: ClassKind): Resource => KINDS[kind].resource
 export const classAnnotations = (kind: ClassKind): readonly string[] => KINDS[kind].annotations
 
-export class Classes {
+export class ClassSyncer {
   readonly #informers: Readonly<Record<ClassKind, OptionalInformer>>
   readonly #rules: HostRules
 
@@ -115,17 +121,17 @@ export class Classes {
   }
 
   async ready(): Promise<void> {
-    for (const kind of this.#asked()) await this.#informers[kind].ready()
+    for (const kind of this.#watchedKinds()) await this.#informers[kind].ready()
   }
 
   /** Checks again which class kinds the host serves. */
-  async look(): Promise<void> {
-    for (const kind of this.#asked()) await this.#informers[kind].look()
+  async rediscover(): Promise<void> {
+    for (const kind of this.#watchedKinds()) await this.#informers[kind].refresh()
   }
 
   /** The kinds of which a class may be offered. The other kinds are not watched. */
-  #asked(): readonly ClassKind[] {
-    const all: Readonly<Record<ClassKind, Kind>> = KINDS
+  #watchedKinds(): readonly ClassKind[] {
+    const all: Readonly<Record<ClassKind, ClassKindSpec>> = KINDS
     return CLASS_KINDS.filter(
       (kind) => all[kind].offeredByIsolation === true || all[kind].offered(this.#rules).length > 0,
     )
@@ -133,25 +139,25 @@ export class Classes {
 
   /** Names of classes that a tenant with these rules may use. */
   offered(kind: ClassKind, rules: HostRules): readonly string[] {
-    return this.#classes(kind, rules).map(({ metadata }) => metadata.name!)
+    return this.#listOffered(kind, rules).map(({ metadata }) => metadata.name!)
   }
 
-  priorities(rules: HostRules): readonly Priority[] {
-    return this.#classes('PriorityClass', rules).map((host) => ({
+  priorities(rules: HostRules): readonly HostPriorityClass[] {
+    return this.#listOffered('PriorityClass', rules).map((host) => ({
       name: host.metadata.name!,
       value: host['value'] as number,
       preempts: preempts(host),
     }))
   }
 
-  runtimes(rules: HostRules): readonly Runtime[] {
-    return this.#classes('RuntimeClass', rules)
+  runtimes(rules: HostRules): readonly HostRuntimeClass[] {
+    return this.#listOffered('RuntimeClass', rules)
       .map(({ metadata, handler }) => ({ name: metadata.name!, handler: handler as string }))
       .toSorted((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  #classes(kind: ClassKind, rules: HostRules): readonly KubeObject[] {
-    const { offered, isEligible }: Kind = KINDS[kind]
+  #listOffered(kind: ClassKind, rules: HostRules): readonly KubeObject[] {
+    const { offered, isEligible }: ClassKindSpec = KINDS[kind]
     const patterns = offered(rules)
     return this.#informers[kind]
       .list()
@@ -180,9 +186,11 @@ export class Classes {
   async #syncKind(client: Client, kind: ClassKind, existing: readonly KubeObject[], rules: HostRules): Promise<void> {
     const { resource } = KINDS[kind]
     const known = new Map(existing.map((object) => [object.metadata.name!, object]))
-    const wanted = new Map(this.#classes(kind, rules).map((host) => [host.metadata.name!, viewOf(kind, host)]))
+    const wanted = new Map(
+      this.#listOffered(kind, rules).map((host) => [host.metadata.name!, buildMirroredClass(kind, host)]),
+    )
     for (const [name, object] of known) {
-      if (!isView(object)) continue
+      if (!isMirrored(object)) continue
       const view = wanted.get(name)
       const same =
         view !== undefined &&
@@ -193,25 +201,27 @@ export class Classes {
         classAnnotations(kind).every((key) => view.metadata.annotations![key] === object.metadata.annotations![key])
       if (same) continue
       // Most fields of a class are immutable, so the class is recreated.
-      await client.delete(resource, name, { preconditions: { uid: object.metadata.uid! } }).catch(ignoreGone)
+      await client
+        .delete(resource, name, { preconditions: { uid: object.metadata.uid! } })
+        .catch(ignoreNotFoundOrConflict)
       known.delete(name)
     }
     for (const [name, view] of wanted) {
-      if (!known.has(name)) await client.create(resource, view).catch(ignoreThere)
+      if (!known.has(name)) await client.create(resource, view).catch(ignoreAlreadyExists)
       // Clients wait for a Gateway class to be accepted.
       const { status } = view
       if (status === undefined || equalJson(status, known.get(name)?.['status'])) continue
       await client
         .patch(resource, name, { type: 'merge', body: { status } }, { subresource: 'status' })
-        .catch(ignoreGone)
+        .catch(ignoreNotFoundOrConflict)
     }
   }
 }
 
-function viewOf(kind: ClassKind, host: KubeObject): KubeObject {
+function buildMirroredClass(kind: ClassKind, host: KubeObject): KubeObject {
   const { apiVersion, metadata } = host
   const { resource, annotations: copiedKeys } = KINDS[kind]
-  const copied: StringMap = { [annotations.view]: VIEW }
+  const copied: StringMap = { [annotations.view]: MIRROR_MARKER }
   for (const key of copiedKeys) if (metadata.annotations?.[key] !== undefined) copied[key] = metadata.annotations[key]
   return {
     apiVersion: apiVersion ?? `${resource.group}/${resource.version}`,
@@ -221,10 +231,10 @@ function viewOf(kind: ClassKind, host: KubeObject): KubeObject {
   }
 }
 
-function ignoreGone(error: unknown): void {
+function ignoreNotFoundOrConflict(error: unknown): void {
   if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
 }
 
-function ignoreThere(error: unknown): void {
+function ignoreAlreadyExists(error: unknown): void {
   if (!isReason(error, 'AlreadyExists')) throw error
 }

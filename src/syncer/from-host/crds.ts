@@ -11,30 +11,38 @@ import { isReason } from '../../machinery/status.ts'
 import type { Tenant } from '../types.ts'
 import { annotations } from '../identity.ts'
 import { isOffered } from '../resources/custom-resource.ts'
-import { isShownTo } from './objects.ts'
-import { GROUP } from '../resources/gateway/shape.ts'
-import { givesDefinitions, offersGateways, type HostRules } from '../policy/host-rules.ts'
+import { isMirroredTo } from './objects.ts'
+import { GATEWAY_API_GROUP } from '../resources/gateway/shape.ts'
+import { copiesCrds, allowsGateways, type HostRules } from '../policy/host-rules.ts'
 import {
-  SNAPSHOTS,
+  SNAPSHOT_API_GROUP,
   volumeSnapshotClasses,
   volumeSnapshotContents,
   volumeSnapshots,
 } from '../resources/storage/snapshot-api.ts'
 
 /** Plurals of the kinds that tenants can use. */
-const DEFINED = ['gatewayclasses', 'gateways', 'httproutes', 'grpcroutes', 'tlsroutes', 'tcproutes', 'referencegrants']
+const GATEWAY_API_PLURALS = [
+  'gatewayclasses',
+  'gateways',
+  'httproutes',
+  'grpcroutes',
+  'tlsroutes',
+  'tcproutes',
+  'referencegrants',
+]
 const SNAPSHOT_KINDS = [volumeSnapshots, volumeSnapshotClasses, volumeSnapshotContents]
 /** How long the host's CRDs are cached. */
-const FRESH = 60_000
-const VIEW = 'host'
+const CACHE_TTL_MS = 60_000
+const MIRROR_MARKER = 'host'
 
-export class Definitions {
+export class CrdSyncer {
   readonly #host: Client
   readonly #rules: HostRules
   readonly #monotonicNow: () => number
   /** Whether tenants can use volume snapshots. */
   readonly #snapshots: () => boolean
-  #known:
+  #cache:
     | { readonly at: number; readonly snapshots: boolean; readonly found: Promise<readonly KubeObject[]> }
     | undefined
 
@@ -46,20 +54,24 @@ export class Definitions {
   }
 
   /** Whether any CRD is currently copied to virtual clusters. */
-  get given(): boolean {
-    return givesDefinitions(this.#rules) || this.#snapshots()
+  get enabled(): boolean {
+    return copiesCrds(this.#rules) || this.#snapshots()
   }
 
   /** Reconciles a tenant's CRDs with the host's. Returns whether a CRD was created or updated. */
   async sync(tenant: Tenant): Promise<boolean> {
     const { client } = tenant
     let changed = false
-    for (const wanted of await this.#found()) {
+    for (const wanted of await this.#getHostCrds()) {
       const name = wanted.metadata.name!
-      if (!this.#isFor(tenant, name)) continue
+      if (!this.#appliesTo(tenant, name)) continue
       const existing = await find(client, name)
-      if (existing === undefined) await client.create(resources.customresourcedefinitions, wanted).catch(ignoreThere)
-      else if (existing.metadata.annotations?.[annotations.view] !== VIEW || hasAll(existing['spec'], wanted['spec']))
+      if (existing === undefined)
+        await client.create(resources.customresourcedefinitions, wanted).catch(ignoreAlreadyExists)
+      else if (
+        existing.metadata.annotations?.[annotations.view] !== MIRROR_MARKER ||
+        hasAll(existing['spec'], wanted['spec'])
+      )
         continue
       else {
         const { uid } = existing.metadata
@@ -72,46 +84,48 @@ export class Definitions {
   }
 
   /** Whether a CRD applies to a virtual cluster. */
-  #isFor(tenant: Tenant, name: string): boolean {
+  #appliesTo(tenant: Tenant, name: string): boolean {
     const { customResources, fromHost } = this.#rules
     const rule = Object.hasOwn(customResources, name) ? customResources[name] : undefined
     const mirrorRules = fromHost.filter(({ resource }) => resource === name)
     if (rule === undefined && mirrorRules.length === 0) return true
-    return (rule !== undefined && isOffered(rule, tenant)) || mirrorRules.some((one) => isShownTo(one, tenant))
+    return (rule !== undefined && isOffered(rule, tenant)) || mirrorRules.some((one) => isMirroredTo(one, tenant))
   }
 
-  #found(): Promise<readonly KubeObject[]> {
+  #getHostCrds(): Promise<readonly KubeObject[]> {
     const snapshots = this.#snapshots()
-    if (this.#known?.snapshots !== snapshots || this.#known.at + FRESH < this.#monotonicNow()) {
+    if (this.#cache?.snapshots !== snapshots || this.#cache.at + CACHE_TTL_MS < this.#monotonicNow()) {
       const known = { at: this.#monotonicNow(), snapshots, found: this.#read(snapshots) }
-      this.#known = known
+      this.#cache = known
       known.found.catch(() => {
-        if (this.#known === known) this.#known = undefined
+        if (this.#cache === known) this.#cache = undefined
       })
     }
-    return this.#known.found
+    return this.#cache.found
   }
 
   async #read(snapshots: boolean): Promise<readonly KubeObject[]> {
     const { customResources, fromHost } = this.#rules
     const names = [
-      ...(offersGateways(this.#rules) ? DEFINED.map((plural) => `${plural}.${GROUP}`) : []),
-      ...(snapshots ? SNAPSHOT_KINDS.map(({ resource }) => `${resource}.${SNAPSHOTS}`) : []),
+      ...(allowsGateways(this.#rules) ? GATEWAY_API_PLURALS.map((plural) => `${plural}.${GATEWAY_API_GROUP}`) : []),
+      ...(snapshots ? SNAPSHOT_KINDS.map(({ resource }) => `${resource}.${SNAPSHOT_API_GROUP}`) : []),
       ...Object.keys(customResources),
       ...fromHost.map(({ resource }) => resource).filter((resource) => resource.includes('.')),
     ]
     const versions = new Map(fromHost.map(({ resource, version }) => [resource, version]))
     for (const [name, { version }] of Object.entries(customResources)) versions.set(name, version)
     const found = await Promise.all([...new Set(names)].map((name) => find(this.#host, name)))
-    return found.filter((one) => one !== undefined).map((one) => copyOf(one, versions.get(one.metadata.name!)))
+    return found
+      .filter((one) => one !== undefined)
+      .map((one) => buildMirroredCrd(one, versions.get(one.metadata.name!)))
   }
 }
 
 /** @param version the only version that is kept if the CRD needs a conversion webhook */
-function copyOf({ metadata, spec }: KubeObject, version?: string): KubeObject {
-  const copied: StringMap = { [annotations.view]: VIEW }
+function buildMirroredCrd({ metadata, spec }: KubeObject, version?: string): KubeObject {
+  const copied: StringMap = { [annotations.view]: MIRROR_MARKER }
   for (const [key, value] of Object.entries(metadata.annotations ?? {}))
-    if (key === 'api-approved.kubernetes.io' || key.startsWith(`${GROUP}/`)) copied[key] = value
+    if (key === 'api-approved.kubernetes.io' || key.startsWith(`${GATEWAY_API_GROUP}/`)) copied[key] = value
   const { group, names, scope, versions: all, conversion } = spec as Spec
   const alone = all.filter(({ name }) => conversion?.strategy === 'Webhook' && name === version)
   const versions = alone.length === 0 ? all : alone.map((one) => ({ ...one, storage: true }))
@@ -144,6 +158,6 @@ async function find(client: Client, name: string): Promise<KubeObject | undefine
   }
 }
 
-function ignoreThere(error: unknown): void {
+function ignoreAlreadyExists(error: unknown): void {
   if (!isReason(error, 'AlreadyExists')) throw error
 }

@@ -2,23 +2,29 @@
  * Copies the Secrets that a host controller generates for a tenant's object into the virtual cluster, and keeps the
  * copies up to date. The Secret and its copy are garbage-collected with the object.
  */
-import { ifThere } from '../../client/errors.ts'
+import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 import { apiVersionOf, type KubeObject, type OwnerReference, type StringMap } from '../../machinery/object.ts'
-import type { Made } from '../types.ts'
+import type { GeneratedSecret } from '../types.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
-import type { Complain } from '../engine/warning-events.ts'
+import type { RecordWarning } from '../engine/warning-events.ts'
 import type { Host } from '../host/host.ts'
-import { annotations, DOMAIN, marks, SOURCE, COPIED_KEYS_ANNOTATION } from '../identity.ts'
-import { tenantText } from '../resources/event.ts'
+import {
+  annotations,
+  DOMAIN,
+  buildIdentityMetadata,
+  SOURCE_VERSION_ANNOTATION,
+  COPIED_KEYS_ANNOTATION,
+} from '../identity.ts'
+import { translateMessage } from '../resources/event.ts'
 import type { SyncedKind } from '../resources/registry.ts'
-import { labelKey } from '../translate/metadata.ts'
+import { translateLabelKey } from '../translate/metadata.ts'
 import type { Session } from '../tenant/session.ts'
 
-const VIEW = 'host'
+const MIRROR_MARKER = 'host'
 /** On the host's Secret: the tenant object that it was generated for, as `kind/namespace/name`. */
-const MADE = `${DOMAIN}/made-for`
+const GENERATED_FOR_ANNOTATION = `${DOMAIN}/made-for`
 /** Keys that describe the host's Secret to the syncer or to kubectl. The second would expose the manifest on the host. */
 const HOST_ONLY_KEY = /^([^/]+\.)?tenantry\.dev\/|^kubectl\.kubernetes\.io\/last-applied-configuration$/
 
@@ -27,17 +33,22 @@ export interface Pair {
   readonly session: Session
   readonly kind: SyncedKind
   readonly object: KubeObject
-  readonly twin: KubeObject
+  readonly hostObject: KubeObject
 }
 
 /** Returns the tenant object that a host Secret was generated for, or undefined for any other Secret. */
-export function madeFor({ metadata }: KubeObject) {
-  const [kind, namespace, name] = metadata.annotations?.[MADE]?.split('/') ?? []
+export function getGeneratedSecretOwner({ metadata }: KubeObject) {
+  const [kind, namespace, name] = metadata.annotations?.[GENERATED_FOR_ANNOTATION]?.split('/') ?? []
   return name === undefined ? undefined : { kind: kind as SyncedKind, namespace: namespace!, name }
 }
 
-export async function copyMade(host: Host, pair: Pair, made: readonly Made[], recordWarning: Complain): Promise<void> {
-  const { session, kind, object, twin } = pair
+export async function copyGeneratedSecrets(
+  host: Host,
+  pair: Pair,
+  made: readonly GeneratedSecret[],
+  recordWarning: RecordWarning,
+): Promise<void> {
+  const { session, kind, object, hostObject: twin } = pair
   const resource = host.resource(kind)
   const ownedBy = ({ metadata }: KubeObject): OwnerReference => ({
     apiVersion: apiVersionOf(resource),
@@ -49,9 +60,9 @@ export async function copyMade(host: Host, pair: Pair, made: readonly Made[], re
   for (const { name, host: hostName } of made) {
     const found = await find(host, twin.metadata.namespace!, hostName)
     if (found === undefined) continue
-    const secret = madeFor(found) === undefined ? await adopt(host, pair, found, ownedBy(twin)) : found
+    const secret = getGeneratedSecretOwner(found) === undefined ? await adopt(host, pair, found, ownedBy(twin)) : found
     const existing = session.get('Secret', namespace, name)
-    if (existing !== undefined && existing.metadata.annotations?.[annotations.view] !== VIEW) {
+    if (existing !== undefined && existing.metadata.annotations?.[annotations.view] !== MIRROR_MARKER) {
       recordWarning(
         session,
         object,
@@ -63,18 +74,18 @@ export async function copyMade(host: Host, pair: Pair, made: readonly Made[], re
     const labels = withoutHostKeys(secret.metadata.labels, (value) => value)
     // Some controllers copy the labels of the object, whose keys may be different on the host.
     for (const key of Object.keys(object.metadata.labels ?? {})) {
-      const value = secret.metadata.labels?.[labelKey(session, key)]
+      const value = secret.metadata.labels?.[translateLabelKey(session, key)]
       if (typeof value === 'string' && !HOST_ONLY_KEY.test(key)) labels[key] = value
     }
     const copied = withoutHostKeys(secret.metadata.annotations, (value) =>
-      tenantText(value, twin, object, session.tenant),
+      translateMessage(value, twin, object, session.tenant),
     )
     const copyAnnotations = {
       ...copied,
       [COPIED_KEYS_ANNOTATION]: JSON.stringify({ labels: Object.keys(labels), annotations: Object.keys(copied) }),
-      [annotations.view]: VIEW,
+      [annotations.view]: MIRROR_MARKER,
       [annotations.revision]: twin.metadata.resourceVersion!,
-      [SOURCE]: secret.metadata.resourceVersion!,
+      [SOURCE_VERSION_ANNOTATION]: secret.metadata.resourceVersion!,
     }
     const { client } = session.tenant
     if (existing === undefined) {
@@ -115,13 +126,13 @@ function adopt(host: Host, { session, kind, object }: Pair, secret: KubeObject, 
   const { name, namespace, uid } = object.metadata
   // No Kubernetes name contains a space, so no tenant object has this identity.
   const source = { metadata: { name: `made ${secret.metadata.name!}`, namespace: namespace!, uid: uid! } }
-  const own = marks(source, session.tenant)
+  const own = buildIdentityMetadata(source, session.tenant)
   const ownerReferences = (secret.metadata.ownerReferences ?? []).length === 0 ? { ownerReferences: [owner] } : {}
-  const annotated = { ...own.annotations, [MADE]: `${kind}/${namespace!}/${name!}` }
+  const annotated = { ...own.annotations, [GENERATED_FOR_ANNOTATION]: `${kind}/${namespace!}/${name!}` }
   const metadata = { uid: secret.metadata.uid, labels: own.labels, annotations: annotated, ...ownerReferences }
   return host.patch(resources.secrets, secret, 'merge', { metadata })
 }
 
 async function find(host: Host, namespace: string, name: string): Promise<KubeObject | undefined> {
-  return ifThere(host.client.get(resources.secrets, name, { namespace }))
+  return ignoreNotFound(host.client.get(resources.secrets, name, { namespace }))
 }

@@ -9,26 +9,26 @@ import { isReason } from '../../machinery/status.ts'
 import type { Tenant } from '../types.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
 import { OptionalInformer } from '../host/optional-informer.ts'
-import { annotations, SHOWN } from '../identity.ts'
+import { annotations, FROM_HOST_LABEL_VALUE } from '../identity.ts'
 import { matches } from '../policy/host-rules.ts'
-import type { ShownRule } from '../policy/from-host-rules.ts'
+import type { FromHostRule } from '../policy/from-host-rules.ts'
 
-const LABEL = annotations.view
+const MIRROR_LABEL = annotations.view
 const ROOT_CA = 'kube-root-ca.crt'
 
-export const isShownTo = ({ virtualCluster = '*/*' }: ShownRule, { namespace, name }: Tenant): boolean =>
+export const isMirroredTo = ({ virtualCluster = '*/*' }: FromHostRule, { namespace, name }: Tenant): boolean =>
   matches([virtualCluster], `${namespace}/${name}`)
 
 interface Entry {
-  readonly rule: ShownRule
+  readonly rule: FromHostRule
   readonly resource: Resource
   readonly informer: Informer
 }
 
-export class Shown {
+export class FromHostSyncer {
   readonly #entries: readonly Entry[]
 
-  constructor(host: Client, rules: readonly ShownRule[]) {
+  constructor(host: Client, rules: readonly FromHostRule[]) {
     this.#entries = rules.map((rule) => {
       const { namespace, selector: labelSelector = '' } = rule
       const resource = resourceOf(rule)
@@ -45,8 +45,8 @@ export class Shown {
   }
 
   /** Checks again which kinds the host serves. */
-  async look(): Promise<void> {
-    for (const { informer } of this.#entries) if (informer instanceof OptionalInformer) await informer.look()
+  async rediscover(): Promise<void> {
+    for (const { informer } of this.#entries) if (informer instanceof OptionalInformer) await informer.refresh()
   }
 
   /** Calls `handler` when a selected host object changes. Returns a function that unsubscribes. */
@@ -61,29 +61,31 @@ export class Shown {
     for (const entries of Map.groupBy(this.#entries, ({ rule }) => rule.resource).values()) {
       const { resource } = entries[0]!
       const views = entries
-        .filter(({ rule }) => isShownTo(rule, tenant))
-        .flatMap((entry) => viewsOf(entry).filter(({ metadata }) => hasNamespace(metadata.namespace ?? '')))
+        .filter(({ rule }) => isMirroredTo(rule, tenant))
+        .flatMap((entry) =>
+          buildMirroredObjects(entry).filter(({ metadata }) => hasNamespace(metadata.namespace ?? '')),
+        )
       const wanted = new Map(views.map((view) => [keyOf(view), view]))
       const existing = new Map(
-        (await shownIn(client, resource, wanted.size === 0)).map((object) => [keyOf(object), object]),
+        (await listMirrored(client, resource, wanted.size === 0)).map((object) => [keyOf(object), object]),
       )
       for (const [key, object] of existing) if (!wanted.has(key)) await remove(client, resource, object)
-      for (const [key, view] of wanted) await show(client, resource, view, existing.get(key))
+      for (const [key, view] of wanted) await applyMirroredObject(client, resource, view, existing.get(key))
     }
   }
 }
 
 /** @param idle whether there is nothing to mirror, in which case the virtual cluster need not serve the kind */
-async function shownIn(client: Client, resource: Resource, idle: boolean): Promise<readonly KubeObject[]> {
+async function listMirrored(client: Client, resource: Resource, idle: boolean): Promise<readonly KubeObject[]> {
   try {
-    return (await client.list(resource, { labelSelector: `${LABEL}=${SHOWN}` })).items
+    return (await client.list(resource, { labelSelector: `${MIRROR_LABEL}=${FROM_HOST_LABEL_VALUE}` })).items
   } catch (error) {
     if (idle && isReason(error, 'NotFound')) return []
     throw error
   }
 }
 
-function resourceOf({ resource, kind = '', version = '', namespace }: ShownRule): Resource {
+function resourceOf({ resource, kind = '', version = '', namespace }: FromHostRule): Resource {
   if (resource === 'configmaps') return resources.configmaps
   if (resource === 'secrets') return resources.secrets
   const dot = resource.indexOf('.')
@@ -91,7 +93,7 @@ function resourceOf({ resource, kind = '', version = '', namespace }: ShownRule)
   return { group: resource.slice(dot + 1), version, resource: resource.slice(0, dot), kind, namespaced }
 }
 
-function viewsOf({ rule, resource, informer }: Entry): KubeObject[] {
+function buildMirroredObjects({ rule, resource, informer }: Entry): KubeObject[] {
   const { namespace, to = namespace } = rule
   return (
     informer
@@ -105,23 +107,23 @@ function viewsOf({ rule, resource, informer }: Entry): KubeObject[] {
         metadata: {
           name: metadata.name!,
           ...(to !== undefined && { namespace: to }),
-          labels: { ...metadata.labels, [LABEL]: SHOWN },
+          labels: { ...metadata.labels, [MIRROR_LABEL]: FROM_HOST_LABEL_VALUE },
         },
       }))
   )
 }
 
 const keyOf = ({ metadata }: KubeObject): string => `${metadata.namespace ?? ''}/${metadata.name!}`
-const whereOf = ({ metadata }: KubeObject) =>
+const getRequestOptions = ({ metadata }: KubeObject) =>
   metadata.namespace === undefined ? {} : { namespace: metadata.namespace }
 
-async function show(
+async function applyMirroredObject(
   client: Client,
   resource: Resource,
   view: KubeObject,
   existing: KubeObject | undefined,
 ): Promise<void> {
-  const where = whereOf(view)
+  const where = getRequestOptions(view)
   const { status, ...whole } = view as KubeObject & { status?: object }
   try {
     let now = existing
@@ -143,7 +145,7 @@ async function show(
     // An immutable field has changed, so the object is recreated.
     if (isReason(error, 'Invalid') && existing !== undefined) {
       await remove(client, resource, existing)
-      return show(client, resource, view, undefined)
+      return applyMirroredObject(client, resource, view, undefined)
     }
     if (!isReason(error, 'AlreadyExists') && !isReason(error, 'Conflict')) throw error
   }
@@ -158,7 +160,7 @@ function bodyOf({ metadata, ...object }: KubeObject): Record<string, unknown> {
 async function remove(client: Client, resource: Resource, object: KubeObject): Promise<void> {
   try {
     const preconditions = { uid: object.metadata.uid! }
-    await client.delete(resource, object.metadata.name!, { ...whereOf(object), preconditions })
+    await client.delete(resource, object.metadata.name!, { ...getRequestOptions(object), preconditions })
   } catch (error) {
     if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
   }

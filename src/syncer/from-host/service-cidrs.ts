@@ -8,32 +8,34 @@ import { annotations } from '../identity.ts'
 import type { Cidrs } from './service-ranges.ts'
 
 /** The name of the default ServiceCIDR, which every cluster has. */
-const DEFAULT = 'kubernetes'
-const VIEW = 'host'
+const DEFAULT_SERVICE_CIDR = 'kubernetes'
+const MIRROR_MARKER = 'host'
 
 /** Reconciles a tenant's mirrored ServiceCIDRs with the host's ranges. */
-export async function syncRanges(client: Client, ranges: readonly Cidrs[]): Promise<void> {
+export async function syncServiceCidrs(client: Client, ranges: readonly Cidrs[]): Promise<void> {
   const { items } = await client.list(resources.servicecidrs)
   const known = new Map(items.map((object) => [object.metadata.name!, object]))
-  const wanted = new Map(ranges.map((cidrs, i) => [i === 0 ? DEFAULT : `${DEFAULT}-${i + 1}`, cidrs]))
+  const wanted = new Map(
+    ranges.map((cidrs, i) => [i === 0 ? DEFAULT_SERVICE_CIDR : `${DEFAULT_SERVICE_CIDR}-${i + 1}`, cidrs]),
+  )
   for (const [name, object] of known) {
     const hostCidrs = wanted.get(name)
-    if (hostCidrs === undefined ? !isView(object) : equalJson(object['spec'].cidrs, hostCidrs)) continue
-    if (name !== DEFAULT && !isView(object)) continue
+    if (hostCidrs === undefined ? !isMirrored(object) : equalJson(object['spec'].cidrs, hostCidrs)) continue
+    if (name !== DEFAULT_SERVICE_CIDR && !isMirrored(object)) continue
     // The ranges of a ServiceCIDR are immutable, so it is recreated.
     await client.delete(resources.servicecidrs, name, { preconditions: { uid: object.metadata.uid! } })
     known.delete(name)
   }
-  for (const [name, cidrs] of wanted) if (!known.has(name)) await show(client, name, cidrs)
+  for (const [name, cidrs] of wanted) if (!known.has(name)) await createServiceCidr(client, name, cidrs)
 }
 
-const isView = ({ metadata }: KubeObject): boolean => metadata.annotations?.[annotations.view] === VIEW
+const isMirrored = ({ metadata }: KubeObject): boolean => metadata.annotations?.[annotations.view] === MIRROR_MARKER
 
-async function show(client: Client, name: string, cidrs: Cidrs): Promise<void> {
+async function createServiceCidr(client: Client, name: string, cidrs: Cidrs): Promise<void> {
   const object = {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'ServiceCIDR',
-    metadata: { name, annotations: { [annotations.view]: VIEW } },
+    metadata: { name, annotations: { [annotations.view]: MIRROR_MARKER } },
     spec: { cidrs },
   }
   try {

@@ -16,20 +16,20 @@ export type Cidrs = readonly string[]
 
 const RESOURCES: readonly Resource[] = [resources.servicecidrs, { ...resources.servicecidrs, version: 'v1beta1' }]
 /** The name of the ServiceCIDR that the host was started with. */
-const DEFAULT = 'kubernetes'
+const DEFAULT_SERVICE_CIDR = 'kubernetes'
 
 /** Addresses that are in no Service range. */
-const IMPOSSIBLE = { IPv4: '127.0.0.1', IPv6: '::1' } as const
-const NAMED = /The range of valid IPs is ([0-9a-fA-F.:]+\/\d+)/
+const PROBE_ADDRESSES = { IPv4: '127.0.0.1', IPv6: '::1' } as const
+const VALID_RANGE_PATTERN = /The range of valid IPs is ([0-9a-fA-F.:]+\/\d+)/
 /** Each error names an arbitrary one of the host's ranges. Probing stops after this many errors without a new range. */
-const REPEATS = 4
+const MAX_REPEATED_PROBES = 4
 
-export class Ranges {
+export class ServiceRanges {
   readonly #host: Client
   readonly #onChange: () => void
   #known: readonly Cidrs[] = []
   #stop: (() => void) | undefined
-  #asking: Promise<void> | undefined
+  #probing: Promise<void> | undefined
 
   constructor(host: Client, onChange: () => void) {
     this.#host = host
@@ -47,11 +47,11 @@ export class Ranges {
       if (!(await this.#serves(resource))) continue
       const informer = this.#host.informer(resource)
       await informer.ready()
-      this.#set(fromObjects(informer.list()))
-      this.#stop = informer.onEvent(() => this.#set(fromObjects(informer.list())))
+      this.#set(listActiveRanges(informer.list()))
+      this.#stop = informer.onEvent(() => this.#set(listActiveRanges(informer.list())))
       return
     }
-    await this.#ask()
+    await this.#probe()
   }
 
   stop(): void {
@@ -59,10 +59,10 @@ export class Ranges {
   }
 
   /** Notes an address that the host has allocated. An address outside the known ranges starts a new probe. */
-  gave(ip: string): void {
+  observeAllocation(ip: string): void {
     if (this.#stop !== undefined || this.#known.flat().some((range) => isInRange(ip, range))) return
-    this.#asking ??= this.#ask().finally(() => (this.#asking = undefined))
-    this.#asking.catch(() => {})
+    this.#probing ??= this.#probe().finally(() => (this.#probing = undefined))
+    this.#probing.catch(() => {})
   }
 
   async #serves(resource: Resource): Promise<boolean> {
@@ -75,21 +75,23 @@ export class Ranges {
     }
   }
 
-  async #ask(): Promise<void> {
-    const found = { IPv4: await this.#named('IPv4'), IPv6: await this.#named('IPv6') }
+  async #probe(): Promise<void> {
+    const found = { IPv4: await this.#probeFamily('IPv4'), IPv6: await this.#probeFamily('IPv6') }
     const both = found.IPv4.length > 0 && found.IPv6.length > 0
     const order =
-      both && (await this.#preferred()) === 'IPv6' ? (['IPv6', 'IPv4'] as const) : (['IPv4', 'IPv6'] as const)
+      both && (await this.#probePreferredFamily()) === 'IPv6'
+        ? (['IPv6', 'IPv4'] as const)
+        : (['IPv4', 'IPv6'] as const)
     const count = Math.max(found.IPv4.length, found.IPv6.length)
     this.#set(Array.from({ length: count }, (_, i) => order.flatMap((family) => found[family].slice(i, i + 1))))
   }
 
   /** Returns the ranges of an IP family that the host's errors name. */
-  async #named(family: keyof typeof IMPOSSIBLE): Promise<readonly string[]> {
+  async #probeFamily(family: keyof typeof PROBE_ADDRESSES): Promise<readonly string[]> {
     const found = new Set<string>()
-    for (let same = 0; same < REPEATS; same++) {
-      const why = await this.#try({ ipFamilies: [family], clusterIP: IMPOSSIBLE[family] })
-      const range = typeof why === 'string' ? NAMED.exec(why)?.[1] : undefined
+    for (let same = 0; same < MAX_REPEATED_PROBES; same++) {
+      const why = await this.#dryRun({ ipFamilies: [family], clusterIP: PROBE_ADDRESSES[family] })
+      const range = typeof why === 'string' ? VALID_RANGE_PATTERN.exec(why)?.[1] : undefined
       if (range === undefined) break
       if (!found.has(range)) same = 0
       found.add(range)
@@ -97,13 +99,13 @@ export class Ranges {
     return [...found].toSorted()
   }
 
-  async #preferred(): Promise<unknown> {
-    const made = await this.#try({})
+  async #probePreferredFamily(): Promise<unknown> {
+    const made = await this.#dryRun({})
     return typeof made === 'string' ? undefined : made['spec'].ipFamilies?.[0]
   }
 
   /** Creates a Service as a dry run. Returns the Service, or the message of the host's rejection. */
-  async #try(spec: object): Promise<KubeObject | string> {
+  async #dryRun(spec: object): Promise<KubeObject | string> {
     const namespace = this.#host.namespaces?.[0] ?? 'default'
     const metadata = { generateName: 'tenantry-range-', namespace }
     const service = { apiVersion: 'v1', kind: 'Service', metadata, spec: { ports: [{ port: 1 }], ...spec } }
@@ -123,9 +125,9 @@ export class Ranges {
 }
 
 /** Returns the ranges of the active ServiceCIDRs: the default first, then by age and name. */
-function fromObjects(objects: readonly KubeObject[]): readonly Cidrs[] {
+function listActiveRanges(objects: readonly KubeObject[]): readonly Cidrs[] {
   const rank = ({ metadata }: KubeObject): string =>
-    metadata.name === DEFAULT ? '' : `${metadata.creationTimestamp ?? ''}/${metadata.name!}`
+    metadata.name === DEFAULT_SERVICE_CIDR ? '' : `${metadata.creationTimestamp ?? ''}/${metadata.name!}`
   return objects
     .filter((object) => object.metadata.deletionTimestamp === undefined && isReady(object))
     .toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1))

@@ -3,8 +3,8 @@ import { test } from 'node:test'
 import type { Informer, InformerEvent } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { tenantView } from '../fixture.ts'
-import { NOTHING } from './optional-informer.ts'
-import { networkPolicies, wallPolicy } from '../resources/network-policy.ts'
+import { EMPTY_INFORMER } from './optional-informer.ts'
+import { networkPolicies, createIsolationPolicy } from '../resources/network-policy.ts'
 import { HostAddressBook, hostAddresses } from './addresses.ts'
 import { allows } from '../resources/network-policy-fixture.ts'
 
@@ -33,7 +33,7 @@ function bookOf(node: KubeObject) {
   const handlers: ((event: InformerEvent) => void)[] = []
   const heard: string[] = []
   const podInformer: Informer = {
-    ...NOTHING,
+    ...EMPTY_INFORMER,
     list: () => pods,
     onEvent(handler) {
       handlers.push(handler)
@@ -42,7 +42,7 @@ function bookOf(node: KubeObject) {
   }
   const book = new HostAddressBook({
     client: { list: () => assert.fail('the book lists nothing before a scan') },
-    nodes: { ...NOTHING, list: () => [node] },
+    nodes: { ...EMPTY_INFORMER, list: () => [node] },
     pods: podInformer,
     ranges: () => [],
     onChange: () => heard.push('changed'),
@@ -59,11 +59,11 @@ function bookOf(node: KubeObject) {
 
 test('HostAddressBook closes an opened address as soon as a pod gets it', () => {
   const { book, heard, addPod } = bookOf(nodeWith())
-  assert.deepEqual(book.now.nodes, ['10.244.7.0/31'])
+  assert.deepEqual(book.current.nodes, ['10.244.7.0/31'])
   addPod('10.244.7.9')
   assert.deepEqual(heard, [])
   addPod('10.244.7.1')
-  assert.deepEqual([heard, book.now.nodes], [['changed'], ['10.244.7.0/32']])
+  assert.deepEqual([heard, book.current.nodes], [['changed'], ['10.244.7.0/32']])
 })
 
 test('HostAddressBook warns once, and only on a host with Cilium', () => {
@@ -81,8 +81,8 @@ test('network isolation allows DNS and the API server at their cluster IPs, and 
     { ...behind, answers: 'api', protocol: 'TCP', clusterIPs: ['10.96.0.22'] },
     { ...behind, answers: 'dns', protocol: 'TCP', clusterIPs: [] },
   ] as const
-  const view = tenantView({ walls: { networkPolicy: {} }, servers })
-  const translation = networkPolicies.toHost(wallPolicy('shop', 'isolation:egress', 'u'), view)
+  const view = tenantView({ isolation: { networkPolicy: {} }, servers })
+  const translation = networkPolicies.toHost(createIsolationPolicy('shop', 'isolation:egress', 'u'), view)
   assert.ok('object' in translation)
   const cluster = { namespaces: { shop: {} }, policies: [{ namespace: 'shop', spec: translation.object['spec'] }] }
   const from = { namespace: 'shop', labels: { 'tenantry.dev/cluster-uid': view.tenant.uid }, ip: '10.1.0.9', ports: [] }

@@ -11,17 +11,17 @@ import { equalJson } from '../../machinery/equality.ts'
 import { contains, firstAddress, formatAddress, isInRange, parseAddress, spanning } from '../../machinery/ip.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import { podAddresses } from '../policy/endpoint-addresses.ts'
-import { PRIVATE, type HostAddresses } from '../policy/network-isolation.ts'
+import { getPodAddresses } from '../policy/endpoint-addresses.ts'
+import { PRIVATE_CIDRS, type HostAddresses } from '../policy/network-isolation.ts'
 
 /** The prefix length to which the pod network is widened, which is the usual size of a cluster's. */
-const WIDTH = { IPv4: 16, IPv6: 56 } as const
+const POD_NETWORK_PREFIX_BITS = { IPv4: 16, IPv6: 56 } as const
 /** Limit on the nodes that one policy lists, because host objects have a maximum size. */
-const MOST_NODES = 1000
+const MAX_POLICY_NODES = 1000
 
-const whole = (address: string): string => `${address}/${address.includes(':') ? 128 : 32}`
+const toHostCidr = (address: string): string => `${address}/${address.includes(':') ? 128 : 32}`
 
-export interface Found {
+export interface AddressSources {
   readonly nodes: readonly KubeObject[]
   /** The Service CIDRs. */
   readonly services: readonly string[]
@@ -31,34 +31,38 @@ export interface Found {
   readonly pods: readonly string[]
 }
 
-export function hostAddresses({ nodes, services, servers, pods: podIPs }: Found): HostAddresses {
+export function hostAddresses({ nodes, services, servers, pods: podIPs }: AddressSources): HostAddresses {
   const given = nodes.map(({ spec }) => (spec?.podCIDRs ?? [spec?.podCIDR ?? '']).filter(Boolean) as string[])
   // A new node may have no pod CIDR yet.
-  const ranges = networks(given.flat())
+  const ranges = widenToNetworks(given.flat())
   const known = ranges.length > 0 && podIPs.every((address) => ranges.some((range) => isInRange(address, range)))
-  const pods = known ? ranges : [...PRIVATE, ...ranges.filter((range) => !PRIVATE.some((one) => contains(one, range)))]
+  const pods = known
+    ? ranges
+    : [...PRIVATE_CIDRS, ...ranges.filter((range) => !PRIVATE_CIDRS.some((one) => contains(one, range)))]
   const nodeIPs = nodes
     .flatMap(({ status }) => (status?.addresses ?? []) as { type: string; address: string }[])
     .filter(({ type, address }) => type.endsWith('IP') && address !== '')
-    .map(({ address }) => whole(address))
+    .map(({ address }) => toHostCidr(address))
   const taken = new Set(podIPs)
-  const gateways = nodes.slice(0, MOST_NODES).flatMap((node, i) => [
+  const gateways = nodes.slice(0, MAX_POLICY_NODES).flatMap((node, i) => [
     ...listTunnelAddresses(node)
       .filter((address) => !taken.has(address))
-      .map(whole),
+      .map(toHostCidr),
     // A node has the first address of its range, or that of the network itself, unless the plug-in ignores the range.
     ...(known && !hasCalicoIpam(node) ? given[i]! : []).flatMap((range) => {
-      const block = pair(firstAddress(range))
+      const block = toPairCidr(firstAddress(range))
       const free = listAddresses(block).filter((address) => !taken.has(address))
-      return free.length === 2 ? [block] : free.map(whole)
+      return free.length === 2 ? [block] : free.map(toHostCidr)
     }),
   ])
   return {
     pods,
-    nodes: [...new Set([...nodeIPs.slice(0, MOST_NODES).filter((one) => !taken.has(one.split('/')[0]!)), ...gateways])]
+    nodes: [
+      ...new Set([...nodeIPs.slice(0, MAX_POLICY_NODES).filter((one) => !taken.has(one.split('/')[0]!)), ...gateways]),
+    ]
       .filter((one) => pods.some((range) => contains(range, one)))
       .sort(),
-    own: [...new Set([...nodeIPs, ...services, ...servers.map(whole)])].sort(),
+    own: [...new Set([...nodeIPs, ...services, ...servers.map(toHostCidr)])].sort(),
   }
 }
 
@@ -90,18 +94,18 @@ function listAddresses(block: string): string[] {
 }
 
 /** Returns the block of an odd address and the address before it. */
-function pair(address: string): string {
+function toPairCidr(address: string): string {
   const end = address.includes(':') ? 127 : 31
   return spanning([`${address}/${end}`])
 }
 
-function networks(ranges: readonly string[]): string[] {
+function widenToNetworks(ranges: readonly string[]): string[] {
   return (['IPv4', 'IPv6'] as const).flatMap((family) => {
     const own = ranges.filter((range) => range.includes(':') === (family === 'IPv6'))
     if (own.length === 0) return []
     const network = spanning(own)
     const [address, bits] = network.split('/') as [string, string]
-    return [spanning([`${address}/${Math.min(Number(bits), WIDTH[family])}`])]
+    return [spanning([`${address}/${Math.min(Number(bits), POD_NETWORK_PREFIX_BITS[family])}`])]
   })
 }
 
@@ -123,7 +127,7 @@ export class HostAddressBook {
   readonly #options: HostAddressBookOptions
   #servers: readonly string[] = []
   #known: HostAddresses | undefined
-  /** The addresses in `nodes` of {@link now}. */
+  /** The addresses in `nodes` of {@link current}. */
   #opened: ReadonlySet<string> = new Set()
   #hasWarned = false
   readonly #stops: (() => void)[] = []
@@ -132,14 +136,14 @@ export class HostAddressBook {
     this.#options = options
   }
 
-  get now(): HostAddresses {
+  get current(): HostAddresses {
     if (this.#known !== undefined) return this.#known
     const { nodes, pods, ranges } = this.#options
     this.#known = hostAddresses({
       nodes: nodes.list(),
       services: ranges(),
       servers: this.#servers,
-      pods: pods.list().flatMap(podAddresses),
+      pods: pods.list().flatMap(getPodAddresses),
     })
     this.#opened = new Set(this.#known.nodes.flatMap(listAddresses))
     return this.#known
@@ -170,7 +174,7 @@ export class HostAddressBook {
       }),
       // An opened address that a pod gets is closed at once; the next scan opens it again after the pod has gone.
       pods.onEvent((event) => {
-        if (this.#opened.size > 0 && podAddresses(event.object).some((address) => this.#opened.has(address)))
+        if (this.#opened.size > 0 && getPodAddresses(event.object).some((address) => this.#opened.has(address)))
           this.#refresh()
       }),
     )
@@ -181,7 +185,7 @@ export class HostAddressBook {
   }
 
   /** Rereads the addresses of the host's API servers. */
-  async look(): Promise<void> {
+  async refreshApiServers(): Promise<void> {
     const where = { namespace: 'default', labelSelector: 'kubernetes.io/service-name=kubernetes' }
     const slices = await this.#options.client.list(resources.endpointslices, where).catch((error: unknown) => {
       // A manager with permissions in only some namespaces cannot read them.
@@ -197,6 +201,6 @@ export class HostAddressBook {
   #refresh(): void {
     const before = this.#known
     this.#known = undefined
-    if (before !== undefined && !equalJson(before, this.now)) this.#options.onChange()
+    if (before !== undefined && !equalJson(before, this.current)) this.#options.onChange()
   }
 }

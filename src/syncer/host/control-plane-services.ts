@@ -6,12 +6,12 @@ import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { annotations, DOMAIN } from '../identity.ts'
-import type { Server } from '../types.ts'
+import type { ControlPlaneEndpoint } from '../types.ts'
 
 /** Label on a control plane Service and its EndpointSlices: `api` or `dns`. */
-export const ANSWERS = `${DOMAIN}/answers`
+export const CONTROL_PLANE_ROLE_LABEL = `${DOMAIN}/answers`
 /** Annotation on such an EndpointSlice: the cluster IPs of its Service, which are restored if the Service is deleted. */
-export const ADDRESSES = `${DOMAIN}/addresses`
+export const CLUSTER_IPS_ANNOTATION = `${DOMAIN}/addresses`
 
 /** The namespace and name of a VirtualCluster. */
 export interface Owner {
@@ -26,16 +26,16 @@ interface Slice extends KubeObject {
 
 const BY_OWNER = 'owner'
 
-export class Servers {
+export class ControlPlaneEndpoints {
   readonly #slices: Informer
 
   constructor(host: Client) {
-    this.#slices = host.informer(resources.endpointslices, { labelSelector: ANSWERS })
+    this.#slices = host.informer(resources.endpointslices, { labelSelector: CONTROL_PLANE_ROLE_LABEL })
     this.#slices.addIndex(BY_OWNER, (slice) => [slice.metadata.annotations?.[annotations.cluster] ?? ''])
   }
 
-  of({ namespace, name }: Owner): readonly Server[] {
-    const out: Server[] = []
+  of({ namespace, name }: Owner): readonly ControlPlaneEndpoint[] {
+    const out: ControlPlaneEndpoint[] = []
     for (const slice of this.#slices.byIndex(BY_OWNER, `${namespace}/${name}`) as Slice[]) {
       const { labels, annotations: notes } = slice.metadata
       // Only slices in the VirtualCluster's namespace count. Tenant objects may be there too, but never have the
@@ -44,10 +44,10 @@ export class Servers {
       const addresses = (slice.endpoints ?? []).flatMap((endpoint) => endpoint.addresses)
       for (const { name: portName, protocol, port } of slice.ports ?? [])
         out.push({
-          answers: labels![ANSWERS] as Server['answers'],
+          answers: labels![CONTROL_PLANE_ROLE_LABEL] as ControlPlaneEndpoint['answers'],
           protocol,
           portName,
-          clusterIPs: notes?.[ADDRESSES]?.split(',') ?? [],
+          clusterIPs: notes?.[CLUSTER_IPS_ANNOTATION]?.split(',') ?? [],
           addresses,
           port,
         })

@@ -7,23 +7,23 @@ import type { Client, Resource } from '../../client/contract.ts'
 import { resources as known } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
-import { DOMAIN, labels, MANAGER } from '../identity.ts'
+import { DOMAIN, labels, MANAGED_BY_VALUE } from '../identity.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 /** How long the host's API discovery is cached. */
-const FRESH = 60_000
+const DISCOVERY_TTL_MS = 60_000
 /** This API group only reports on other objects. */
-const MEASURES = 'metrics.k8s.io'
+const METRICS_GROUP = 'metrics.k8s.io'
 /** The namespace that shows which objects the host puts into every namespace. */
-const USUAL = 'default'
+const REFERENCE_NAMESPACE = 'default'
 /** Resources that controllers derive from other objects. */
-const RECORDS = new Set(['events', 'endpoints', 'endpointslices', 'leases', 'controllerrevisions'])
+const DERIVED_RESOURCES = new Set(['events', 'endpoints', 'endpointslices', 'leases', 'controllerrevisions'])
 /** Resources that the manager's own role may list. Others are listed only if its account has extra permissions. */
-const SEEN = new Set([
+const LISTABLE_RESOURCES = new Set([
   'pods', 'services', 'configmaps', 'secrets', 'serviceaccounts', 'persistentvolumeclaims', 'resourcequotas', 'limitranges',
   'networkpolicies', 'rolebindings', 'poddisruptionbudgets',
 ]) // prettier-ignore
-const REVIEWS: Resource = {
+const RULES_REVIEWS: Resource = {
   group: 'authorization.k8s.io',
   version: 'v1',
   resource: 'selfsubjectrulesreviews',
@@ -31,9 +31,9 @@ const REVIEWS: Resource = {
   namespaced: false,
 }
 /** The reviewed rules already apply to the manager, so the user does not matter. */
-const NOBODY = { name: '', groups: [] }
+const ANY_USER = { name: '', groups: [] }
 /** Types of the Secrets that the host generates for each ServiceAccount. */
-const OF_ACCOUNTS = new Set(['kubernetes.io/service-account-token', 'kubernetes.io/dockercfg'])
+const ACCOUNT_SECRET_TYPES = new Set(['kubernetes.io/service-account-token', 'kubernetes.io/dockercfg'])
 
 interface ApiResource {
   readonly name: string
@@ -42,7 +42,7 @@ interface ApiResource {
   readonly verbs: readonly string[]
 }
 
-export class Inhabitants {
+export class ForeignObjects {
   readonly #host: Client
   readonly #steady: () => number
   #known: { readonly at: number; readonly resources: Promise<readonly Resource[]> } | undefined
@@ -56,15 +56,15 @@ export class Inhabitants {
    * Returns true also when the namespace cannot be inspected, because it may hold foreign objects. The host could not
    * finish deleting it anyway while any of its APIs is unavailable.
    */
-  async any(namespace: KubeObject): Promise<boolean> {
+  async existIn(namespace: KubeObject): Promise<boolean> {
     try {
-      if (await this.#isMarked(namespace)) return true
+      if (await this.#hasForeignMetadata(namespace)) return true
       const name = namespace.metadata.name!
       const rules = await this.#rules(name)
       for (const resource of await this.#resources()) {
-        const asked = { user: NOBODY, verb: 'list', group: resource.group, resource: resource.resource }
-        if (!SEEN.has(resource.resource) && !rules.some((rule) => ruleAllows(rule, asked))) continue
-        if (await this.#anyOf(resource, name)) return true
+        const asked = { user: ANY_USER, verb: 'list', group: resource.group, resource: resource.resource }
+        if (!LISTABLE_RESOURCES.has(resource.resource) && !rules.some((rule) => ruleAllows(rule, asked))) continue
+        if (await this.#hasForeign(resource, name)) return true
       }
       return false
     } catch (error) {
@@ -75,13 +75,13 @@ export class Inhabitants {
 
   /** Returns the manager's permissions in a namespace. Trying each kind would fill the host's audit log with denials. */
   async #rules(namespace: string): Promise<readonly PolicyRule[]> {
-    const { status } = await this.#host.create(REVIEWS, { metadata: {}, spec: { namespace } })
+    const { status } = await this.#host.create(RULES_REVIEWS, { metadata: {}, spec: { namespace } })
     return (status as { resourceRules?: readonly PolicyRule[] }).resourceRules ?? []
   }
 
   /** Whether a namespace has labels or annotations that not every namespace has. */
-  async #isMarked({ metadata }: KubeObject): Promise<boolean> {
-    const usual = await this.#host.get(known.namespaces, USUAL)
+  async #hasForeignMetadata({ metadata }: KubeObject): Promise<boolean> {
+    const usual = await this.#host.get(known.namespaces, REFERENCE_NAMESPACE)
     return (['labels', 'annotations'] as const).some((section) =>
       Object.keys(metadata[section] ?? {}).some(
         (key) => !key.startsWith(`${DOMAIN}/`) && !Object.hasOwn(usual.metadata[section] ?? {}, key),
@@ -89,7 +89,7 @@ export class Inhabitants {
     )
   }
 
-  async #anyOf(resource: Resource, namespace: string): Promise<boolean> {
+  async #hasForeign(resource: Resource, namespace: string): Promise<boolean> {
     let items: readonly KubeObject[]
     try {
       ;({ items } = await this.#host.list(resource, { namespace, limit: 100 }))
@@ -99,17 +99,21 @@ export class Inhabitants {
       throw error
     }
     for (const item of items) {
-      if (item.metadata.labels?.[labels.managedBy] === MANAGER || OF_ACCOUNTS.has(item['type'] as string)) continue
+      if (
+        item.metadata.labels?.[labels.managedBy] === MANAGED_BY_VALUE ||
+        ACCOUNT_SECRET_TYPES.has(item['type'] as string)
+      )
+        continue
       // An owned object is deleted and recreated with its owner.
       if ((item.metadata.ownerReferences ?? []).length > 0) continue
-      const query = { namespace: USUAL, fieldSelector: `metadata.name=${item.metadata.name!}` }
+      const query = { namespace: REFERENCE_NAMESPACE, fieldSelector: `metadata.name=${item.metadata.name!}` }
       if ((await this.#host.list(resource, query)).items.length === 0) return true
     }
     return false
   }
 
   async #resources(): Promise<readonly Resource[]> {
-    if (this.#known === undefined || this.#known.at + FRESH < this.#steady()) {
+    if (this.#known === undefined || this.#known.at + DISCOVERY_TTL_MS < this.#steady()) {
       const known = { at: this.#steady(), resources: this.#discover() }
       this.#known = known
       known.resources.catch(() => {
@@ -120,22 +124,22 @@ export class Inhabitants {
   }
 
   async #discover(): Promise<readonly Resource[]> {
-    const out = await this.#ofVersion('', 'v1')
+    const out = await this.#discoverVersion('', 'v1')
     const { groups } = parseJson(await this.#host.raw('GET', '/apis')) as {
       groups: readonly { name: string; preferredVersion: { version: string } }[]
     }
     for (const { name, preferredVersion } of groups) {
-      const found = await this.#ofVersion(name, preferredVersion.version)
-      if (name !== MEASURES) out.push(...found)
+      const found = await this.#discoverVersion(name, preferredVersion.version)
+      if (name !== METRICS_GROUP) out.push(...found)
     }
     return out
   }
 
-  async #ofVersion(group: string, version: string): Promise<Resource[]> {
+  async #discoverVersion(group: string, version: string): Promise<Resource[]> {
     const path = group === '' ? `/api/${version}` : `/apis/${group}/${version}`
     const { resources } = parseJson(await this.#host.raw('GET', path)) as { resources: readonly ApiResource[] }
     return resources
-      .filter((r) => r.namespaced && r.verbs.includes('list') && !RECORDS.has(r.name))
+      .filter((r) => r.namespaced && r.verbs.includes('list') && !DERIVED_RESOURCES.has(r.name))
       .map(({ name, kind }) => ({ group, version, resource: name, kind, namespaced: true }))
   }
 }

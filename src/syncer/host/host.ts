@@ -5,28 +5,28 @@ import { resources } from '../../client/resources.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason, StatusError } from '../../machinery/status.ts'
-import { isFormer } from '../translate/last-applied.ts'
+import { isLegacyFormat } from '../translate/last-applied.ts'
 import type { Descriptor, Tenant, LinkedService } from '../types.ts'
 import { annotations, identityOf, labels, MANAGED_SELECTOR } from '../identity.ts'
 import { endpointSlices } from '../resources/endpoint-slice.ts'
-import { isWallPolicy } from '../resources/network-policy.ts'
+import { isIsolationPolicyName } from '../resources/network-policy.ts'
 import { lacksRenamedLabels } from '../translate/metadata.ts'
-import { extendedOf } from '../from-host/nodes/resources.ts'
-import type { Limiter } from '../throttle/concurrency-limiter.ts'
+import { listExtendedResources } from '../from-host/nodes/resources.ts'
+import type { ConcurrencyLimiter } from '../throttle/concurrency-limiter.ts'
 import {
   descriptors,
   GATEWAY_KINDS,
   KINDS,
   kindsOf,
-  mayGo,
-  REFERRED,
+  isKindEnabled,
+  SYNCED_ON_REFERENCE,
   type Kinds,
   type SyncedKind,
 } from '../resources/registry.ts'
 import { NodesOfPods } from './nodes-of-pods.ts'
-import { NOTHING, OptionalInformer } from './optional-informer.ts'
+import { EMPTY_INFORMER, OptionalInformer } from './optional-informer.ts'
 import { statesOf } from './pairs.ts'
-import { referencesOf } from '../resources/pod/references.ts'
+import { getReferences } from '../resources/pod/references.ts'
 import type { HostRules } from '../policy/host-rules.ts'
 import { HostStorage, isStorageKind } from '../resources/storage/host-storage.ts'
 
@@ -41,8 +41,8 @@ const BY_ADDRESS = 'address'
 const RENAMED = 'renamed'
 
 /** Kinds that pods and claims refer to by name. */
-const SEALED: ReadonlySet<SyncedKind> = new Set<SyncedKind>([
-  ...REFERRED,
+const KINDS_WITH_SEALED_NAMES: ReadonlySet<SyncedKind> = new Set<SyncedKind>([
+  ...SYNCED_ON_REFERENCE,
   'PersistentVolumeClaim',
   'VolumeSnapshot',
   'ResourceClaim',
@@ -50,7 +50,7 @@ const SEALED: ReadonlySet<SyncedKind> = new Set<SyncedKind>([
 
 export interface HostOptions {
   readonly client: Client
-  readonly limiter: Limiter
+  readonly limiter: ConcurrencyLimiter
   readonly clock: Pick<Clock, 'now' | 'steady'>
   readonly rules: HostRules
   /** Restricts the caches to the virtual cluster with this state id. @default all clusters */
@@ -63,7 +63,7 @@ export class Host {
   readonly informers: Readonly<Record<SyncedKind | 'Namespace' | 'ServiceAccount', Informer>>
   readonly nodes: Informer
   readonly storage: HostStorage
-  readonly #limiter: Limiter
+  readonly #limiter: ConcurrencyLimiter
   /** Clusters for which this process has created objects, until they are purged. */
   readonly #wrote = new Set<string>()
   /** Creations in flight, by cluster. */
@@ -87,7 +87,7 @@ export class Host {
       return informer
     }
     const optional = (kind: SyncedKind): Informer => {
-      if (!mayGo(kind, rules)) return NOTHING
+      if (!isKindEnabled(kind, rules)) return EMPTY_INFORMER
       const { resource, versions } = kinds.of(kind)
       const informer = new OptionalInformer(client, resource, scoped(selectorOf(resource)), versions)
       informer.addIndex(BY_CLUSTER, (object) => [object.metadata.labels?.[labels.cluster] ?? ''])
@@ -119,9 +119,9 @@ export class Host {
         ? []
         : [`${identity.tenant}/${identity.namespace}`]
     })
-    this.informers.Pod.addIndex(BY_REFERENCE, (pod) => (isFormer(pod) ? formerReferences(pod) : []))
+    this.informers.Pod.addIndex(BY_REFERENCE, (pod) => (isLegacyFormat(pod) ? listLegacyReferences(pod) : []))
     this.informers.Pod.addIndex(UNLABELLED, (pod) => {
-      const unwritten = isFormer(pod) && pod.metadata.annotations?.[annotations.parts] === undefined
+      const unwritten = isLegacyFormat(pod) && pod.metadata.annotations?.[annotations.parts] === undefined
       const identity = unwritten || lacksRenamedLabels(pod) ? identityOf(pod) : undefined
       return identity === undefined ? [] : [pod.metadata.namespace!, identity.tenant]
     })
@@ -129,14 +129,14 @@ export class Host {
       client.namespaces === undefined ? client.informer(resources.nodes) : new NodesOfPods(this.informers.Pod, clock)
     this.nodes.onEvent((event) => {
       this.#taints = undefined
-      if (event.type !== 'update' || !equalJson(extendedOf(event.old), extendedOf(event.object)))
+      if (event.type !== 'update' || !equalJson(listExtendedResources(event.old), listExtendedResources(event.object)))
         this.#resources = undefined
     })
   }
 
   /** Names of the extended resources that nodes have. */
   resources(): ReadonlySet<string> {
-    return (this.#resources ??= new Set(this.nodes.list().flatMap(extendedOf)))
+    return (this.#resources ??= new Set(this.nodes.list().flatMap(listExtendedResources)))
   }
 
   /** Keys of the taints that nodes have. */
@@ -153,8 +153,8 @@ export class Host {
   }
 
   /** Checks again which optional kinds the host serves and permits. */
-  async look(): Promise<void> {
-    for (const informer of this.#optional.values()) await informer.look()
+  async refresh(): Promise<void> {
+    for (const informer of this.#optional.values()) await informer.refresh()
   }
 
   /** Returns the resource of a kind, in the version that the host serves. */
@@ -163,13 +163,13 @@ export class Host {
   }
 
   /** Returns why a kind is unavailable on the host, or undefined if it is available. */
-  missing(kind: SyncedKind): string | undefined {
+  whyUnavailable(kind: SyncedKind): string | undefined {
     return this.#optional.get(kind)?.missing
   }
 
   /** Whether the cache of a kind is authoritative: an object that it lacks is not on the host. */
-  knows(kind: SyncedKind): boolean {
-    return this.missing(kind) === undefined && this.informers[kind].synced
+  isCacheAuthoritative(kind: SyncedKind): boolean {
+    return this.whyUnavailable(kind) === undefined && this.informers[kind].synced
   }
 
   /** Returns the managed EndpointSlices that list an address. */
@@ -181,14 +181,20 @@ export class Host {
   find(kind: SyncedKind, tenant: Tenant, namespace: string, name: string): KubeObject | undefined {
     if (isStorageKind(kind)) return this.storage.find(kind, tenant, namespace, name)
     for (const rank of [0, 1] as const) {
-      const object = this.at(kind, tenant, namespace, name, hostName(kind, tenant, namespace, name, rank))
+      const object = this.getByHostName(kind, tenant, namespace, name, hostName(kind, tenant, namespace, name, rank))
       if (object !== undefined) return object
     }
     return undefined
   }
 
   /** Returns the host object named `hostName` if it belongs to the tenant object. Copies under other names never match. */
-  at(kind: SyncedKind, tenant: Tenant, namespace: string, name: string, hostName: string): KubeObject | undefined {
+  getByHostName(
+    kind: SyncedKind,
+    tenant: Tenant,
+    namespace: string,
+    name: string,
+    hostName: string,
+  ): KubeObject | undefined {
     const object = this.informers[kind].get(tenant.placement.namespace(namespace), hostName)
     const identity = object && identityOf(object)
     if (identity?.tenant !== tenant.uid || identity.namespace !== namespace || identity.name !== name) return undefined
@@ -199,11 +205,12 @@ export class Host {
    * Returns the host names that a wanted tenant object must have. Legacy pods refer to the readable name of a
    * ConfigMap or Secret, so that copy is kept while they exist.
    */
-  places(kind: SyncedKind, tenant: Tenant, namespace: string, name: string, uid = ''): readonly string[] {
+  listHostNames(kind: SyncedKind, tenant: Tenant, namespace: string, name: string, uid = ''): readonly string[] {
     if (isStorageKind(kind)) return [this.storage.chooseName(kind, tenant, namespace, name, uid)]
     const first = hostName(kind, tenant, namespace, name, 0)
     const second = hostName(kind, tenant, namespace, name, 1)
-    if (!REFERRED.has(kind)) return [this.at(kind, tenant, namespace, name, second) === undefined ? first : second]
+    if (!SYNCED_ON_REFERENCE.has(kind))
+      return [this.getByHostName(kind, tenant, namespace, name, second) === undefined ? first : second]
     return this.isReferred(kind, tenant.placement.namespace(namespace), second) ? [first, second] : [first]
   }
 
@@ -213,7 +220,7 @@ export class Host {
   }
 
   /** Returns the legacy pods that lack labels which selectors now use. @param scope a host namespace or a tenant's uid */
-  unlabelled(scope: string): KubeObject[] {
+  listUnlabelledPods(scope: string): KubeObject[] {
     return this.informers.Pod.byIndex(UNLABELLED, scope)
   }
 
@@ -225,7 +232,7 @@ export class Host {
   }
 
   /** Returns a tenant's host objects of one kind. */
-  ofTenant(kind: SyncedKind | 'Namespace' | 'ServiceAccount', tenant: string): KubeObject[] {
+  listByTenant(kind: SyncedKind | 'Namespace' | 'ServiceAccount', tenant: string): KubeObject[] {
     return this.informers[kind].byIndex(BY_CLUSTER, tenant)
   }
 
@@ -235,7 +242,7 @@ export class Host {
   }
 
   /** Whether a host namespace holds no synced object. */
-  empty(namespace: string): boolean {
+  isNamespaceEmpty(namespace: string): boolean {
     return this.kinds.all.every((kind) => this.informers[kind].list(namespace).length === 0)
   }
 
@@ -243,7 +250,7 @@ export class Host {
     const cluster = object.metadata.labels![labels.cluster]!
     this.#wrote.add(cluster)
     const creation = this.#limited(`create ${resource.resource}`, () =>
-      this.client.create(resource, object, { ...where(object), unmanaged: resource === resources.pods }),
+      this.client.create(resource, object, { ...namespaceQuery(object), unmanaged: resource === resources.pods }),
     )
     let all = this.#creating.get(cluster)
     if (all === undefined) this.#creating.set(cluster, (all = new Set()))
@@ -257,7 +264,7 @@ export class Host {
   }
 
   /** Whether this process has created an object for a cluster. */
-  wrote(cluster: string): boolean {
+  hasCreatedFor(cluster: string): boolean {
     return this.#wrote.has(cluster)
   }
 
@@ -267,7 +274,7 @@ export class Host {
   }
 
   /** Resolves when no creation for a cluster is in flight. */
-  async settled(cluster: string): Promise<void> {
+  async waitForCreations(cluster: string): Promise<void> {
     for (let all = this.#creating.get(cluster); all !== undefined; all = this.#creating.get(cluster))
       await Promise.allSettled(all)
   }
@@ -279,14 +286,14 @@ export class Host {
     body: object,
     subresource?: string,
   ): Promise<KubeObject> {
-    const query = { ...where(object), ...(subresource !== undefined && { subresource }) }
+    const query = { ...namespaceQuery(object), ...(subresource !== undefined && { subresource }) }
     return this.#limited(`patch ${resource.resource}`, () =>
       this.client.patch(resource, object.metadata.name!, { type, body }, query),
     )
   }
 
   /** Lists a cluster's objects of one resource from the host's API server, bypassing the caches. */
-  async left(resource: Resource, cluster: string): Promise<KubeObject[]> {
+  async listLive(resource: Resource, cluster: string): Promise<KubeObject[]> {
     const selector = `${selectorOf(resource)},${labels.cluster}=${cluster}`
     try {
       return (await this.client.list(resource, { labelSelector: selector })).items
@@ -311,7 +318,7 @@ export class Host {
     try {
       await this.#limited(`delete ${resource.resource}`, () =>
         this.client.delete(resource, object.metadata.name!, {
-          ...where(object),
+          ...namespaceQuery(object),
           ...query,
           preconditions: { uid, ...(unchanged && { resourceVersion }) },
         }),
@@ -354,16 +361,16 @@ export function hostName(
   rank: 0 | 1,
 ): string {
   // Isolation policies have names that are invalid for tenant objects, and therefore on the host too.
-  if (kind === 'NetworkPolicy' && isWallPolicy(name))
-    return placement.made(namespace, `${name.replace(':', '-')}${rank === 0 ? '' : '-again'}`)
-  const sealed = SEALED.has(kind) === (rank === 0)
+  if (kind === 'NetworkPolicy' && isIsolationPolicyName(name))
+    return placement.generatedName(namespace, `${name.replace(':', '-')}${rank === 0 ? '' : '-again'}`)
+  const sealed = KINDS_WITH_SEALED_NAMES.has(kind) === (rank === 0)
   if (!sealed) return placement.name(namespace, name)
-  return placement.sealed(namespace, name, kind === 'Service' ? 63 : undefined)
+  return placement.sealedName(namespace, name, kind === 'Service' ? 63 : undefined)
 }
 
 /** Returns the ConfigMaps and Secrets that a legacy host pod refers to, as `Kind/namespace/name`. */
-export function formerReferences(pod: KubeObject): string[] {
-  const { configMaps, secrets } = referencesOf(pod)
+export function listLegacyReferences(pod: KubeObject): string[] {
+  const { configMaps, secrets } = getReferences(pod)
   const namespace = pod.metadata.namespace!
   return [
     ...[...configMaps].map((name) => `ConfigMap/${namespace}/${name}`),
@@ -371,6 +378,6 @@ export function formerReferences(pod: KubeObject): string[] {
   ]
 }
 
-function where(object: KubeObject): { namespace?: string } {
+function namespaceQuery(object: KubeObject): { namespace?: string } {
   return object.metadata.namespace === undefined ? {} : { namespace: object.metadata.namespace }
 }

@@ -12,10 +12,10 @@ import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import { isHeldUp } from './namespace-termination.ts'
+import { isTerminationBlocked } from './namespace-termination.ts'
 import type { Host } from './host.ts'
-import { annotations, labels, MANAGER } from '../identity.ts'
-import { Inhabitants } from './foreign-objects.ts'
+import { annotations, labels, MANAGED_BY_VALUE } from '../identity.ts'
+import { ForeignObjects } from './foreign-objects.ts'
 import type { TenantView } from '../types.ts'
 
 /** The part of a tenant's session that this file needs. */
@@ -26,25 +26,25 @@ interface NamespaceOwner extends Pick<TenantView, 'tenant' | 'rules'> {
 }
 
 /** A host namespace that held foreign objects is not inspected again for this long. */
-const LOOK_AGAIN = 60 * 60_000
+const REINSPECT_AFTER_MS = 60 * 60_000
 
-export class Namespaces {
+export class HostNamespaces {
   readonly #host: Host
   readonly #steady: () => number
-  readonly #inhabitants: Inhabitants
+  readonly #foreignObjects: ForeignObjects
   /** Creations in flight. Concurrent callers share one request. */
-  readonly #making = new Map<string, Promise<KubeObject>>()
+  readonly #creations = new Map<string, Promise<KubeObject>>()
   /** The namespaces of virtual clusters with placement `single`, which the syncer does not own. */
   readonly #shared = new WeakMap<NamespaceOwner, Promise<KubeObject>>()
   /** The earliest time of the next inspection, by the host namespace's uid. */
-  readonly #kept = new Map<string, number>()
+  readonly #nextInspection = new Map<string, number>()
   /** Tenants with an inspection in progress. Each tenant gets one at a time. */
-  readonly #looking = new Set<string>()
+  readonly #inspecting = new Set<string>()
 
   constructor(host: Host, steady: () => number) {
     this.#host = host
     this.#steady = steady
-    this.#inhabitants = new Inhabitants(host.client, steady)
+    this.#foreignObjects = new ForeignObjects(host.client, steady)
   }
 
   /** Returns the host namespace of a tenant namespace, and creates it if necessary. */
@@ -62,10 +62,10 @@ export class Namespaces {
     }
     const known = this.#host.informers.Namespace.get('', name)
     if (known !== undefined && known.metadata.deletionTimestamp === undefined) {
-      this.#kept.delete(known.metadata.uid!)
+      this.#nextInspection.delete(known.metadata.uid!)
       return known
     }
-    return this.#once(`Namespace/${name}`, () => this.#make(session, namespace, name))
+    return this.#once(`Namespace/${name}`, () => this.#create(session, namespace, name))
   }
 
   /**
@@ -79,36 +79,36 @@ export class Namespaces {
     if (session.rules.serviceAccount === undefined) {
       const existing = this.#host.informers.ServiceAccount.get(metadata.name!, placement.account)
       if (existing === undefined || existing.metadata.deletionTimestamp !== undefined)
-        await this.#once(`ServiceAccount/${metadata.name!}`, () => this.#makeAccount(session, metadata.name!))
+        await this.#once(`ServiceAccount/${metadata.name!}`, () => this.#createAccount(session, metadata.name!))
     }
     return { apiVersion: 'v1', kind: 'Namespace', name: metadata.name!, uid: metadata.uid!, controller: true }
   }
 
   /** Returns why the host namespace cannot be created for now, or undefined if it exists or soon can. */
-  obstacle({ tenant }: NamespaceOwner, namespace: string): string | undefined {
+  whyUnavailable({ tenant }: NamespaceOwner, namespace: string): string | undefined {
     if (tenant.placement.mode === 'single') return undefined
     const existing = this.#host.informers.Namespace.get('', tenant.placement.namespace(namespace))
-    return existing !== undefined && isHeldUp(existing)
+    return existing !== undefined && isTerminationBlocked(existing)
       ? 'the host has not finished removing an earlier namespace of this name, because one of its APIs is unavailable or finalizers remain; the object is synced once that namespace is gone'
       : undefined
   }
 
   async #once(key: string, make: () => Promise<KubeObject>): Promise<KubeObject> {
-    let creation = this.#making.get(key)
+    let creation = this.#creations.get(key)
     if (creation === undefined) {
-      creation = make().finally(() => this.#making.delete(key))
-      this.#making.set(key, creation)
+      creation = make().finally(() => this.#creations.delete(key))
+      this.#creations.set(key, creation)
     }
     return creation
   }
 
-  async #make({ tenant }: NamespaceOwner, namespace: string, name: string): Promise<KubeObject> {
+  async #create({ tenant }: NamespaceOwner, namespace: string, name: string): Promise<KubeObject> {
     const object: KubeObject = {
       apiVersion: 'v1',
       kind: 'Namespace',
       metadata: {
         name,
-        labels: { [labels.managedBy]: MANAGER, [labels.cluster]: tenant.uid },
+        labels: { [labels.managedBy]: MANAGED_BY_VALUE, [labels.cluster]: tenant.uid },
         annotations: {
           [annotations.cluster]: `${tenant.namespace}/${tenant.name}`,
           [annotations.name]: namespace,
@@ -130,14 +130,14 @@ export class Namespaces {
     }
   }
 
-  async #makeAccount({ tenant }: NamespaceOwner, namespace: string): Promise<KubeObject> {
+  async #createAccount({ tenant }: NamespaceOwner, namespace: string): Promise<KubeObject> {
     const account: KubeObject = {
       apiVersion: 'v1',
       kind: 'ServiceAccount',
       metadata: {
         name: tenant.placement.account,
         namespace,
-        labels: { [labels.managedBy]: MANAGER, [labels.cluster]: tenant.uid },
+        labels: { [labels.managedBy]: MANAGED_BY_VALUE, [labels.cluster]: tenant.uid },
         annotations: { [annotations.cluster]: `${tenant.namespace}/${tenant.name}` },
       },
       automountServiceAccountToken: false,
@@ -154,30 +154,30 @@ export class Namespaces {
    * Deletes the host namespace if the tenant namespace is gone and nothing is left in it. Returns the milliseconds
    * after which to call again, if that is needed.
    */
-  async tidy(session: NamespaceOwner, namespace: string): Promise<number | undefined> {
+  async deleteIfUnused(session: NamespaceOwner, namespace: string): Promise<number | undefined> {
     const { placement, uid } = session.tenant
     if (placement.mode === 'single') return undefined
     const host = this.#host.informers.Namespace.get('', placement.namespace(namespace))
     if (host === undefined || host.metadata.deletionTimestamp !== undefined) return undefined
     const needed = (): boolean =>
-      session.namespaces.get('', namespace) !== undefined || !this.#host.empty(host.metadata.name!)
-    if (needed() || (this.#kept.get(host.metadata.uid!) ?? 0) > this.#steady()) return undefined
-    if (this.#looking.has(uid)) return 1000
-    this.#looking.add(uid)
+      session.namespaces.get('', namespace) !== undefined || !this.#host.isNamespaceEmpty(host.metadata.name!)
+    if (needed() || (this.#nextInspection.get(host.metadata.uid!) ?? 0) > this.#steady()) return undefined
+    if (this.#inspecting.has(uid)) return 1000
+    this.#inspecting.add(uid)
     try {
-      if (await this.#inhabitants.any(host)) {
-        this.#kept.set(host.metadata.uid!, this.#steady() + LOOK_AGAIN)
+      if (await this.#foreignObjects.existIn(host)) {
+        this.#nextInspection.set(host.metadata.uid!, this.#steady() + REINSPECT_AFTER_MS)
         return undefined
       }
       if (!needed() && !session.stopped) await this.#host.delete(resources.namespaces, host)
       return undefined
     } finally {
-      this.#looking.delete(uid)
+      this.#inspecting.delete(uid)
     }
   }
 
   /** Drops the state of a deleted host object. */
-  gone(object: KubeObject): void {
-    this.#kept.delete(object.metadata.uid!)
+  forgetHostObject(object: KubeObject): void {
+    this.#nextInspection.delete(object.metadata.uid!)
   }
 }

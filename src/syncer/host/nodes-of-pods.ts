@@ -9,7 +9,7 @@ import { timestamp } from '../../machinery/codec/times.ts'
 
 const BY_NODE = 'node-of-pod'
 /** How long a node is kept after its last pod, because another pod may follow. */
-const LINGER = 60_000
+const NODE_RETENTION_MS = 60_000
 
 export class NodesOfPods implements Informer {
   readonly #pods: Informer
@@ -23,12 +23,12 @@ export class NodesOfPods implements Informer {
     this.#clock = clock
     pods.addIndex(BY_NODE, (pod) => nodeOf(pod) ?? [])
     pods.onEvent(({ object }) => {
-      for (const name of nodeOf(object) ?? []) this.#look(name)
-      this.#forget()
+      for (const name of nodeOf(object) ?? []) this.#updateNode(name)
+      this.#expireIdleNodes()
     })
   }
 
-  #look(name: string): void {
+  #updateNode(name: string): void {
     const pods = this.#pods.byIndex(BY_NODE, name)
     // A pod that was just scheduled has no host IP yet.
     const pod = pods.find((one) => addressesOf(one).length > 0) ?? pods[0]
@@ -39,13 +39,13 @@ export class NodesOfPods implements Informer {
     }
     this.#idle.delete(name)
     const since = known?.metadata.creationTimestamp ?? timestamp(this.#clock.now())
-    const node = nodeFrom(name, pod, since)
+    const node = buildNode(name, pod, since)
     if (!equalJson(node, known)) this.#cache.put(node)
   }
 
-  #forget(): void {
+  #expireIdleNodes(): void {
     for (const [name, since] of this.#idle) {
-      if (since + LINGER > this.#clock.steady()) return
+      if (since + NODE_RETENTION_MS > this.#clock.steady()) return
       this.#idle.delete(name)
       this.#cache.delete(this.#cache.get('', name)!)
     }
@@ -91,7 +91,7 @@ function addressesOf({ status }: KubeObject): readonly { readonly ip: string }[]
 }
 
 /** Builds a Node from known facts only: it has no capacity or version, and only the labels that every node has. */
-function nodeFrom(name: string, pod: KubeObject, since: string): KubeObject {
+function buildNode(name: string, pod: KubeObject, since: string): KubeObject {
   const ready = {
     type: 'Ready',
     status: 'True',

@@ -39,13 +39,13 @@ suite('OptionalInformer', () => {
     await host.client.create(resources.customresourcedefinitions, definition)
     const gadget = { apiVersion: `${group}/v1`, kind: 'Gadget', metadata: { name: 'a', labels: { ours: 'yes' } } }
     await eventually('it is served', () => host.client.create(gadgets, gadget, at))
-    await informer.look()
+    await informer.refresh()
     await informer.ready()
     assert.equal(informer.missing, undefined)
     assert.equal(informer.byIndex('name', 'a').length, 1)
 
     await host.client.delete(resources.customresourcedefinitions, definition.metadata.name!)
-    await eventually('it is served no longer', async () => (await informer.look(), informer.missing !== undefined))
+    await eventually('it is served no longer', async () => (await informer.refresh(), informer.missing !== undefined))
     assert.deepEqual(informer.list(), [])
     assert.deepEqual(seen, ['add a', 'delete a'])
   })
@@ -55,7 +55,7 @@ suite('OptionalInformer', () => {
     await gateway.start()
     let asked = 0
     // More often than a client asks again by itself.
-    gateway.mishap = () => (++asked <= 5 ? { code: 502 } : undefined)
+    gateway.fault = () => (++asked <= 5 ? { code: 502 } : undefined)
     const client = new HttpsClient(parseKubeconfig(gateway.kubeconfig))
     try {
       const informer = new OptionalInformer(client, { ...gadgets, group: 'nobody.dev' }, 'ours=yes')

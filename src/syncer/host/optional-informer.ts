@@ -11,7 +11,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { StatusError } from '../../machinery/status.ts'
 
 /** An informer that is always empty, for kinds that are not synced. */
-export const NOTHING: Informer = {
+export const EMPTY_INFORMER: Informer = {
   ready: () => Promise.resolve(),
   synced: true,
   get: () => undefined,
@@ -22,7 +22,7 @@ export const NOTHING: Informer = {
 }
 
 /** Initial delay before a failed availability check is retried. */
-const AGAIN = 1000
+const INITIAL_RETRY_DELAY_MS = 1000
 
 type Handler = (event: InformerEvent) => void
 
@@ -31,7 +31,7 @@ export class OptionalInformer implements Informer {
   /** One resource per version, the preferred one first. */
   readonly #versions: readonly Resource[]
   readonly #labelSelector: string
-  readonly #asked: () => boolean
+  readonly #isEnabled: () => boolean
   readonly #indexes = new Map<string, (object: KubeObject) => readonly string[]>()
   readonly #handlers = new Map<Handler, (() => void) | undefined>()
   /** The underlying informer, while the resource is available. */
@@ -39,7 +39,7 @@ export class OptionalInformer implements Informer {
   #resource: Resource
   #missing: string | undefined
   /** The last availability check failed, so the underlying informer may never sync. */
-  #unsure = false
+  #checkFailed = false
   #first: Promise<void> | undefined
 
   /**
@@ -54,7 +54,7 @@ export class OptionalInformer implements Informer {
     isEnabled: () => boolean = () => true,
   ) {
     this.#client = client
-    this.#asked = isEnabled
+    this.#isEnabled = isEnabled
     this.#resource = resource
     this.#versions = versions.length === 0 ? [resource] : versions.map((version) => ({ ...resource, version }))
     this.#labelSelector = labelSelector
@@ -71,10 +71,10 @@ export class OptionalInformer implements Informer {
   }
 
   /** Checks whether the cluster serves and permits the resource. */
-  async look(): Promise<void> {
-    for (const resource of this.#asked() ? this.#versions : []) {
-      const code = await this.#try(resource)
-      this.#unsure = code !== 404 && code !== 403 && code !== 200
+  async refresh(): Promise<void> {
+    for (const resource of this.#isEnabled() ? this.#versions : []) {
+      const code = await this.#probe(resource)
+      this.#checkFailed = code !== 404 && code !== 403 && code !== 200
       if (code === 404) continue
       // Other errors are transient, and the informer retries by itself.
       if (code !== 403 && code !== 200 && this.#missing !== undefined) return
@@ -94,7 +94,7 @@ export class OptionalInformer implements Informer {
   }
 
   /** Returns the HTTP status of a list request, or 0 if there was no response. */
-  async #try(resource: Resource): Promise<number> {
+  async #probe(resource: Resource): Promise<number> {
     try {
       await this.#client.list(resource, { labelSelector: this.#labelSelector, limit: 1 })
       return 200
@@ -126,11 +126,15 @@ export class OptionalInformer implements Informer {
   }
 
   async ready(): Promise<void> {
-    await (this.#first ??= this.look())
-    for (let pause = AGAIN; this.#unsure && this.#inner !== undefined; pause = Math.min(pause * 2, 10_000)) {
+    await (this.#first ??= this.refresh())
+    for (
+      let pause = INITIAL_RETRY_DELAY_MS;
+      this.#checkFailed && this.#inner !== undefined;
+      pause = Math.min(pause * 2, 10_000)
+    ) {
       const ready = this.#inner.informer.ready().then(() => true)
       if (await Promise.race([ready, delay(pause, false, { ref: false })])) return
-      await this.look()
+      await this.refresh()
     }
     await this.#inner?.informer.ready()
   }

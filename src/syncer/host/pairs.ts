@@ -9,7 +9,7 @@ export type Revisions = Map<number, number>
  * The pairs of tenant and host objects that a resync found in sync. While both revisions are unchanged, later resyncs
  * need not decode the objects.
  */
-export class Pairs {
+export class SyncedRevisions {
   readonly #byKind = new Map<SyncedKind, Revisions>()
 
   of(kind: SyncedKind): ReadonlyMap<number, number> {

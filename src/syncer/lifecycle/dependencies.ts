@@ -2,9 +2,9 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import { delayed, waitsFor, type Blocker } from '../engine/pending/blocker.ts'
 import { endpointSlices } from '../resources/endpoint-slice.ts'
-import { awaitedResources, waitsForScheduler } from '../resources/pod/binding.ts'
+import { getAwaitedResources, waitsForScheduler } from '../resources/pod/binding.ts'
 import type { SyncedKind } from '../resources/registry.ts'
-import type { Translated } from '../resources/translation.ts'
+import type { TranslationResult } from '../resources/translation.ts'
 import type { Session } from '../tenant/session.ts'
 import type { TenantView } from '../types.ts'
 
@@ -13,7 +13,7 @@ export function findTranslationBlocker(
   session: Session,
   kind: SyncedKind,
   object: KubeObject,
-  { told }: Translated,
+  { warnings: told }: TranslationResult,
 ): Blocker | undefined {
   if (told.length > 0) return { reason: 'NotSynced', message: told.join('; ') }
   const hasService = (namespace: string, name: string): boolean => session.get('Service', namespace, name) !== undefined
@@ -46,7 +46,7 @@ function findPodDependency(view: TenantView, pod: KubeObject): Blocker {
     return delayed(
       `the pod waits for the scheduler ${pod['spec'].schedulerName}, which has to run in the virtual cluster; start it, or remove spec.schedulerName`,
     )
-  const awaited = awaitedResources(pod, view)
+  const awaited = getAwaitedResources(pod, view)
   if (awaited.length > 0) {
     const conditions: readonly KubeObject[] = pod['status']?.conditions ?? []
     const why = conditions.find(({ type }) => type === 'PodScheduled')?.['message'] as string | undefined

@@ -8,9 +8,9 @@ import type { KubeObject, OwnerReference } from '../../machinery/object.ts'
 import type { Blocker } from '../engine/pending/blocker.ts'
 import type { Outcome, Pending } from '../engine/pending/tracker.ts'
 import type { Queues } from '../engine/queues.ts'
-import type { Complain } from '../engine/warning-events.ts'
+import type { RecordWarning } from '../engine/warning-events.ts'
 import type { Host } from '../host/host.ts'
-import type { Namespaces } from '../host/namespaces.ts'
+import type { HostNamespaces } from '../host/namespaces.ts'
 import type { Identity } from '../identity.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import type { Session } from '../tenant/session.ts'
@@ -109,11 +109,11 @@ export type HooksOf = (kind: string) => LifecycleHooks
 /** The parts of the syncer that hooks use. */
 export interface HookContext {
   readonly host: Host
-  readonly namespaces: Namespaces
+  readonly namespaces: HostNamespaces
   readonly queues: Queues
   /** By tenant uid. */
   readonly sessions: ReadonlyMap<string, Session>
-  readonly recordWarning: (...args: Parameters<Complain>) => Promise<void>
+  readonly recordWarning: (...args: Parameters<RecordWarning>) => Promise<void>
   /** Syncs another object to the host now, without queueing it. */
   sync(session: Session, kind: SyncedKind, namespace: string, name: string): Promise<Outcome>
   /** Returns the state of an object's sync to the host, unless it has succeeded. */

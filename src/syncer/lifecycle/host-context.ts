@@ -4,24 +4,24 @@
  */
 import type { Client } from '../../client/contract.ts'
 import type { StringMap } from '../../machinery/object.ts'
-import { Classes } from '../from-host/classes.ts'
+import { ClassSyncer } from '../from-host/classes.ts'
 import type { Tenant } from '../types.ts'
 import type { Host } from '../host/host.ts'
 import { identityOf } from '../identity.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { hasSharedParent } from '../resources/gateway/routes.ts'
 import type { Queues } from '../engine/queues.ts'
-import { defaultRules, offersGateways, type HostRules } from '../policy/host-rules.ts'
+import { defaultRules, allowsGateways, type HostRules } from '../policy/host-rules.ts'
 import type { Session } from '../tenant/session.ts'
 import type { HostSide } from '../tenant/view.ts'
-import { Addresses } from '../policy/endpoint-addresses.ts'
-import { Definitions } from '../from-host/crds.ts'
+import { EndpointAddressPolicy } from '../policy/endpoint-addresses.ts'
+import { CrdSyncer } from '../from-host/crds.ts'
 import { HostAddressBook } from '../host/addresses.ts'
-import { Hostnames } from '../policy/ingress-hosts.ts'
-import { Shown } from '../from-host/objects.ts'
-import { Servers } from '../host/control-plane-services.ts'
+import { IngressHostOwnership } from '../policy/ingress-hosts.ts'
+import { FromHostSyncer } from '../from-host/objects.ts'
+import { ControlPlaneEndpoints } from '../host/control-plane-services.ts'
 
-export interface NetworkOptions {
+export interface HostContextOptions {
   readonly client: Client
   readonly host: Host
   readonly rules: HostRules
@@ -38,7 +38,7 @@ export interface NetworkOptions {
   steady(): number
 }
 
-type Side = Pick<
+type HostLookups = Pick<
   HostSide,
   | 'podOf'
   | 'servers'
@@ -53,26 +53,26 @@ type Side = Pick<
   | 'hostnameRefusal'
 >
 
-export class Network {
-  readonly #options: NetworkOptions
-  readonly #addresses: Addresses
-  readonly #book: HostAddressBook
-  readonly #servers: Servers
-  readonly #classes: Classes
-  readonly #definitions: Definitions
+export class HostContext {
+  readonly #options: HostContextOptions
+  readonly #addresses: EndpointAddressPolicy
+  readonly #addressBook: HostAddressBook
+  readonly #servers: ControlPlaneEndpoints
+  readonly #classes: ClassSyncer
+  readonly #crds: CrdSyncer
   /** Undefined unless the host rules have `fromHost` entries. */
-  readonly #shown: Shown | undefined
+  readonly #fromHost: FromHostSyncer | undefined
   /** Undefined unless the host rules set `exclusiveHosts`. */
-  readonly #hostnames: Hostnames | undefined
+  readonly #hostnames: IngressHostOwnership | undefined
   readonly #stops: (() => void)[] = []
 
-  constructor(options: NetworkOptions) {
+  constructor(options: HostContextOptions) {
     const { client, host, rules, ranges, steady } = options
     this.#options = options
     // A client that is limited to some namespaces cannot tell who owns an address, so the host rules must list the
     // external ranges explicitly.
     const unseen = client.namespaces !== undefined && rules.endpoints === defaultRules.endpoints
-    this.#addresses = new Addresses({
+    this.#addresses = new EndpointAddressPolicy({
       client,
       nodes: host.nodes,
       pods: host.informers.Pod,
@@ -80,23 +80,23 @@ export class Network {
       outside: unseen ? [] : rules.endpoints,
       steady,
     })
-    this.#book = new HostAddressBook({
+    this.#addressBook = new HostAddressBook({
       client,
       nodes: host.nodes,
       pods: host.informers.Pod,
       ranges,
-      onChange: () => this.#rewall(),
+      onChange: () => this.#updateIsolation(),
       warn: (message) => options.warn?.(message),
     })
-    this.#servers = new Servers(client)
-    this.#classes = new Classes(client, rules)
+    this.#servers = new ControlPlaneEndpoints(client)
+    this.#classes = new ClassSyncer(client, rules)
     const snapshots = (): boolean => this.#classes.offered('VolumeSnapshotClass', rules).length > 0
-    this.#definitions = new Definitions(client, rules, steady, snapshots)
-    this.#shown = rules.fromHost.length > 0 ? new Shown(client, rules.fromHost) : undefined
+    this.#crds = new CrdSyncer(client, rules, steady, snapshots)
+    this.#fromHost = rules.fromHost.length > 0 ? new FromHostSyncer(client, rules.fromHost) : undefined
     this.#hostnames = rules.exclusiveHosts
-      ? new Hostnames({
+      ? new IngressHostOwnership({
           host: client,
-          routes: offersGateways(rules),
+          routes: allowsGateways(rules),
           isShared: (object) => object.kind === 'Ingress' || hasSharedParent(object, rules),
           current: (tenant, { kind, metadata }) =>
             options.sessions.get(tenant)?.get(kind as SyncedKind, metadata.namespace!, metadata.name!),
@@ -105,37 +105,42 @@ export class Network {
   }
 
   async ready(): Promise<void> {
-    await Promise.all([this.#classes.ready(), this.#hostnames?.ready(), this.#shown?.ready(), this.#book.look()])
+    await Promise.all([
+      this.#classes.ready(),
+      this.#hostnames?.ready(),
+      this.#fromHost?.ready(),
+      this.#addressBook.refreshApiServers(),
+    ])
   }
 
   start(): void {
     const { queues, sessions } = this.#options
-    this.#book.start()
+    this.#addressBook.start()
     this.#stops.push(
-      () => this.#book.stop(),
+      () => this.#addressBook.stop(),
       this.#servers.onChange((owner) => {
         const session = [...sessions.values()].find(({ tenant }) => `${tenant.namespace}/${tenant.name}` === owner)
         for (const { metadata } of session?.informers.NetworkPolicy.list() ?? [])
-          queues.object('down', session!, 'NetworkPolicy', metadata.namespace!, metadata.name!)
-        session?.rewall()
+          queues.addObject('down', session!, 'NetworkPolicy', metadata.namespace!, metadata.name!)
+        session?.updateIsolation()
       }),
       this.#classes.onChange(() => {
         this.#options.onClasses?.()
         for (const session of sessions.values()) {
-          queues.classes(session)
-          session.reclassify()
+          queues.addClasses(session)
+          session.enqueueClassUsers()
         }
       }),
     )
-    const shown = this.#shown?.onChange(() => {
-      for (const session of sessions.values()) queues.classes(session)
+    const shown = this.#fromHost?.onChange(() => {
+      for (const session of sessions.values()) queues.addClasses(session)
     })
     if (shown !== undefined) this.#stops.push(shown)
     const names = this.#hostnames?.onChange((keys) => {
       for (const session of sessions.values())
         for (const key of keys)
-          session.caches.named(key, (kind, { metadata }) =>
-            queues.object('down', session, kind, metadata.namespace!, metadata.name!),
+          session.caches.forEachWithHostname(key, (kind, { metadata }) =>
+            queues.addObject('down', session, kind, metadata.namespace!, metadata.name!),
           )
     })
     if (names !== undefined) this.#stops.push(names)
@@ -146,16 +151,16 @@ export class Network {
   }
 
   /** Updates the isolation policies of all tenants after host addresses have changed. */
-  #rewall(): void {
-    for (const session of this.#options.sessions.values()) session.rewall()
+  #updateIsolation(): void {
+    for (const session of this.#options.sessions.values()) session.updateIsolation()
   }
 
   /** Rereads the host state that no watch reports. */
-  async look(): Promise<void> {
-    await this.#book.look()
-    await this.#classes.look()
-    await this.#hostnames?.look()
-    await this.#shown?.look()
+  async refresh(): Promise<void> {
+    await this.#addressBook.refreshApiServers()
+    await this.#classes.rediscover()
+    await this.#hostnames?.refresh()
+    await this.#fromHost?.rediscover()
   }
 
   get overheads(): Readonly<Record<string, StringMap>> {
@@ -163,12 +168,12 @@ export class Network {
   }
 
   /** Returns the host lookups for a tenant's session. */
-  sideOf(tenant: Tenant): Side {
+  lookupsFor(tenant: Tenant): HostLookups {
     const { host } = this.#options
-    if (tenant.walls?.networkPolicy !== undefined) this.#book.warnOfPlugin()
+    if (tenant.walls?.networkPolicy !== undefined) this.#addressBook.warnOfPlugin()
     return {
       servers: () => this.#servers.of(tenant),
-      hostAddresses: () => this.#book.now,
+      hostAddresses: () => this.#addressBook.current,
       storage: () => host.storage.forTenant(tenant),
       hostName: (kind, namespace, name) => host.find(kind, tenant, namespace, name)?.metadata.name,
       podOf(namespace, name) {
@@ -176,28 +181,28 @@ export class Network {
         const identity = pod && identityOf(pod)
         return identity?.tenant === tenant.uid && identity.namespace === namespace ? identity : undefined
       },
-      addressRefusal: (address) => this.#addresses.refusal(tenant.uid, address),
+      addressRefusal: (address) => this.#addresses.validate(tenant.uid, address),
       isDue: (addresses) => this.#addresses.isDue(tenant.uid, addresses),
       offered: (kind, rules) => this.#classes.offered(kind, rules),
       priorities: (rules) => this.#classes.priorities(rules),
       runtimes: (rules) => this.#classes.runtimes(rules),
-      hostnameRefusal: (ingress, hostObject) => this.#hostnames?.refusal(tenant.uid, ingress, hostObject),
+      hostnameRefusal: (ingress, hostObject) => this.#hostnames?.tryReserve(tenant.uid, ingress, hostObject),
     }
   }
 
   /** Resolves who owns the addresses to which a tenant object routes traffic. */
-  find({ uid }: Tenant, addresses: readonly string[]): Promise<void> {
-    return this.#addresses.look(uid, addresses)
+  resolveAddresses({ uid }: Tenant, addresses: readonly string[]): Promise<void> {
+    return this.#addresses.lookUp(uid, addresses)
   }
 
   /** Mirrors the host's CRDs, offered classes and `fromHost` objects into a virtual cluster. */
   async syncClasses({ tenant, caches, rules, namespaces }: Session): Promise<void> {
-    if (this.#definitions.given) {
-      await this.#definitions.sync(tenant)
-      await caches.look()
+    if (this.#crds.enabled) {
+      await this.#crds.sync(tenant)
+      await caches.refresh()
     }
     await this.#classes.sync(tenant.client, caches.classes, rules)
-    await this.#shown?.sync(tenant, (name) => name === '' || namespaces.get('', name) !== undefined)
+    await this.#fromHost?.sync(tenant, (name) => name === '' || namespaces.get('', name) !== undefined)
   }
 
   /** Drops the state of a removed tenant. */

@@ -2,7 +2,7 @@
 import type { InformerEvent } from '../../client/contract.ts'
 import type { NodeWriter } from '../from-host/nodes/writer.ts'
 import { identityOf, type Identity } from '../identity.ts'
-import { isWallPolicy } from '../resources/network-policy.ts'
+import { isIsolationPolicyName } from '../resources/network-policy.ts'
 import { checkClaimLimits } from '../resources/pod/outdated.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import type { Retention } from '../resources/storage/retention.ts'
@@ -36,7 +36,7 @@ export function createHooks(context: HookContext, { legacyPods, nodes, requests,
       Service: { ...requeueDependents(context, 'Service'), ...createServiceHooks(context, legacyPods, requests) },
       Gateway: requeueDependents(context, 'Gateway'),
       // An isolation policy is the syncer's own, and any rule added to it would open the network.
-      NetworkPolicy: { ...selectsPods, isGenerated: isWallPolicy },
+      NetworkPolicy: { ...selectsPods, isGenerated: isIsolationPolicyName },
       PodDisruptionBudget: selectsPods,
       PersistentVolumeClaim: {
         ...retain('PersistentVolumeClaim'),
@@ -54,8 +54,8 @@ export function createHooks(context: HookContext, { legacyPods, nodes, requests,
 /** Objects that refer to a Service or Gateway need its host name, so they are synced when its host object appears or goes. */
 function requeueDependents({ queues, sessions }: HookContext, kind: 'Service' | 'Gateway'): LifecycleHooks {
   const requeue = (session: Session, { namespace, name }: Identity): void =>
-    session.caches.dependents(kind, namespace, name, (dependent, { metadata }) =>
-      queues.object('down', session, dependent, metadata.namespace!, metadata.name!),
+    session.caches.forEachDependent(kind, namespace, name, (dependent, { metadata }) =>
+      queues.addObject('down', session, dependent, metadata.namespace!, metadata.name!),
     )
   return {
     onHostChange(session, _, identity, lost) {

@@ -1,7 +1,7 @@
 /** The host rule `customResources`: which of the host's custom resources tenants may use. */
 
 /** Maps a field path, such as `spec.secretName`, to the kind of object that the field names. */
-type Names = Readonly<Record<string, string>>
+type ReferencePaths = Readonly<Record<string, string>>
 
 export interface CustomRule {
   readonly kind: string
@@ -10,9 +10,9 @@ export interface CustomRule {
   /** The API version in which objects are written to the host. */
   readonly version: string
   /** Objects that are synced along with the resource: `Secret`, `ConfigMap`, `Service`, or another CRD in this rule. */
-  readonly reads?: Names
+  readonly reads?: ReferencePaths
   /** Secrets that the host's controller generates for the resource. They are copied to the tenant. */
-  readonly makes?: Names
+  readonly makes?: ReferencePaths
   /** Names that refer to an object of the host itself, such as a shared issuer. `*` matches any string. */
   readonly shared?: readonly string[]
   /** Virtual clusters that may use the resource, as `namespace/name`. `*` matches any string. @default all */
@@ -22,13 +22,13 @@ export interface CustomRule {
 /** Rules by CRD name, such as `certificates.cert-manager.io`. */
 export type CustomRules = Readonly<Record<string, CustomRule>>
 
-const DEFINITION = /^[a-z][a-z0-9-]*(\.[a-z0-9-]+)+$/
-const PATH = /^[A-Za-z]\w*(\.\w+)+$/
-const CORE: ReadonlySet<string> = new Set(['Secret', 'ConfigMap', 'Service'])
+const CRD_NAME_PATTERN = /^[a-z][a-z0-9-]*(\.[a-z0-9-]+)+$/
+const FIELD_PATH_PATTERN = /^[A-Za-z]\w*(\.\w+)+$/
+const CORE_KINDS: ReadonlySet<string> = new Set(['Secret', 'ConfigMap', 'Service'])
 const FIELDS: ReadonlySet<string> = new Set(['kind', 'version', 'scope', 'reads', 'makes', 'shared', 'virtualClusters'])
 
-const CLUSTERS = 'must be a list of namespace/name patterns, such as ["team-a/*"]'
-const areClusters = (value: unknown): boolean =>
+const CLUSTER_LIST_MESSAGE = 'must be a list of namespace/name patterns, such as ["team-a/*"]'
+const isClusterList = (value: unknown): boolean =>
   Array.isArray(value) && value.every((one) => typeof one === 'string' && one.split('/').length === 2)
 
 const isObject = (value: unknown): value is Record<string, unknown> =>
@@ -42,7 +42,7 @@ export function checkCustomRules(rules: unknown): void {
     )
   for (const [definition, rule] of Object.entries(rules)) {
     const at = `customResources: ${definition}`
-    if (!DEFINITION.test(definition))
+    if (!CRD_NAME_PATTERN.test(definition))
       throw new TypeError(`${at} is not a CRD name, such as certificates.cert-manager.io`)
     if (!isObject(rule) || typeof rule['kind'] !== 'string' || typeof rule['version'] !== 'string')
       throw new TypeError(`${at} needs a kind and a version, such as {"kind": "Certificate", "version": "v1"}`)
@@ -56,14 +56,17 @@ export function checkCustomRules(rules: unknown): void {
       throw new TypeError(`${at}: makes is allowed only for namespaced kinds`)
     if (!Array.isArray(shared) || shared.some((one) => typeof one !== 'string'))
       throw new TypeError(`${at}: shared must be a list of strings`)
-    if (!areClusters(virtualClusters)) throw new TypeError(`${at}: virtualClusters ${CLUSTERS}`)
+    if (!isClusterList(virtualClusters)) throw new TypeError(`${at}: virtualClusters ${CLUSTER_LIST_MESSAGE}`)
     for (const [what, names] of Object.entries({ reads, makes })) {
       if (!isObject(names))
         throw new TypeError(`${at}: ${what} must map field paths to kinds, such as {"spec.secretName": "Secret"}`)
       for (const [path, target] of Object.entries(names)) {
-        if (!PATH.test(path)) throw new TypeError(`${at}: ${path} is not a field path, such as spec.secretName`)
+        if (!FIELD_PATH_PATTERN.test(path))
+          throw new TypeError(`${at}: ${path} is not a field path, such as spec.secretName`)
         const known =
-          what === 'makes' ? target === 'Secret' : CORE.has(target as string) || Object.hasOwn(rules, target as string)
+          what === 'makes'
+            ? target === 'Secret'
+            : CORE_KINDS.has(target as string) || Object.hasOwn(rules, target as string)
         if (!known)
           throw new TypeError(
             what === 'makes'

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { after, before, suite, test } from 'node:test'
 import { createCluster, resources, type HostCluster } from '../../index.ts'
-import { Addresses, MOST_OUTSIDE } from './endpoint-addresses.ts'
-import { MANAGED_SELECTOR, MANAGER, annotations, labels } from '../identity.ts'
+import { EndpointAddressPolicy, MAX_EXTERNAL_ADDRESSES } from './endpoint-addresses.ts'
+import { MANAGED_SELECTOR, MANAGED_BY_VALUE, annotations, labels } from '../identity.ts'
 
 const at = { namespace: 'default' }
 
 suite('EndpointAddressPolicy', () => {
   let host: HostCluster
-  let addresses: Addresses
+  let addresses: EndpointAddressPolicy
   let now = 0
   let asked = 0
 
@@ -31,7 +31,7 @@ suite('EndpointAddressPolicy', () => {
     )
     const pod = async (name: string, ips: string[], tenant?: string): Promise<void> => {
       const own = tenant !== undefined && {
-        labels: { [labels.managedBy]: MANAGER, [labels.cluster]: tenant },
+        labels: { [labels.managedBy]: MANAGED_BY_VALUE, [labels.cluster]: tenant },
         annotations: { [annotations.name]: name, [annotations.uid]: name, [annotations.namespace]: 'default' },
       }
       const body = {
@@ -50,7 +50,7 @@ suite('EndpointAddressPolicy', () => {
     const pods = client.informer(resources.pods, { labelSelector: MANAGED_SELECTOR })
     const nodes = client.informer(resources.nodes)
     await Promise.all([pods.ready(), nodes.ready()])
-    addresses = new Addresses({
+    addresses = new EndpointAddressPolicy({
       client: { list: (...args) => (asked++, client.list(...args)) },
       nodes,
       pods,
@@ -62,8 +62,8 @@ suite('EndpointAddressPolicy', () => {
   after(() => host[Symbol.asyncDispose]())
 
   const refusal = async (address: string): Promise<string | undefined> => {
-    await addresses.look('me', [address])
-    return addresses.refusal('me', address)
+    await addresses.lookUp('me', [address])
+    return addresses.validate('me', address)
   }
 
   test("allows the tenant's own pods and external addresses", async () => {
@@ -105,11 +105,11 @@ suite('EndpointAddressPolicy', () => {
 
   test('limits the number of external addresses per tenant', async () => {
     addresses.forget('me')
-    const many = Array.from({ length: MOST_OUTSIDE + 1 }, (_, i) => `198.51.${101 + (i >> 8)}.${i & 255}`)
-    await addresses.look('me', many)
-    assert.equal(addresses.refusal('me', many[0]!), undefined)
-    assert.match(addresses.refusal('me', many.at(-1)!)!, /more than 256/)
-    await addresses.look('you', many.slice(-1))
-    assert.equal(addresses.refusal('you', many.at(-1)!), undefined)
+    const many = Array.from({ length: MAX_EXTERNAL_ADDRESSES + 1 }, (_, i) => `198.51.${101 + (i >> 8)}.${i & 255}`)
+    await addresses.lookUp('me', many)
+    assert.equal(addresses.validate('me', many[0]!), undefined)
+    assert.match(addresses.validate('me', many.at(-1)!)!, /more than 256/)
+    await addresses.lookUp('you', many.slice(-1))
+    assert.equal(addresses.validate('you', many.at(-1)!), undefined)
   })
 })

@@ -7,7 +7,7 @@
  * Each address is checked on the host before it is synced, again when a pod acquires or releases it, and every ten
  * minutes. A rejected address is not synced and causes an event.
  */
-import { embedded, reach } from '../../apiserver/dial/reach.ts'
+import { extractEmbeddedIPv4, createEgressPolicy } from '../../apiserver/dial/reach.ts'
 import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { formatAddress, maskAddress, parseAddress, parsePrefix } from '../../machinery/ip.ts'
@@ -16,7 +16,7 @@ import { isReason } from '../../machinery/status.ts'
 import type { Pod } from '../../machinery/types/generated/kinds.ts'
 import { identityOf } from '../identity.ts'
 
-export interface AddressesOptions {
+export interface EndpointAddressPolicyOptions {
   readonly client: Pick<Client, 'list'>
   /** The host's nodes. */
   readonly nodes: Informer
@@ -33,95 +33,95 @@ export interface AddressesOptions {
 /** Name of the index of pods by IP address. */
 const BY_ADDRESS = 'address'
 /** Maximum number of external addresses per tenant. Each costs a request to the host. */
-export const MOST_OUTSIDE = 256
+export const MAX_EXTERNAL_ADDRESSES = 256
 /** How long the result of a lookup is cached. */
-const FRESH = 10 * 60_000
+const LOOKUP_TTL_MS = 10 * 60_000
 /** Page size for listing the host's pods. */
-const PAGE = 500
+const POD_PAGE_SIZE = 500
 
-interface Looked {
+interface Lookup {
   /** Why the address is rejected; empty if nothing on the host uses it. */
   readonly by: string
   readonly at: number
 }
 
 /** The default egress policy, which denies loopback, link-local, metadata and multicast addresses. */
-const plain = reach({})
+const defaultEgressPolicy = createEgressPolicy({})
 
-export class Addresses {
-  readonly #options: AddressesOptions
-  readonly #outside: Prefixes
+export class EndpointAddressPolicy {
+  readonly #options: EndpointAddressPolicyOptions
+  readonly #outside: CidrSet
   /** Lookup results by tenant and address. */
-  readonly #looked = new Map<string, Map<string, Looked>>()
+  readonly #lookups = new Map<string, Map<string, Lookup>>()
   /** Cached until a node changes. */
-  #machines: Machines | undefined
+  #nodeAddresses: NodeAddresses | undefined
   /** The secondary addresses of the host's pods. */
-  #others: { readonly at: number; readonly addresses: Promise<ReadonlySet<string>> } | undefined
+  #secondaryAddresses: { readonly at: number; readonly addresses: Promise<ReadonlySet<string>> } | undefined
 
-  constructor(options: AddressesOptions) {
+  constructor(options: EndpointAddressPolicyOptions) {
     this.#options = options
-    this.#outside = new Prefixes(options.outside)
-    options.pods.addIndex(BY_ADDRESS, podAddresses)
-    options.nodes.onEvent(() => (this.#machines = undefined))
+    this.#outside = new CidrSet(options.outside)
+    options.pods.addIndex(BY_ADDRESS, getPodAddresses)
+    options.nodes.onEvent(() => (this.#nodeAddresses = undefined))
   }
 
   /** Queries the host for the addresses that the caches cannot classify. Call this before `validate`. */
-  async look(tenant: string, addresses: readonly string[]): Promise<void> {
-    let known = this.#looked.get(tenant)
+  async lookUp(tenant: string, addresses: readonly string[]): Promise<void> {
+    let known = this.#lookups.get(tenant)
     const { steady } = this.#options
     for (const address of addresses) {
-      if (!this.#isOld(tenant, address)) continue
-      if (known === undefined) this.#looked.set(tenant, (known = new Map()))
+      if (!this.#needsLookup(tenant, address)) continue
+      if (known === undefined) this.#lookups.set(tenant, (known = new Map()))
       const fresh = !known.has(address)
-      if (fresh && known.size >= MOST_OUTSIDE) this.#forgetOld(known)
-      if (fresh && known.size >= MOST_OUTSIDE) return
-      known.set(address, { by: await this.#owner(address), at: steady() })
+      if (fresh && known.size >= MAX_EXTERNAL_ADDRESSES) this.#dropExpired(known)
+      if (fresh && known.size >= MAX_EXTERNAL_ADDRESSES) return
+      known.set(address, { by: await this.#findOwner(address), at: steady() })
     }
   }
 
   /** Whether any of the addresses has no lookup result, or an expired one. */
   isDue(tenant: string, addresses: readonly string[]): boolean {
-    return addresses.some((address) => this.#isOld(tenant, address))
+    return addresses.some((address) => this.#needsLookup(tenant, address))
   }
 
   /** Returns why the tenant may not use the address as an endpoint, or undefined if it may. */
-  refusal(tenant: string, address: string): string | undefined {
-    const evident = this.#evident(tenant, address)
+  validate(tenant: string, address: string): string | undefined {
+    const evident = this.#classifyFromCache(tenant, address)
     if (evident !== undefined) return evident === '' ? undefined : evident
-    const lookup = this.#looked.get(tenant)?.get(address)
-    if (lookup === undefined) return `there are more than ${MOST_OUTSIDE} addresses outside the cluster`
+    const lookup = this.#lookups.get(tenant)?.get(address)
+    if (lookup === undefined) return `there are more than ${MAX_EXTERNAL_ADDRESSES} addresses outside the cluster`
     return lookup.by === '' ? undefined : lookup.by
   }
 
   /** Drops the lookup results of a removed tenant. */
   forget(tenant: string): void {
-    this.#looked.delete(tenant)
+    this.#lookups.delete(tenant)
   }
 
-  #isOld(tenant: string, address: string): boolean {
-    if (this.#evident(tenant, address) !== undefined) return false
-    const lookup = this.#looked.get(tenant)?.get(address)
-    return lookup === undefined || this.#options.steady() - lookup.at >= FRESH
+  #needsLookup(tenant: string, address: string): boolean {
+    if (this.#classifyFromCache(tenant, address) !== undefined) return false
+    const lookup = this.#lookups.get(tenant)?.get(address)
+    return lookup === undefined || this.#options.steady() - lookup.at >= LOOKUP_TTL_MS
   }
 
   /**
    * Classifies an address from the caches: '' for the tenant's own pod, a reason to reject it, or undefined if unknown.
    */
-  #evident(tenant: string, text: string): string | undefined {
+  #classifyFromCache(tenant: string, text: string): string | undefined {
     const { pods, ranges, outside } = this.#options
     const parsed = parseAddress(text)
     if (parsed === undefined) return 'it is not an IP address'
     // A gateway such as NAT64 translates some IPv6 addresses to the IPv4 address that they embed.
-    const bytes = embedded(parsed.bytes)
+    const bytes = extractEmbeddedIPv4(parsed.bytes)
     const address = formatAddress(bytes)
-    if (plain.way(address) === 'no') return 'it is a loopback, link-local, multicast or metadata address'
-    const machines = (this.#machines ??= new Machines(this.#options.nodes.list()))
-    if (machines.has(address)) return MACHINE
+    if (defaultEgressPolicy.way(address) === 'no') return 'it is a loopback, link-local, multicast or metadata address'
+    const machines = (this.#nodeAddresses ??= new NodeAddresses(this.#options.nodes.list()))
+    if (machines.has(address)) return HOST_MACHINE_MESSAGE
     const there = pods.byIndex(BY_ADDRESS, address)
-    if (there.length > 0) return there.every((pod) => identityOf(pod)?.tenant === tenant) ? '' : POD
+    if (there.length > 0) return there.every((pod) => identityOf(pod)?.tenant === tenant) ? '' : FOREIGN_POD_MESSAGE
     if (machines.podNetwork.contains(bytes))
       return 'it is in the pod network of the host cluster and is not one of your pods'
-    if (new Prefixes(ranges()).contains(bytes)) return 'it is in the Service CIDR of the host cluster'
+    if (new CidrSet(ranges()).contains(bytes)) return 'it is in the Service CIDR of the host cluster'
     if (this.#outside.contains(bytes)) return undefined
     return outside.length === 0
       ? 'the host administrator allows only your own pods (rule endpoints)'
@@ -132,14 +132,14 @@ export class Addresses {
    * Asks the host whether one of its pods or API servers has the address. The nodes' pod CIDRs do not cover the pod
    * network on every host.
    */
-  async #owner(text: string): Promise<string> {
+  async #findOwner(text: string): Promise<string> {
     const { client, ranges } = this.#options
-    const address = formatAddress(embedded(parseAddress(text)!.bytes))
+    const address = formatAddress(extractEmbeddedIPv4(parseAddress(text)!.bytes))
     const fieldSelector = `status.podIP=${address}`
     const pods = await client.list(resources.pods, { fieldSelector, resourceVersion: '0', limit: 1 })
-    if (pods.items.length > 0) return POD
+    if (pods.items.length > 0) return FOREIGN_POD_MESSAGE
     const families = new Set(ranges().map((range) => range.includes(':')))
-    if (families.size > 1 && (await this.#otherAddresses()).has(address)) return POD
+    if (families.size > 1 && (await this.#getSecondaryAddresses()).has(address)) return FOREIGN_POD_MESSAGE
     const labelSelector = 'kubernetes.io/service-name=kubernetes'
     const servers = await client
       .list(resources.endpointslices, { namespace: 'default', labelSelector })
@@ -150,48 +150,48 @@ export class Addresses {
         throw error
       })
     const own = servers.items.flatMap((slice) => slice['endpoints'] ?? []) as { addresses: string[] }[]
-    return own.some((endpoint) => endpoint.addresses.includes(address)) ? MACHINE : ''
+    return own.some((endpoint) => endpoint.addresses.includes(address)) ? HOST_MACHINE_MESSAGE : ''
   }
 
   /**
    * The field selector matches only a pod's primary address. On a dual-stack host all pods are listed, once for all
    * tenants.
    */
-  #otherAddresses(): Promise<ReadonlySet<string>> {
+  #getSecondaryAddresses(): Promise<ReadonlySet<string>> {
     const { steady } = this.#options
-    if (this.#others === undefined || steady() - this.#others.at >= FRESH) {
-      const others = { at: steady(), addresses: this.#listOthers() }
-      this.#others = others
+    if (this.#secondaryAddresses === undefined || steady() - this.#secondaryAddresses.at >= LOOKUP_TTL_MS) {
+      const others = { at: steady(), addresses: this.#listSecondaryAddresses() }
+      this.#secondaryAddresses = others
       others.addresses.catch(() => {
-        if (this.#others === others) this.#others = undefined
+        if (this.#secondaryAddresses === others) this.#secondaryAddresses = undefined
       })
     }
-    return this.#others.addresses
+    return this.#secondaryAddresses.addresses
   }
 
-  async #listOthers(): Promise<ReadonlySet<string>> {
+  async #listSecondaryAddresses(): Promise<ReadonlySet<string>> {
     const found = new Set<string>()
     for (let next: string | undefined = ''; next !== undefined;) {
       const { items, metadata }: KubeList = await this.#options.client.list(resources.pods, {
-        limit: PAGE,
+        limit: POD_PAGE_SIZE,
         ...(next !== '' && { continue: next }),
       })
-      for (const pod of items) for (const address of podAddresses(pod).slice(1)) found.add(address)
+      for (const pod of items) for (const address of getPodAddresses(pod).slice(1)) found.add(address)
       next = metadata.continue || undefined
     }
     return found
   }
 
-  #forgetOld(known: Map<string, Looked>): void {
-    for (const [address, { at }] of known) if (this.#options.steady() - at >= FRESH) known.delete(address)
+  #dropExpired(known: Map<string, Lookup>): void {
+    for (const [address, { at }] of known) if (this.#options.steady() - at >= LOOKUP_TTL_MS) known.delete(address)
   }
 }
 
-const POD = 'it belongs to a pod outside this virtual cluster'
-const MACHINE = 'it belongs to a node or API server of the host cluster'
+const FOREIGN_POD_MESSAGE = 'it belongs to a pod outside this virtual cluster'
+const HOST_MACHINE_MESSAGE = 'it belongs to a node or API server of the host cluster'
 
 /** Returns a pod's IP addresses. A pod on the host network has none of its own. */
-export function podAddresses(pod: KubeObject): readonly string[] {
+export function getPodAddresses(pod: KubeObject): readonly string[] {
   const { spec, status } = pod as Partial<Pod>
   if (spec?.hostNetwork === true) return []
   // A terminated pod has released its addresses.
@@ -200,9 +200,9 @@ export function podAddresses(pod: KubeObject): readonly string[] {
 }
 
 /** The addresses and pod CIDRs of the host's nodes. */
-class Machines {
+class NodeAddresses {
   readonly #addresses = new Set<string>()
-  readonly podNetwork: Prefixes
+  readonly podNetwork: CidrSet
 
   constructor(nodes: readonly KubeObject[]) {
     for (const { status } of nodes)
@@ -210,7 +210,7 @@ class Machines {
         const parsed = parseAddress(address)
         if (parsed !== undefined) this.#addresses.add(formatAddress(parsed.bytes))
       }
-    this.podNetwork = new Prefixes(
+    this.podNetwork = new CidrSet(
       nodes.flatMap(({ spec }) => (spec?.podCIDRs as string[] | undefined) ?? [spec?.podCIDR as string | undefined]),
     )
   }
@@ -221,7 +221,7 @@ class Machines {
 }
 
 /** A set of CIDRs. The cost of a lookup grows with the number of distinct prefix lengths, not of CIDRs. */
-class Prefixes {
+class CidrSet {
   /** Network addresses of both families, by prefix length. */
   readonly #networks = new Map<number, Set<string>>()
 

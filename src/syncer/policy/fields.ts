@@ -46,11 +46,11 @@ interface Plan {
  * @param type a name in the type table, such as `io.k8s.api.core.v1.PodSpec`
  * @returns a function that returns a message, such as `spec.hostNetwork would …`, for each rejected field that is set
  */
-export function refusedIn(fields: Fields, type: string): (value: object, path: string) => string[] {
+export function compileFieldCheck(fields: Fields, type: string): (value: object, path: string) => string[] {
   let plan: Plan | undefined
   return (value, path) => {
     const found: string[] = []
-    look((plan ??= planOf(fields, type, new Map())), value as Record<string, unknown>, [path], found)
+    collectRejected((plan ??= buildPlan(fields, type, new Map())), value as Record<string, unknown>, [path], found)
     return found
   }
 }
@@ -59,7 +59,7 @@ export function shortName(type: string): string {
   return type.slice(type.lastIndexOf('.') + 1)
 }
 
-function planOf(fields: Fields, type: string, known: Map<string, Plan>): Plan {
+function buildPlan(fields: Fields, type: string, known: Map<string, Plan>): Plan {
   const there = known.get(type)
   if (there !== undefined) return there
   const { refused = {}, carried = '' } = fields[shortName(type)] ?? {}
@@ -68,23 +68,23 @@ function planOf(fields: Fields, type: string, known: Map<string, Plan>): Plan {
   const names = new Set(carried.split(' '))
   for (const { name, kind, container, type: inner } of typeTable.type(type).fields) {
     if (kind !== 'object' || !names.has(name)) continue
-    const next = planOf(fields, inner!, known)
+    const next = buildPlan(fields, inner!, known)
     if (next.refused.length + next.inner.length > 0) plan.inner.push({ field: name, container, plan: next })
   }
   return plan
 }
 
-function look(plan: Plan, value: Record<string, unknown>, path: (string | number)[], found: string[]): void {
-  for (const [field, why] of plan.refused) if (asks(value[field])) found.push(`${pathOf([...path, field])} ${why}`)
+function collectRejected(plan: Plan, value: Record<string, unknown>, path: (string | number)[], found: string[]): void {
+  for (const [field, why] of plan.refused) if (isSet(value[field])) found.push(`${formatPath([...path, field])} ${why}`)
   for (const { field, container, plan: next } of plan.inner) {
     const inner = value[field]
     if (inner === undefined || inner === null) continue
     path.push(field)
-    if (container === 'none') look(next, inner as Record<string, unknown>, path, found)
+    if (container === 'none') collectRejected(next, inner as Record<string, unknown>, path, found)
     else
       for (const [key, one] of container === 'list' ? (inner as object[]).entries() : Object.entries(inner)) {
         path.push(key)
-        look(next, one as Record<string, unknown>, path, found)
+        collectRejected(next, one as Record<string, unknown>, path, found)
         path.pop()
       }
     path.pop()
@@ -92,10 +92,10 @@ function look(plan: Plan, value: Record<string, unknown>, path: (string | number
 }
 
 /** A false, zero or empty value counts as unset. */
-function asks(value: unknown): boolean {
+function isSet(value: unknown): boolean {
   return Array.isArray(value) ? value.length > 0 : Boolean(value)
 }
 
-function pathOf(path: readonly (string | number)[]): string {
+function formatPath(path: readonly (string | number)[]): string {
   return path.map((part, i) => (typeof part === 'number' ? `[${part}]` : i === 0 ? part : `.${part}`)).join('')
 }

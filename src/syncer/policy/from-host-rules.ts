@@ -1,7 +1,7 @@
 /** The host rule `fromHost`: which host objects are mirrored into virtual clusters. */
 import { parseLabelSelector } from '../../machinery/selector/labels.ts'
 
-export interface ShownRule {
+export interface FromHostRule {
   /** `configmaps`, `secrets`, or a CRD name such as `clusterissuers.cert-manager.io`. */
   readonly resource: string
   /** For a CRD: its kind, and the API version in which its objects are mirrored. */
@@ -17,7 +17,7 @@ export interface ShownRule {
   readonly virtualCluster?: string
 }
 
-const CORE: ReadonlySet<string> = new Set(['configmaps', 'secrets'])
+const CORE_RESOURCES: ReadonlySet<string> = new Set(['configmaps', 'secrets'])
 const FIELDS: ReadonlySet<string> = new Set([
   'resource',
   'kind',
@@ -29,7 +29,7 @@ const FIELDS: ReadonlySet<string> = new Set([
 ])
 
 /** @throws TypeError that names the invalid field */
-export function checkShownRules(rules: unknown): void {
+export function checkFromHostRules(rules: unknown): void {
   if (!Array.isArray(rules))
     throw new TypeError('fromHost must be a list, such as [{"resource": "configmaps", "namespace": "platform"}]')
   for (const [i, rule] of (rules as unknown[]).entries()) {
@@ -40,10 +40,10 @@ export function checkShownRules(rules: unknown): void {
         throw new TypeError(`${at} has an unknown field ${field}; the fields are ${[...FIELDS].join(', ')}`)
       if (typeof value !== 'string' || value === '') throw new TypeError(`${at}: ${field} must be a non-empty string`)
     }
-    const { resource = '', kind, version, namespace, selector = '', virtualCluster } = rule as Partial<ShownRule>
+    const { resource = '', kind, version, namespace, selector = '', virtualCluster } = rule as Partial<FromHostRule>
     if (virtualCluster !== undefined && virtualCluster.split('/').length !== 2)
       throw new TypeError(`${at}: virtualCluster must be namespace/name, such as team-a/*`)
-    if (CORE.has(resource)) {
+    if (CORE_RESOURCES.has(resource)) {
       if (namespace === undefined)
         throw new TypeError(`${at} needs the field namespace, which names the host namespace to read from`)
     } else if (!resource.includes('.') || kind === undefined || version === undefined)

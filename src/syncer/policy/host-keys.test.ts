@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { tenantPod, tenantView } from '../fixture.ts'
-import { carriedAnnotations, carriedLabels } from '../translate/metadata.ts'
+import { filterAnnotations, buildHostLabels } from '../translate/metadata.ts'
 import { isAllowedAnnotation } from './host-keys.ts'
 
 const RUNTIME_KEYS = [
@@ -12,7 +12,7 @@ const RUNTIME_KEYS = [
 test('default rules drop and report the annotations of container runtimes', () => {
   const pod = tenantPod()
   pod.metadata.annotations = Object.fromEntries([...RUNTIME_KEYS, 'note'].map((key) => [key, 'v']))
-  const { annotations, missed } = carriedAnnotations(tenantView(), pod)
+  const { annotations, missed } = filterAnnotations(tenantView(), pod)
   assert.deepEqual([Object.keys(annotations), missed], [['note'], RUNTIME_KEYS])
 })
 
@@ -34,7 +34,7 @@ test('no kind reaches the host with a label by which a GitOps tool prunes', () =
   for (const mode of ['namespaces', 'single'] as const)
     for (const kind of ['Pod', 'Service', 'PersistentVolumeClaim', 'Secret', 'ConfigMap']) {
       // The operator's own list replaces the default one, and must not bring these labels back.
-      const labels = carriedLabels(tenantView({ mode, rules: { reservedLabels: [] } }), kind, object)
+      const labels = buildHostLabels(tenantView({ mode, rules: { reservedLabels: [] } }), kind, object)
       assert.deepEqual(
         keys.filter((key) => labels[key] === 'redis'),
         [],

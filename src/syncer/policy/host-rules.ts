@@ -7,7 +7,7 @@
  * its metadata as the tenant wrote it.
  */
 import { checkCustomRules, type CustomRules } from './custom-resource-rules.ts'
-import { checkShownRules, type ShownRule } from './from-host-rules.ts'
+import { checkFromHostRules, type FromHostRule } from './from-host-rules.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import { parsePrefix } from '../../machinery/ip.ts'
 
@@ -76,7 +76,7 @@ export interface HostRules {
   /** Custom resources that tenants may use. They are synced to the host, whose controllers reconcile them. */
   readonly customResources: CustomRules
   /** Host objects that are mirrored into virtual clusters. */
-  readonly fromHost: readonly ShownRule[]
+  readonly fromHost: readonly FromHostRule[]
   /**
    * Whether a host name in Ingresses and routes is exclusive to its first holder, which may be a tenant or the host.
    */
@@ -147,22 +147,22 @@ export const defaultRules: HostRules = {
 }
 
 /** Returns the rules that differ from the defaults. */
-export function chosenRules(rules: HostRules): Partial<HostRules> {
+export function getNonDefaultRules(rules: HostRules): Partial<HostRules> {
   return Object.fromEntries(
     Object.entries(rules).filter(([name, rule]) => !equalJson(rule, defaultRules[name as keyof HostRules])),
   )
 }
 
 /** Whether any host CRDs are copied to virtual clusters. */
-export const givesDefinitions = (rules: HostRules): boolean =>
-  offersGateways(rules) || Object.keys(rules.customResources).length + rules.fromHost.length > 0
+export const copiesCrds = (rules: HostRules): boolean =>
+  allowsGateways(rules) || Object.keys(rules.customResources).length + rules.fromHost.length > 0
 
 /** Whether the rules allow any gateway class or Gateway. */
-export const offersGateways = ({ gatewayClasses, gateways }: HostRules): boolean =>
+export const allowsGateways = ({ gatewayClasses, gateways }: HostRules): boolean =>
   gatewayClasses.length + gateways.length > 0
 
 /** The value type of each rule. */
-const TYPES: Readonly<Record<keyof HostRules, 'texts' | 'ranges' | 'switch' | 'text' | 'custom' | 'shown'>> = {
+const RULE_TYPES: Readonly<Record<keyof HostRules, 'texts' | 'ranges' | 'switch' | 'text' | 'custom' | 'shown'>> = {
   annotations: 'texts',
   reservedLabels: 'texts',
   reservedTaints: 'texts',
@@ -195,12 +195,13 @@ export function checkRules(value: unknown): Partial<HostRules> {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw new TypeError('rules must be an object, such as {"ingressClasses": ["public"]}')
   for (const [key, rule] of Object.entries(value)) {
-    const type = Object.hasOwn(TYPES, key) ? TYPES[key as keyof HostRules] : undefined
-    if (type === undefined) throw new TypeError(`unknown rule ${key}; the rules are ${Object.keys(TYPES).join(', ')}`)
+    const type = Object.hasOwn(RULE_TYPES, key) ? RULE_TYPES[key as keyof HostRules] : undefined
+    if (type === undefined)
+      throw new TypeError(`unknown rule ${key}; the rules are ${Object.keys(RULE_TYPES).join(', ')}`)
     if (type === 'switch' && typeof rule !== 'boolean') throw new TypeError(`${key} must be true or false`)
     if (type === 'text' && typeof rule !== 'string') throw new TypeError(`${key} must be a string`)
     if (type === 'custom') checkCustomRules(rule)
-    if (type === 'shown') checkShownRules(rule)
+    if (type === 'shown') checkFromHostRules(rule)
     if (type !== 'texts' && type !== 'ranges') continue
     if (rule === null)
       throw new TypeError(`${key} is empty; it must be a list of strings: write [] for none, or remove the key`)
@@ -218,13 +219,15 @@ export function matches(patterns: readonly string[], key: string): boolean {
   const slash = key.indexOf('/')
   return patterns.some((pattern) => {
     const at = pattern.indexOf('/')
-    if (at < 0 || slash < 0) return at === slash && glob(pattern, key)
-    return glob(pattern.slice(0, at), key.slice(0, slash)) && glob(pattern.slice(at + 1), key.slice(slash + 1))
+    if (at < 0 || slash < 0) return at === slash && matchGlob(pattern, key)
+    return (
+      matchGlob(pattern.slice(0, at), key.slice(0, slash)) && matchGlob(pattern.slice(at + 1), key.slice(slash + 1))
+    )
   })
 }
 
 /** `*` matches any string, including the empty one. There is no backtracking, so no pattern can be slow. */
-function glob(pattern: string, text: string): boolean {
+function matchGlob(pattern: string, text: string): boolean {
   if (!pattern.includes('*')) return pattern === text
   const pieces = pattern.split('*')
   const first = pieces.shift()!
@@ -243,6 +246,6 @@ function glob(pattern: string, text: string): boolean {
  * Returns the patterns of taints that tenants cannot tolerate. A `tenantry.dev/` taint dedicates a node to one virtual
  * cluster.
  */
-export function keptTaints({ reservedTaints }: HostRules): readonly string[] {
+export function getReservedTaints({ reservedTaints }: HostRules): readonly string[] {
   return [...reservedTaints, 'tenantry.dev/*']
 }

@@ -24,7 +24,7 @@ import {
 const BY_NAME = 'name'
 
 /** The index keys of an Ingress or route. */
-export function hostKeys(object: KubeObject): readonly string[] {
+export function getHostNameKeys(object: KubeObject): readonly string[] {
   return [...new Set(hostsOf(object).flatMap(indexKeys))]
 }
 
@@ -64,7 +64,7 @@ interface Reservation {
   readonly lapsed: Set<string>
 }
 
-export interface HostnamesOptions {
+export interface IngressHostOwnershipOptions {
   readonly host: Client
   /** Whether Gateway API routes are checked as well as Ingresses. */
   readonly routes: boolean
@@ -74,18 +74,18 @@ export interface HostnamesOptions {
   current(tenant: string, object: KubeObject): KubeObject | undefined
 }
 
-export class Hostnames {
-  readonly #options: HostnamesOptions
+export class IngressHostOwnership {
+  readonly #options: IngressHostOwnershipOptions
   readonly #all: readonly OptionalInformer[]
   readonly #reservations = new Map<string, Reservation>()
   readonly #reservationsByKey = new Map<string, Set<Reservation>>()
   readonly #handlers = new Set<(keys: readonly string[]) => void>()
 
-  constructor(options: HostnamesOptions) {
+  constructor(options: IngressHostOwnershipOptions) {
     this.#options = options
     const kinds = [ingresses, ...(options.routes ? [httpRoutes, grpcRoutes, tlsRoutes] : [])]
     this.#all = kinds.map(({ resource, versions }) => new OptionalInformer(options.host, resource, '', versions))
-    for (const informer of this.#all) informer.addIndex(BY_NAME, hostKeys)
+    for (const informer of this.#all) informer.addIndex(BY_NAME, getHostNameKeys)
   }
 
   async ready(): Promise<void> {
@@ -93,8 +93,8 @@ export class Hostnames {
   }
 
   /** Checks which kinds the host serves, and drops reservations that have lapsed. */
-  async look(): Promise<void> {
-    for (const informer of this.#all) await informer.look()
+  async refresh(): Promise<void> {
+    for (const informer of this.#all) await informer.refresh()
     for (const reservation of this.#reservations.values()) {
       const names = hostsOf(reservation.object)
       const lapsed = names.filter((name) => !this.#isReserved(reservation, name))
@@ -108,7 +108,7 @@ export class Hostnames {
    *
    * @param hostObject its host object, if it has one
    */
-  refusal(tenant: string, object: KubeObject, hostObject: KubeObject | undefined): string | undefined {
+  tryReserve(tenant: string, object: KubeObject, hostObject: KubeObject | undefined): string | undefined {
     for (const name of hostsOf(object)) {
       if (name === ANY_HOST) return describeCatchAll(object)
       if (!this.#isAvailable(tenant, patternOf(object, name), hostObject))
@@ -169,13 +169,13 @@ export class Hostnames {
     if (before !== undefined) this.#release(before)
     const reservation = { id, tenant, object, lapsed: new Set<string>() }
     this.#reservations.set(id, reservation)
-    for (const key of hostKeys(object))
+    for (const key of getHostNameKeys(object))
       this.#reservationsByKey.set(key, (this.#reservationsByKey.get(key) ?? new Set<Reservation>()).add(reservation))
   }
 
   #release(reservation: Reservation): void {
     this.#reservations.delete(reservation.id)
-    for (const key of hostKeys(reservation.object)) {
+    for (const key of getHostNameKeys(reservation.object)) {
       const others = this.#reservationsByKey.get(key)!
       others.delete(reservation)
       if (others.size === 0) this.#reservationsByKey.delete(key)

@@ -1,19 +1,19 @@
 /** Set operations on NetworkPolicy IP blocks: a CIDR minus exceptions. Any two CIDRs are either nested or disjoint. */
 import { contains } from '../../machinery/ip.ts'
 
-export interface Block {
+export interface IpBlock {
   readonly cidr: string
   readonly except?: readonly string[]
 }
 
 /** Returns the intersection of two blocks, or undefined if it is empty. */
-export function common(a: Block, b: Block): Block | undefined {
+export function intersectBlocks(a: IpBlock, b: IpBlock): IpBlock | undefined {
   const cidr = contains(a.cidr, b.cidr) ? b.cidr : contains(b.cidr, a.cidr) ? a.cidr : undefined
-  return cidr === undefined ? undefined : without(cidr, [...(a.except ?? []), ...(b.except ?? [])])
+  return cidr === undefined ? undefined : subtractRanges(cidr, [...(a.except ?? []), ...(b.except ?? [])])
 }
 
 /** Returns a CIDR minus the given ranges, with no exception nested in another. Returns undefined if nothing is left. */
-export function without(cidr: string, ranges: readonly string[]): Block | undefined {
+export function subtractRanges(cidr: string, ranges: readonly string[]): IpBlock | undefined {
   if (ranges.some((range) => contains(range, cidr))) return undefined
   const inside = [...new Set(ranges)].filter((range) => contains(cidr, range))
   const except = inside.filter((range) => !inside.some((other) => other !== range && contains(other, range)))
@@ -21,7 +21,7 @@ export function without(cidr: string, ranges: readonly string[]): Block | undefi
 }
 
 /** Whether a block contains all the ranges of its IP family. False if there is no such range. */
-export function covers({ cidr, except = [] }: Block, ranges: readonly string[]): boolean {
+export function covers({ cidr, except = [] }: IpBlock, ranges: readonly string[]): boolean {
   const family = ranges.filter((range) => range.includes(':') === cidr.includes(':'))
   const whole = (range: string): boolean =>
     contains(cidr, range) && !except.some((hole) => contains(hole, range) || contains(range, hole))

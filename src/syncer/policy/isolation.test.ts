@@ -1,14 +1,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { defaultPlugins } from '../../apiserver/admission/plugins.ts'
-import { call, pod, refusalOf, testCluster } from '../../apiserver/registry/fixture.ts'
+import { call, pod, captureStatusError, testCluster } from '../../apiserver/registry/fixture.ts'
 import { defaultRules } from './host-rules.ts'
-import { guardOf } from '../resources/pod/guard.ts'
+import { createPodGuard } from '../resources/pod/guard.ts'
 
 test('the pod guard rejects isolation violations and warns about a CSI driver that is not allowed', async () => {
-  const guard = guardOf({ walls: { podSecurity: 'baseline' }, rules: defaultRules })
+  const guard = createPodGuard({ walls: { podSecurity: 'baseline' }, rules: defaultRules })
   const cluster = await testCluster({ plugins: defaultPlugins({ podGuard: () => guard }) })
-  assert.match(await refusalOf(cluster.create('v1/pods', pod('agent', 'default', { hostPID: true }))), /PodSecurity/)
+  assert.match(
+    await captureStatusError(cluster.create('v1/pods', pod('agent', 'default', { hostPID: true }))),
+    /PodSecurity/,
+  )
   const warnings: string[] = []
   const volumes = [{ name: 'v', csi: { driver: 'secrets.example' } }]
   await cluster.create('v1/pods', pod('reader', 'default', { volumes }), { ...call, warnings })
@@ -20,6 +23,6 @@ test('the pod guard rejects isolation violations and warns about a CSI driver th
 test('the pod guard counts the overhead of allowed runtime classes', () => {
   const rules = { ...defaultRules, runtimeClasses: ['kata-*'] }
   const overheads = { gvisor: {}, 'kata-fc': { cpu: '250m' }, runc: { cpu: '1' } }
-  const { allowance } = guardOf({ walls: { podSecurity: 'baseline', runtimeClass: 'gvisor' }, rules, overheads })
+  const { allowance } = createPodGuard({ walls: { podSecurity: 'baseline', runtimeClass: 'gvisor' }, rules, overheads })
   assert.deepEqual(allowance!.overheads, { gvisor: {}, 'kata-fc': { cpu: '250m' } })
 })

@@ -2,14 +2,14 @@
  * The isolation policy that the host administrator sets for one virtual cluster's pods. A tenant can tighten it but not
  * relax it.
  */
-import type { Allowance } from '../../apiserver/allowance/contract.ts'
+import type { ClusterQuota } from '../../apiserver/allowance/contract.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import type { Level } from '../../machinery/podsecurity/policy.ts'
 import type { Pod, PodSpec } from '../../machinery/types/generated/kinds.ts'
-import type { NetworkWall } from './network-isolation.ts'
+import type { NetworkIsolation } from './network-isolation.ts'
 import type { HostRules } from './host-rules.ts'
 
-export interface Walls extends Pick<Allowance, 'quota' | 'limits'> {
+export interface IsolationPolicy extends Pick<ClusterQuota, 'quota' | 'limits'> {
   /** The Pod Security Standard that every pod must meet. `privileged` gives pods access to the node. */
   readonly podSecurity: Level
   /** The host runtime class for pods that name none. @default the host's default runtime */
@@ -21,23 +21,23 @@ export interface Walls extends Pick<Allowance, 'quota' | 'limits'> {
   /** Tolerations for the taints that keep other workloads off those nodes. */
   readonly tolerations?: readonly Toleration[]
   /** Network isolation for the pods. @default none */
-  readonly networkPolicy?: NetworkWall
+  readonly networkPolicy?: NetworkIsolation
   /** What routes the pods' Service traffic: the host's kube-proxy, or the node agent. @default 'host' */
   readonly services?: 'host' | 'node'
   /** Image of the init container that delays a pod until the node agent has installed its routes. */
   readonly gate?: string
 }
 
-export const defaultWalls: Walls = { podSecurity: 'baseline' }
+export const defaultIsolation: IsolationPolicy = { podSecurity: 'baseline' }
 
 /** Returns the host rules with the runtime classes of one virtual cluster's isolation policy applied. */
-export function rulesWithin(rules: HostRules, { runtimeClass, runtimeClasses }: Walls): HostRules {
+export function getEffectiveRules(rules: HostRules, { runtimeClass, runtimeClasses }: IsolationPolicy): HostRules {
   const classes = [...(runtimeClasses ?? rules.runtimeClasses), ...(runtimeClass === undefined ? [] : [runtimeClass])]
   return { ...rules, runtimeClasses: classes }
 }
 
 /** Applies the isolation policy to a host pod's spec. The pod keeps its own settings where they are no weaker. */
-export function wallIn(spec: PodSpec, { runtimeClass, nodeSelector, tolerations = [] }: Walls): void {
+export function applyIsolation(spec: PodSpec, { runtimeClass, nodeSelector, tolerations = [] }: IsolationPolicy): void {
   if (runtimeClass !== undefined) spec.runtimeClassName ??= runtimeClass
   if (nodeSelector !== undefined) spec.nodeSelector = { ...spec.nodeSelector, ...nodeSelector }
   if (tolerations.length > 0)
@@ -45,7 +45,7 @@ export function wallIn(spec: PodSpec, { runtimeClass, nodeSelector, tolerations 
 }
 
 /** Returns why a pod cannot be scheduled as written: its node selector contradicts that of the isolation settings. */
-export function findSelectorConflict(pod: KubeObject, { nodeSelector }: Walls): string | undefined {
+export function findSelectorConflict(pod: KubeObject, { nodeSelector }: IsolationPolicy): string | undefined {
   const { spec } = pod as Pod
   if (nodeSelector === undefined || spec.nodeSelector === undefined) return undefined
   const key = Object.keys(nodeSelector).find(

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { suite, test } from 'node:test'
 import type { KubeObject } from '../../machinery/object.ts'
 import { tenantView } from '../fixture.ts'
-import { networkPolicies, WALL_POLICIES, wallPolicy } from '../resources/network-policy.ts'
+import { networkPolicies, ISOLATION_POLICIES, createIsolationPolicy } from '../resources/network-policy.ts'
 import { hostAddresses } from '../host/addresses.ts'
-import type { NetworkWall, PolicySpec } from './network-isolation.ts'
+import type { NetworkIsolation, PolicySpec } from './network-isolation.ts'
 import { allows, type Connection, type ModelPod } from '../resources/network-policy-fixture.ts'
 
 const nodes = [
@@ -57,14 +57,14 @@ suite('network isolation', () => {
 
   /** Whether traffic between a tenant pod and an address is allowed, given the tenant's policies. */
   const passes = (
-    wall: NetworkWall,
+    wall: NetworkIsolation,
     address: string,
     { way = 'to', port = 443, own = [], lost = false }: Story = {},
   ): boolean => {
-    const view = tenantView({ walls: { networkPolicy: wall }, hostAddresses: hostAddresses(found), servers: [dns] })
-    const names = Object.keys(WALL_POLICIES) as (keyof typeof WALL_POLICIES)[]
+    const view = tenantView({ isolation: { networkPolicy: wall }, hostAddresses: hostAddresses(found), servers: [dns] })
+    const names = Object.keys(ISOLATION_POLICIES) as (keyof typeof ISOLATION_POLICIES)[]
     const all = [
-      ...names.map((name) => wallPolicy('shop', name, 'u')),
+      ...names.map((name) => createIsolationPolicy('shop', name, 'u')),
       ...own.map((spec) => ({ kind: 'NetworkPolicy', metadata: { name: 'p', namespace: 'shop' }, spec })),
     ]
     const policies = all.map((policy) => ({

@@ -3,13 +3,13 @@
  * own pods. The tenant's NetworkPolicies can only narrow it.
  */
 import { DOMAIN, labels } from '../identity.ts'
-import { common, covers, without, type Block } from './ip-blocks.ts'
+import { intersectBlocks, covers, subtractRanges, type IpBlock } from './ip-blocks.ts'
 import type { NetworkPolicyPeer, NetworkPolicyPort, NetworkPolicySpec } from '../../machinery/types/kinds.ts'
 import type { DeepReadonly } from '../translate/deep-readonly.ts'
 
 type Rules<Side extends 'ingress' | 'egress'> = NonNullable<PolicySpec[Side]>
 
-export interface NetworkWall {
+export interface NetworkIsolation {
   /** @default true, if `networkPolicy` is set */
   readonly enabled?: boolean
   /** Egress to addresses outside the host cluster. */
@@ -30,24 +30,24 @@ export interface NetworkWall {
   readonly egress?: Rules<'egress'>
 }
 
-export interface Opening {
+export interface AllowedTraffic {
   readonly peers: readonly Peer[]
   /** @default all */
   readonly ports?: readonly Port[]
 }
 
-export const PRIVATE = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'] as const
+export const PRIVATE_CIDRS = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '100.64.0.0/10', 'fc00::/7'] as const
 
-const EVERYTHING = ['0.0.0.0/0', '::/0'] as const
+const ALL_CIDRS = ['0.0.0.0/0', '::/0'] as const
 /** Private, loopback and link-local ranges. The last includes cloud metadata services. */
-const CLOSED = [...PRIVATE, '127.0.0.0/8', '169.254.0.0/16', '::1/128', 'fe80::/10']
-const ANYBODY: readonly Peer[] = [{ namespaceSelector: {} }, ...EVERYTHING.map((cidr) => ({ ipBlock: { cidr } }))]
+const BLOCKED_CIDRS = [...PRIVATE_CIDRS, '127.0.0.0/8', '169.254.0.0/16', '::1/128', 'fe80::/10']
+const ALL_PEERS: readonly Peer[] = [{ namespaceSelector: {} }, ...ALL_CIDRS.map((cidr) => ({ ipBlock: { cidr } }))]
 /** Pods that belong to no tenant, such as ingress controllers, monitoring and callers of webhooks. */
 const HOST_PODS: Peer = {
   namespaceSelector: {},
   podSelector: { matchExpressions: [{ key: labels.cluster, operator: 'DoesNotExist' }] },
 }
-const HOST_NAMES: Opening = {
+const HOST_DNS: AllowedTraffic = {
   peers: [
     {
       namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } },
@@ -58,11 +58,11 @@ const HOST_NAMES: Opening = {
 }
 
 /** Returns the allowed ingress: everything except other tenants' pods. */
-export function ingressOpenings({ ingress = [] }: NetworkWall, host: HostAddresses): readonly Opening[] {
-  const outside = EVERYTHING.map((cidr) => without(cidr, host.pods)).filter((block) => block !== undefined)
+export function getAllowedIngress({ ingress = [] }: NetworkIsolation, host: HostAddresses): readonly AllowedTraffic[] {
+  const outside = ALL_CIDRS.map((cidr) => subtractRanges(cidr, host.pods)).filter((block) => block !== undefined)
   const machines = host.nodes.map((cidr) => ({ ipBlock: { cidr } }))
   const peers = [HOST_PODS, ...outside.map((ipBlock) => ({ ipBlock })), ...machines]
-  return [{ peers }, ...ingress.map(({ from, ports }) => opening(from, ports))]
+  return [{ peers }, ...ingress.map(({ from, ports }) => toAllowedTraffic(from, ports))]
 }
 
 /**
@@ -70,25 +70,25 @@ export function ingressOpenings({ ingress = [] }: NetworkWall, host: HostAddress
  *
  * @param hasDnsServer whether the virtual cluster has its own DNS server
  */
-export function egressOpenings(
-  { publicEgress = {}, egress = [] }: NetworkWall,
+export function getAllowedEgress(
+  { publicEgress = {}, egress = [] }: NetworkIsolation,
   host: HostAddresses,
   hasDnsServer: boolean,
-): readonly Opening[] {
-  const { enabled = true, cidr, except = CLOSED } = publicEgress
+): readonly AllowedTraffic[] {
+  const { enabled = true, cidr, except = BLOCKED_CIDRS } = publicEgress
   const blocks = enabled
-    ? (cidr === undefined ? EVERYTHING : [cidr]).map((one) => without(one, [...except, ...host.own]))
+    ? (cidr === undefined ? ALL_CIDRS : [cidr]).map((one) => subtractRanges(one, [...except, ...host.own]))
     : []
   const peers = blocks.filter((block) => block !== undefined).map((ipBlock) => ({ ipBlock }))
   return [
     ...(peers.length > 0 ? [{ peers }] : []),
-    ...(hasDnsServer ? [] : [HOST_NAMES]),
-    ...egress.map(({ to, ports }) => opening(to, ports)),
+    ...(hasDnsServer ? [] : [HOST_DNS]),
+    ...egress.map(({ to, ports }) => toAllowedTraffic(to, ports)),
   ]
 }
 
-const opening = (peers: readonly Peer[] = [], ports: readonly Port[] = []): Opening => ({
-  peers: peers.length === 0 ? ANYBODY : peers,
+const toAllowedTraffic = (peers: readonly Peer[] = [], ports: readonly Port[] = []): AllowedTraffic => ({
+  peers: peers.length === 0 ? ALL_PEERS : peers,
   ...(ports.length > 0 && { ports }),
 })
 
@@ -97,13 +97,13 @@ const opening = (peers: readonly Peer[] = [], ports: readonly Port[] = []): Open
  *
  * @param blocks the rule's IP blocks, or undefined if the rule matches every peer
  */
-export function narrowed(
-  { peers, ports: open }: Opening,
-  blocks: readonly Block[] | undefined,
+export function intersectTraffic(
+  { peers, ports: open }: AllowedTraffic,
+  blocks: readonly IpBlock[] | undefined,
   ports: readonly Port[] | undefined,
   host: HostAddresses,
-): Opening | undefined {
-  const both = commonPorts(open, ports)
+): AllowedTraffic | undefined {
+  const both = intersectPorts(open, ports)
   if (both?.length === 0) return undefined
   const left =
     blocks === undefined
@@ -111,20 +111,20 @@ export function narrowed(
       : peers.flatMap((peer): readonly Peer[] => {
           if (peer.ipBlock === undefined) return blocks.some((block) => covers(block, host.pods)) ? [peer] : []
           const own = peer.ipBlock
-          return blocks.flatMap((block) => common(block, own) ?? []).map((ipBlock) => ({ ipBlock }))
+          return blocks.flatMap((block) => intersectBlocks(block, own) ?? []).map((ipBlock) => ({ ipBlock }))
         })
   return left.length === 0 ? undefined : { peers: left, ...(both !== undefined && { ports: both }) }
 }
 
 /** Returns undefined for all ports, and an empty list for none. */
-function commonPorts(a: readonly Port[] = [], b: readonly Port[] = []): readonly Port[] | undefined {
+function intersectPorts(a: readonly Port[] = [], b: readonly Port[] = []): readonly Port[] | undefined {
   if (a.length + b.length === 0) return undefined
   if (a.length === 0) return b
   if (b.length === 0) return a
-  return a.flatMap((one) => b.flatMap((other) => commonPort(one, other) ?? []))
+  return a.flatMap((one) => b.flatMap((other) => intersectPort(one, other) ?? []))
 }
 
-function commonPort(a: Port, b: Port): Port | undefined {
+function intersectPort(a: Port, b: Port): Port | undefined {
   const { protocol = 'TCP' } = a
   if (protocol !== (b.protocol ?? 'TCP')) return undefined
   if (a.port === undefined) return b
@@ -140,7 +140,7 @@ function commonPort(a: Port, b: Port): Port | undefined {
  * Label on the pods of a network-isolated tenant. It lists the directions for which the tenant's own policies select
  * the pod.
  */
-export const POLICED = `${DOMAIN}/policies`
+export const POLICY_DIRECTIONS_LABEL = `${DOMAIN}/policies`
 
 export interface HostAddresses {
   /** The CIDRs that contain pods of any tenant or of the host. */

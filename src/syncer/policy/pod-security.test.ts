@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { tenantPod } from '../fixture.ts'
-import { violations } from './pod-security.ts'
+import { findViolations } from './pod-security.ts'
 
 const container = (more: object) => ({ containers: [{ name: 'c', image: 'busybox', ...more }] })
 const context = (securityContext: object) => container({ securityContext })
@@ -31,7 +31,7 @@ const refused: readonly [string, object, RegExp][] = [
 
 for (const [name, spec, reason] of refused) {
   test(`findViolations rejects ${name}`, () => {
-    const found = violations(tenantPod(spec as Record<string, unknown>))
+    const found = findViolations(tenantPod(spec as Record<string, unknown>))
     assert.equal(found.length, 1, found.join('; '))
     assert.match(found[0]!, reason)
   })
@@ -39,15 +39,15 @@ for (const [name, spec, reason] of refused) {
 
 test('findViolations checks init and ephemeral containers', () => {
   const bad = { name: 'i', image: 'busybox', securityContext: { privileged: true } }
-  assert.match(violations(tenantPod({ initContainers: [bad] }))[0]!, /spec\.initContainers\[0\]/)
-  assert.match(violations(tenantPod({ ephemeralContainers: [bad] }))[0]!, /spec\.ephemeralContainers\[0\]/)
+  assert.match(findViolations(tenantPod({ initContainers: [bad] }))[0]!, /spec\.initContainers\[0\]/)
+  assert.match(findViolations(tenantPod({ ephemeralContainers: [bad] }))[0]!, /spec\.ephemeralContainers\[0\]/)
 })
 
 test('findViolations rejects an annotation that disables AppArmor', () => {
   const annotations = { 'container.apparmor.security.beta.kubernetes.io/c': 'unconfined' }
   const pod = tenantPod()
   pod.metadata.annotations = annotations
-  assert.equal(violations(pod).length, 1)
+  assert.equal(findViolations(pod).length, 1)
 })
 
 const allowed: readonly [string, object][] = [
@@ -65,5 +65,5 @@ const allowed: readonly [string, object][] = [
 
 for (const [name, spec] of allowed) {
   test(`findViolations allows ${name}`, () =>
-    assert.deepEqual(violations(tenantPod(spec as Record<string, unknown>)), []))
+    assert.deepEqual(findViolations(tenantPod(spec as Record<string, unknown>)), []))
 }

@@ -6,14 +6,14 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { evaluate } from '../../machinery/podsecurity/evaluate.ts'
 import type { Level } from '../../machinery/podsecurity/policy.ts'
 import type { Container, Pod, PodSecurityContext, SecurityContext } from '../../machinery/types/generated/kinds.ts'
-import { refusedIn, type Fields } from './fields.ts'
+import { compileFieldCheck, type Fields } from './fields.ts'
 import { POD_FIELDS } from '../resources/pod/fields.ts'
 
-const CAPABILITIES = new Set([
+const BASELINE_CAPABILITIES = new Set([
   'AUDIT_WRITE', 'CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'KILL', 'MKNOD', 'NET_BIND_SERVICE',
   'SETFCAP', 'SETGID', 'SETPCAP', 'SETUID', 'SYS_CHROOT',
 ]) // prettier-ignore
-const SYSCTLS = new Set([
+const SAFE_SYSCTLS = new Set([
   'kernel.shm_rmid_forced', 'net.ipv4.ip_local_port_range', 'net.ipv4.ip_unprivileged_port_start', 'net.ipv4.tcp_syncookies',
   'net.ipv4.ping_group_range', 'net.ipv4.ip_local_reserved_ports', 'net.ipv4.tcp_keepalive_time', 'net.ipv4.tcp_fin_timeout',
   'net.ipv4.tcp_keepalive_intvl', 'net.ipv4.tcp_keepalive_probes', 'net.ipv4.tcp_rmem', 'net.ipv4.tcp_wmem',
@@ -21,25 +21,25 @@ const SYSCTLS = new Set([
 ]) // prettier-ignore
 const SELINUX_TYPES = new Set(['', 'container_t', 'container_init_t', 'container_kvm_t', 'container_engine_t'])
 /** Fields that give access to the node. Only the `privileged` level allows them. */
-const OF_THE_NODE = new Set([
+const NODE_ACCESS_FIELDS = new Set([
   'hostNetwork', 'hostPID', 'hostIPC', 'hostPath', 'hostPort', 'host', 'privileged', 'hostProcess', 'user', 'role',
 ]) // prettier-ignore
 const POD_SPEC = 'io.k8s.api.core.v1.PodSpec'
-const refused = refusedIn(POD_FIELDS, POD_SPEC)
-const refusedToTrusted = refusedIn(without(POD_FIELDS, OF_THE_NODE), POD_SPEC)
+const findRejectedFields = compileFieldCheck(POD_FIELDS, POD_SPEC)
+const findRejectedPrivilegedFields = compileFieldCheck(allowFields(POD_FIELDS, NODE_ACCESS_FIELDS), POD_SPEC)
 
 /**
  * Returns the reasons why a pod may not run on the host, or an empty list. Each reason names the field.
  *
  * @param level the Pod Security Standard that the pod must meet
  */
-export function violations(pod: KubeObject, level: Level = 'baseline'): string[] {
+export function findViolations(pod: KubeObject, level: Level = 'baseline'): string[] {
   const { spec } = pod as Pod
-  if (level === 'privileged') return refusedToTrusted(spec, 'spec')
-  const out = refused(spec, 'spec')
-  if (spec.securityContext !== undefined) podContext(spec.securityContext, out)
+  if (level === 'privileged') return findRejectedPrivilegedFields(spec, 'spec')
+  const out = findRejectedFields(spec, 'spec')
+  if (spec.securityContext !== undefined) checkPodContext(spec.securityContext, out)
   for (const list of ['initContainers', 'containers', 'ephemeralContainers'] as const) {
-    for (const [i, container] of (spec[list] ?? []).entries()) containerRules(container, `spec.${list}[${i}]`, out)
+    for (const [i, container] of (spec[list] ?? []).entries()) checkContainer(container, `spec.${list}[${i}]`, out)
   }
   for (const key of Object.keys(pod.metadata.annotations ?? {})) {
     if (
@@ -56,7 +56,7 @@ export function violations(pod: KubeObject, level: Level = 'baseline'): string[]
 }
 
 /** Returns a copy of the field table in which the named fields are allowed. */
-function without(fields: Fields, names: ReadonlySet<string>): Fields {
+function allowFields(fields: Fields, names: ReadonlySet<string>): Fields {
   const entries = Object.entries(fields).map(([type, columns]) => {
     const left = Object.entries(columns.refused ?? {}).filter(([name]) => !names.has(name))
     const free = Object.keys(columns.refused ?? {}).filter((name) => names.has(name))
@@ -66,24 +66,24 @@ function without(fields: Fields, names: ReadonlySet<string>): Fields {
   return Object.fromEntries(entries)
 }
 
-function podContext(context: PodSecurityContext, out: string[]): void {
-  profiles(context, 'spec.securityContext', out)
+function checkPodContext(context: PodSecurityContext, out: string[]): void {
+  checkProfiles(context, 'spec.securityContext', out)
   for (const sysctl of context.sysctls ?? [])
-    if (!SYSCTLS.has(sysctl.name)) out.push(`sysctl ${sysctl.name} is not a safe sysctl`)
+    if (!SAFE_SYSCTLS.has(sysctl.name)) out.push(`sysctl ${sysctl.name} is not a safe sysctl`)
 }
 
-function containerRules(container: Container, path: string, out: string[]): void {
+function checkContainer(container: Container, path: string, out: string[]): void {
   const context = container.securityContext
   if (context === undefined) return
-  profiles(context, `${path}.securityContext`, out)
+  checkProfiles(context, `${path}.securityContext`, out)
   if (context.procMount !== undefined && context.procMount !== 'Default')
     out.push(`${path}.securityContext.procMount is ${context.procMount}`)
   for (const capability of context.capabilities?.add ?? []) {
-    if (!CAPABILITIES.has(capability)) out.push(`${path} adds capability ${capability}`)
+    if (!BASELINE_CAPABILITIES.has(capability)) out.push(`${path} adds capability ${capability}`)
   }
 }
 
-function profiles(context: PodSecurityContext | SecurityContext, path: string, out: string[]): void {
+function checkProfiles(context: PodSecurityContext | SecurityContext, path: string, out: string[]): void {
   if (context.seccompProfile?.type === 'Unconfined') out.push(`${path}.seccompProfile is Unconfined`)
   if (context.appArmorProfile?.type === 'Unconfined') out.push(`${path}.appArmorProfile is Unconfined`)
   const type = context.seLinuxOptions?.type ?? ''

@@ -4,7 +4,7 @@ import { annotations } from '../identity.ts'
 import type { ClassKind } from '../types.ts'
 
 /** Returns the message for an object whose class the host does not offer. @param field a field of the spec */
-export function notOffered(
+export function describeUnofferedClass(
   view: { offered(kind: ClassKind): readonly string[] },
   kind: ClassKind,
   field: string,
@@ -19,7 +19,8 @@ export function notOffered(
   return `spec.${field} ${problem}; ${offered}`
 }
 
-export const VIEW = 'host'
+export const MIRROR_MARKER = 'host'
 
 /** Whether a tenant's object mirrors a host object. */
-export const isView = ({ metadata }: KubeObject): boolean => metadata.annotations?.[annotations.view] === VIEW
+export const isMirrored = ({ metadata }: KubeObject): boolean =>
+  metadata.annotations?.[annotations.view] === MIRROR_MARKER

@@ -19,17 +19,17 @@ test("change patches the host's data to the tenant's and converges", () => {
     fc.property(data, data, (from, to) => {
       const host = object({ data: from })
       const desired = object({ data: to })
-      const change = configMaps.change(desired, host)
+      const change = configMaps.buildPatch(desired, host)
       const body = JSON.parse(JSON.stringify(change?.body ?? {})) as object
       const now = applyMergePatch(JSON.parse(JSON.stringify(host)), body) as KubeObject
       assert.equal(equalJson(now['data'], JSON.parse(JSON.stringify(desired))['data']), true)
-      assert.equal(configMaps.change(desired, now), undefined)
+      assert.equal(configMaps.buildPatch(desired, now), undefined)
     }),
   )
 })
 
 test('change writes only the changed keys', () => {
-  const change = configMaps.change(
+  const change = configMaps.buildPatch(
     object({ data: { a: '1', b: '2' } }),
     object({ data: { a: '1', b: '1', c: '1' }, binaryData: { x: '' } }),
   )
@@ -40,5 +40,5 @@ test('change writes only the changed keys', () => {
 })
 
 test('change never patches the type of a Secret', () => {
-  assert.equal(secrets.change(object({ type: 'Opaque', data: {} }), object({ type: 'other', data: {} })), undefined)
+  assert.equal(secrets.buildPatch(object({ type: 'Opaque', data: {} }), object({ type: 'other', data: {} })), undefined)
 })

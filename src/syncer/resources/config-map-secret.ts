@@ -9,7 +9,11 @@ import type { Descriptor } from '../types.ts'
 type DataObject = ConfigMap & Secret
 type DataField = 'data' | 'binaryData' | 'immutable'
 
-function dataKind(kind: 'ConfigMap' | 'Secret', resource: Resource, fields: readonly DataField[]): Descriptor {
+function createDataDescriptor(
+  kind: 'ConfigMap' | 'Secret',
+  resource: Resource,
+  fields: readonly DataField[],
+): Descriptor {
   return {
     kind,
     resource,
@@ -19,7 +23,7 @@ function dataKind(kind: 'ConfigMap' | 'Secret', resource: Resource, fields: read
         apiVersion: 'v1',
         kind,
         metadata: {
-          name: tenant.placement.sealed(namespace, object.metadata.name!),
+          name: tenant.placement.sealedName(namespace, object.metadata.name!),
           namespace: tenant.placement.namespace(namespace),
         },
       }
@@ -29,10 +33,10 @@ function dataKind(kind: 'ConfigMap' | 'Secret', resource: Resource, fields: read
         desired.type = object.type === 'kubernetes.io/service-account-token' ? 'Opaque' : (object.type ?? 'Opaque')
       return { object: desired }
     },
-    change(desired: DataObject, host: DataObject) {
+    buildPatch(desired: DataObject, host: DataObject) {
       const body: Record<string, unknown> = {}
       for (const field of fields) {
-        const changed = keysChange(desired[field], host[field])
+        const changed = diffKeys(desired[field], host[field])
         if (changed !== undefined) body[field] = changed
       }
       return Object.keys(body).length === 0 ? undefined : { type: 'merge', body }
@@ -41,7 +45,7 @@ function dataKind(kind: 'ConfigMap' | 'Secret', resource: Resource, fields: read
 }
 
 /** Returns the merge patch from `actual` to `desired` for a flat map or a scalar. */
-function keysChange(desired: unknown, actual: unknown): unknown {
+function diffKeys(desired: unknown, actual: unknown): unknown {
   if (equalJson(desired, actual)) return undefined
   if (typeof desired !== 'object' || desired === null || typeof actual !== 'object' || actual === null)
     return desired ?? null
@@ -53,5 +57,5 @@ function keysChange(desired: unknown, actual: unknown): unknown {
   return out
 }
 
-export const configMaps = dataKind('ConfigMap', resources.configmaps, ['data', 'binaryData', 'immutable'])
-export const secrets = dataKind('Secret', resources.secrets, ['data', 'immutable'])
+export const configMaps = createDataDescriptor('ConfigMap', resources.configmaps, ['data', 'binaryData', 'immutable'])
+export const secrets = createDataDescriptor('Secret', resources.secrets, ['data', 'immutable'])

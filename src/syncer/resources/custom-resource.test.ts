@@ -41,12 +41,12 @@ test('toHost translates the references in the rule and copies all other fields',
   }
   assert.deepEqual(carried(spec), {
     hosts: ['a'],
-    secretName: placement.made('shop', 'tls'),
+    secretName: placement.generatedName('shop', 'tls'),
     service: placement.name('shop', 'web'),
     issuerRef: { name: placement.name('shop', 'own'), kind: 'Issuer' },
     keys: [
-      { ref: { name: placement.sealed('shop', 'k1') } },
-      { ref: { name: placement.sealed('other', 'k2'), namespace: placement.namespace('other') } },
+      { ref: { name: placement.sealedName('shop', 'k1') } },
+      { ref: { name: placement.sealedName('other', 'k2'), namespace: placement.namespace('other') } },
       { other: 1 },
     ],
   })
@@ -91,9 +91,9 @@ test('a rule can offer a kind to selected virtual clusters only', () => {
 })
 
 test("the kind of an event's object is resolved by its API group", () => {
-  assert.equal(kinds.named({ apiVersion: 'example.com/v1', kind: 'Certificate' }), 'certificates.example.com')
-  assert.equal(kinds.named({ apiVersion: 'other.com/v1', kind: 'Certificate' }), undefined)
-  assert.equal(kinds.named({ apiVersion: 'v1', kind: 'Pod' }), 'Pod')
+  assert.equal(kinds.fromReference({ apiVersion: 'example.com/v1', kind: 'Certificate' }), 'certificates.example.com')
+  assert.equal(kinds.fromReference({ apiVersion: 'other.com/v1', kind: 'Certificate' }), undefined)
+  assert.equal(kinds.fromReference({ apiVersion: 'v1', kind: 'Pod' }), 'Pod')
 })
 
 test('custom resource rules are validated', () => {

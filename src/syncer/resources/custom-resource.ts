@@ -9,13 +9,13 @@
 import { copyJson } from '../../apiserver/registry/json.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { KubeObject } from '../../machinery/object.ts'
-import type { Descriptor, Made, Tenant, TenantView, Translation } from '../types.ts'
+import type { Descriptor, GeneratedSecret, Tenant, TenantView, Translation } from '../types.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
 import { translateGenerations } from '../translate/generation.ts'
 import type { CustomRule, CustomRules } from '../policy/custom-resource-rules.ts'
 import { matches } from '../policy/host-rules.ts'
-import { isShown } from '../identity.ts'
-import { tenantText } from './event.ts'
+import { isCopiedFromHost } from '../identity.ts'
+import { translateMessage } from './event.ts'
 
 type Json = Record<string, unknown>
 
@@ -31,7 +31,7 @@ interface Reference {
   readonly name: string
 }
 
-const METADATA: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata', 'status'])
+const NON_BODY_FIELDS: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata', 'status'])
 
 /** Whether a virtual cluster may use the kind. */
 export const isOffered = (
@@ -40,24 +40,27 @@ export const isOffered = (
 ): boolean => virtualClusters === undefined || matches(virtualClusters, `${namespace}/${name}`)
 
 /** @param definition the name of the CRD, such as `certificates.cert-manager.io` */
-export function customKind(definition: string, rule: CustomRule): Descriptor {
+export function createCustomDescriptor(definition: string, rule: CustomRule): Descriptor {
   const dot = definition.indexOf('.')
   const { kind, version, scope, reads = {}, makes = {}, shared = [] } = rule
   const [resource, group] = [definition.slice(0, dot), definition.slice(dot + 1)]
   const isShared = ({ holder, namespace, name }: Reference): boolean =>
     matches(shared, holder['namespace'] === undefined ? name : `${namespace}/${name}`)
-  const madeBy = (object: KubeObject, { tenant }: TenantView): Made[] =>
-    referencesIn(object, makes).map(({ namespace, name }) => ({ name, host: tenant.placement.made(namespace, name) }))
+  const madeBy = (object: KubeObject, { tenant }: TenantView): GeneratedSecret[] =>
+    findReferences(object, makes).map(({ namespace, name }) => ({
+      name,
+      host: tenant.placement.generatedName(namespace, name),
+    }))
 
   return {
     kind,
     resource: { group, version, resource, kind, namespaced: scope !== 'Cluster' },
 
     // A mirrored object already exists on the host.
-    wanted: (object) => !isShown(object),
+    shouldSync: (object) => !isCopiedFromHost(object),
 
     uses: (object) =>
-      referencesIn(object, reads).flatMap((one) =>
+      findReferences(object, reads).flatMap((one) =>
         (one.target === 'Secret' || one.target === 'ConfigMap') && one.namespace !== '' && !isShared(one)
           ? [`${one.target}/${one.namespace}/${one.name}`]
           : [],
@@ -68,7 +71,7 @@ export function customKind(definition: string, rule: CustomRule): Descriptor {
         return { absent: `the host administrator does not offer ${kind} of ${group} to this virtual cluster` }
       const { placement } = view.tenant
       const { namespace = '' } = object.metadata
-      const body = copyJson(Object.fromEntries(Object.entries(object).filter(([key]) => !METADATA.has(key))))
+      const body = copyJson(Object.fromEntries(Object.entries(object).filter(([key]) => !NON_BODY_FIELDS.has(key))))
       const desired: KubeObject = {
         apiVersion: `${group}/${version}`,
         kind,
@@ -79,11 +82,11 @@ export function customKind(definition: string, rule: CustomRule): Descriptor {
         ...body,
       }
       const whole = { ...desired, metadata: object.metadata }
-      for (const reference of referencesIn(whole, reads)) {
+      for (const reference of findReferences(whole, reads)) {
         if (isShared(reference)) continue
         const { holder, field, name, path } = reference
         const named = holder['kind']
-        const target = targetOf(reference, view.rules.customResources)
+        const target = resolveTargetKind(reference, view.rules.customResources)
         // The same name with another kind could refer to an object of the host.
         if (target === undefined)
           return {
@@ -95,21 +98,23 @@ export function customKind(definition: string, rule: CustomRule): Descriptor {
         holder[field] = hostNameOf(view, target, of, name)
         if (holder['namespace'] !== undefined) holder['namespace'] = placement.namespace(of)
       }
-      for (const { holder, field, name, namespace: of } of referencesIn(whole, makes)) {
-        holder[field] = placement.made(of, name)
+      for (const { holder, field, name, namespace: of } of findReferences(whole, makes)) {
+        holder[field] = placement.generatedName(of, name)
         if (holder['namespace'] !== undefined) holder['namespace'] = placement.namespace(of)
       }
       return { object: desired }
     },
 
-    parts: (desired) => ({ body: Object.fromEntries(Object.entries(desired).filter(([key]) => !METADATA.has(key))) }),
+    parts: (desired) => ({
+      body: Object.fromEntries(Object.entries(desired).filter(([key]) => !NON_BODY_FIELDS.has(key))),
+    }),
 
     // Additions by the host's webhooks and controllers stay until the tenant changes the body.
-    change(desired, host, touched) {
+    buildPatch(desired, host, touched) {
       if (touched?.('body') === false) return undefined
       const body: Json = {}
       for (const key of new Set([...Object.keys(desired), ...Object.keys(host)])) {
-        const change = METADATA.has(key) ? undefined : mergeDiff(host[key], desired[key])
+        const change = NON_BODY_FIELDS.has(key) ? undefined : mergeDiff(host[key], desired[key])
         if (change !== undefined) body[key] = change
       }
       return Object.keys(body).length === 0 ? undefined : { type: 'merge', body }
@@ -117,12 +122,12 @@ export function customKind(definition: string, rule: CustomRule): Descriptor {
 
     toTenant(object, host, view) {
       const made = madeBy(object, view)
-      const renamed = inTenantsWords(host['status'], (text) => tenantText(text, host, object, view.tenant))
+      const renamed = mapStrings(host['status'], (text) => translateMessage(text, host, object, view.tenant))
       const status = translateGenerations(renamed, host, object) as object | undefined
       const due = made.filter((one) => !view.hasCopy(object.metadata.namespace!, one, host))
       return {
         ...(status !== undefined && !equalJson(status, object['status']) && { status }),
-        ...(due.length > 0 && { made: due }),
+        ...(due.length > 0 && { generatedSecrets: due }),
       }
     },
   }
@@ -132,7 +137,7 @@ export function customKind(definition: string, rule: CustomRule): Descriptor {
  * Returns the kind that a reference targets. A sibling `kind` field selects another offered CRD of the same group.
  * Returns undefined if that kind is not offered.
  */
-function targetOf({ target, holder }: Reference, rules: CustomRules): string | undefined {
+function resolveTargetKind({ target, holder }: Reference, rules: CustomRules): string | undefined {
   const { kind } = holder
   if (!target.includes('.') || typeof kind !== 'string' || rules[target]?.kind === kind) return target
   const group = target.slice(target.indexOf('.'))
@@ -141,12 +146,13 @@ function targetOf({ target, holder }: Reference, rules: CustomRules): string | u
 
 function hostNameOf(view: TenantView, target: string, namespace: string, name: string): string {
   const { placement } = view.tenant
-  if (target === 'Service') return view.hostName('Service', namespace, name) ?? placement.sealed(namespace, name, 63)
-  return target.includes('.') ? placement.name(namespace, name) : placement.sealed(namespace, name)
+  if (target === 'Service')
+    return view.hostName('Service', namespace, name) ?? placement.sealedName(namespace, name, 63)
+  return target.includes('.') ? placement.name(namespace, name) : placement.sealedName(namespace, name)
 }
 
 /** Finds the references at the given paths, descending into lists. A sibling `namespace` field sets the namespace. */
-function referencesIn(object: KubeObject, paths: Readonly<Record<string, string>>): Reference[] {
+function findReferences(object: KubeObject, paths: Readonly<Record<string, string>>): Reference[] {
   const out: Reference[] = []
   for (const [path, target] of Object.entries(paths)) {
     const fields = path.split('.')
@@ -165,9 +171,9 @@ function referencesIn(object: KubeObject, paths: Readonly<Record<string, string>
 
 const isObject = (value: unknown): value is Json => typeof value === 'object' && value !== null && !Array.isArray(value)
 
-function inTenantsWords(value: unknown, words: (text: string) => string): unknown {
+function mapStrings(value: unknown, words: (text: string) => string): unknown {
   if (typeof value === 'string') return words(value)
-  if (Array.isArray(value)) return value.map((one) => inTenantsWords(one, words))
+  if (Array.isArray(value)) return value.map((one) => mapStrings(one, words))
   if (!isObject(value)) return value
-  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, inTenantsWords(one, words)]))
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, mapStrings(one, words)]))
 }

@@ -10,12 +10,12 @@ import type { Descriptor } from '../types.ts'
 import type { DeepReadonly } from '../translate/deep-readonly.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
 import { labels } from '../identity.ts'
-import { hostSelector } from '../translate/metadata.ts'
+import { translateSelector } from '../translate/metadata.ts'
 
 /** A `minAvailable` above any possible number of pods, which allows no disruption. */
-const ALL = 2 ** 31 - 1
+const BLOCKING_MIN_AVAILABLE = 2 ** 31 - 1
 
-export const budgets: Descriptor = {
+export const podDisruptionBudgets: Descriptor = {
   kind: 'PodDisruptionBudget',
   resource: resources.poddisruptionbudgets,
   paired: true,
@@ -24,14 +24,14 @@ export const budgets: Descriptor = {
     const { placement, uid } = view.tenant
     const namespace = budget.metadata.namespace!
     const { selector, unhealthyPodEvictionPolicy } = budget.spec
-    const own = hostSelector(view, selector ?? {})
+    const own = translateSelector(view, selector ?? {})
     return {
       object: {
         apiVersion: 'policy/v1',
         kind: 'PodDisruptionBudget',
         metadata: { name: placement.name(namespace, budget.metadata.name!), namespace: placement.namespace(namespace) },
         spec: {
-          minAvailable: fails(budget) ? ALL : budget.status.desiredHealthy,
+          minAvailable: hasSyncFailed(budget) ? BLOCKING_MIN_AVAILABLE : budget.status.desiredHealthy,
           // Even an empty selector must match only this tenant's pods.
           selector: {
             ...own,
@@ -43,7 +43,7 @@ export const budgets: Descriptor = {
     }
   },
 
-  change(desired: PodDisruptionBudget, host: PodDisruptionBudget) {
+  buildPatch(desired: PodDisruptionBudget, host: PodDisruptionBudget) {
     const spec = mergeDiff(host.spec, desired.spec)
     return spec === undefined ? undefined : { type: 'merge', body: { spec } }
   },
@@ -52,11 +52,11 @@ export const budgets: Descriptor = {
 /** Whether a budget covers any pod, according to the status that the virtual cluster has computed. */
 export function isInForce(budget: KubeObject): boolean {
   const { observedGeneration, expectedPods } = (budget as PodDisruptionBudget).status ?? {}
-  return observedGeneration !== undefined && (expectedPods > 0 || fails(budget))
+  return observedGeneration !== undefined && (expectedPods > 0 || hasSyncFailed(budget))
 }
 
 /** Whether the expected number of pods could not be computed. Kubernetes allows no disruption in that case. */
-function fails(budget: KubeObject): boolean {
+function hasSyncFailed(budget: KubeObject): boolean {
   const conditions = (budget as PodDisruptionBudget).status?.conditions ?? []
   return conditions.some((c) => c.type === 'DisruptionAllowed' && c.reason === 'SyncFailed')
 }

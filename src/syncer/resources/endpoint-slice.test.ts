@@ -24,7 +24,7 @@ fieldsSuite({
 })
 
 test('slices that are controller-managed or have no Service are not synced', () => {
-  const wanted = endpointSlices.wanted!
+  const wanted = endpointSlices.shouldSync!
   assert.equal(wanted(slice()), true)
   const mirrored = { 'endpointslice.kubernetes.io/managed-by': 'endpointslicemirroring-controller.k8s.io' }
   assert.equal(wanted(slice({}, mirrored)), true)
@@ -52,7 +52,7 @@ test('endpoints with forbidden addresses are dropped, with one warning per reaso
 
 test('change writes only the fields that differ', () => {
   const { object } = endpointSlices.toHost(slice({ ports: [{ port: 5432 }] }), tenantView()) as { object: KubeObject }
-  assert.equal(endpointSlices.change(object, object), undefined)
+  assert.equal(endpointSlices.buildPatch(object, object), undefined)
   const { ports, ...rest } = object
-  assert.deepEqual(endpointSlices.change(object, rest as KubeObject), { type: 'merge', body: { ports } })
+  assert.deepEqual(endpointSlices.buildPatch(object, rest as KubeObject), { type: 'merge', body: { ports } })
 })

@@ -8,11 +8,11 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { Endpoint, EndpointSlice } from '../../machinery/types/kinds.ts'
 import type { Descriptor, Translation } from '../types.ts'
-import { servicesLabel } from './pod/node-agent.ts'
+import { getServiceRoutingLabel } from './pod/node-agent.ts'
 import type { Fields } from '../policy/fields.ts'
 
 /** The value of the managed-by label on the host. The host's controllers ignore the slices of other managers. */
-const KEEPER = 'tenantry'
+const HOST_MANAGED_BY = 'tenantry'
 
 export const ENDPOINT_SLICE_FIELDS = {
   EndpointSlice: { carried: 'addressType endpoints ports', served: 'kind apiVersion metadata' },
@@ -27,7 +27,7 @@ export const ENDPOINT_SLICE_FIELDS = {
   ForNode: { carried: 'name' },
   EndpointPort: { carried: 'name protocol port appProtocol' },
 } as const satisfies Fields
-const CARRIED = ENDPOINT_SLICE_FIELDS.Endpoint.carried.split(' ') as (keyof Endpoint)[]
+const SYNCED_FIELDS = ENDPOINT_SLICE_FIELDS.Endpoint.carried.split(' ') as (keyof Endpoint)[]
 
 const endpointsOf = (slice: KubeObject): readonly Endpoint[] => (slice as EndpointSlice).endpoints ?? []
 
@@ -38,17 +38,17 @@ export function serviceOf({ metadata }: KubeObject): string | undefined {
 }
 
 /** Returns the addresses of a slice that is synced, and none for a slice of a Service with a selector. */
-export function writtenAddresses(slice: KubeObject): readonly string[] {
-  return endpointSlices.wanted!(slice) ? endpointsOf(slice).flatMap(({ addresses }) => addresses) : []
+export function listSyncedAddresses(slice: KubeObject): readonly string[] {
+  return endpointSlices.shouldSync!(slice) ? endpointsOf(slice).flatMap(({ addresses }) => addresses) : []
 }
 
 export const endpointSlices: Descriptor = {
   kind: 'EndpointSlice',
   resource: resources.endpointslices,
   // The host's own slices inherit the labels of their Service, including the syncer's labels.
-  selector: `${MANAGED_BY}=${KEEPER}`,
+  selector: `${MANAGED_BY}=${HOST_MANAGED_BY}`,
 
-  wanted(slice) {
+  shouldSync(slice) {
     return slice.metadata.labels?.[MANAGED_BY] !== SELECTING && serviceOf(slice) !== undefined
   },
 
@@ -57,7 +57,7 @@ export const endpointSlices: Descriptor = {
     return service === undefined ? [] : [`Service/${service}`]
   },
 
-  addresses: writtenAddresses,
+  addresses: listSyncedAddresses,
 
   toHost(slice: EndpointSlice, view, host): Translation {
     const { placement } = view.tenant
@@ -71,13 +71,13 @@ export const endpointSlices: Descriptor = {
     /** Rejected endpoints by reason: the first endpoint, and the number of further ones. */
     const refused = new Map<string, { readonly first: string; more: number }>()
     for (const [i, endpoint] of endpointsOf(slice).entries()) {
-      const address = endpoint.addresses.find((one) => view.addressRefusal(one) !== undefined)
+      const address = endpoint.addresses.find((one) => view.checkAddress(one) !== undefined)
       if (address === undefined) {
-        const carried = CARRIED.filter((field) => endpoint[field] !== undefined)
+        const carried = SYNCED_FIELDS.filter((field) => endpoint[field] !== undefined)
         endpoints.push(Object.fromEntries(carried.map((field) => [field, endpoint[field]])))
         continue
       }
-      const why = view.addressRefusal(address)!
+      const why = view.checkAddress(address)!
       const known = refused.get(why)
       if (known === undefined) refused.set(why, { first: `endpoints[${i}] (${address})`, more: 0 })
       else known.more++
@@ -89,7 +89,11 @@ export const endpointSlices: Descriptor = {
         metadata: {
           name: placement.name(namespace, slice.metadata.name!),
           namespace: placement.namespace(namespace),
-          labels: { [SERVICE_NAME]: service, [MANAGED_BY]: KEEPER, ...servicesLabel(view.walls, host) },
+          labels: {
+            [SERVICE_NAME]: service,
+            [MANAGED_BY]: HOST_MANAGED_BY,
+            ...getServiceRoutingLabel(view.walls, host),
+          },
         },
         addressType: slice.addressType,
         endpoints,
@@ -102,7 +106,7 @@ export const endpointSlices: Descriptor = {
     }
   },
 
-  change(desired: EndpointSlice, host: EndpointSlice) {
+  buildPatch(desired: EndpointSlice, host: EndpointSlice) {
     const body: Record<string, unknown> = {}
     for (const field of ['endpoints', 'ports'] as const)
       if (!equalJson(desired[field] ?? [], host[field] ?? [])) body[field] = desired[field] ?? null

@@ -67,7 +67,7 @@ for (const mode of ['namespaces', 'single'] as const)
     }
     const text = (name: string) => `configmap "${placement.namespace('shop')}/${name}" not found, nor abc-0123456789`
     const message = toTenantEvent(
-      event(host, text(placement.sealed('shop', 'settings.v1'))),
+      event(host, text(placement.sealedName('shop', 'settings.v1'))),
       host,
       tenantPod(),
       tenant,

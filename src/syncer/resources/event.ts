@@ -23,7 +23,7 @@ export function toTenantEvent(event: KubeObject, host: KubeObject, object: KubeO
       uid: object.metadata.uid!,
       resourceVersion: object.metadata.resourceVersion!,
     },
-    message: tenantText(event['message'] ?? '', host, object, tenant),
+    message: translateMessage(event['message'] ?? '', host, object, tenant),
   }
   for (const field of [
     'reason',
@@ -44,12 +44,12 @@ export function toTenantEvent(event: KubeObject, host: KubeObject, object: KubeO
 }
 
 /** Matches text that may be a sealed name (../translate/placement.ts). */
-const SEALED = /[a-z0-9][-a-z0-9.]*-[0-9a-f]{10}(?![-a-z0-9])/g
+const SEALED_NAME_PATTERN = /[a-z0-9][-a-z0-9.]*-[0-9a-f]{10}(?![-a-z0-9])/g
 
 /**
  * Replaces host names in a message with the tenant's: first the object's own, longest first, then those it refers to.
  */
-export function tenantText(text: string, host: KubeObject, object: KubeObject, tenant: Tenant): string {
+export function translateMessage(text: string, host: KubeObject, object: KubeObject, tenant: Tenant): string {
   const { placement } = tenant
   const { namespace = '' } = object.metadata
   const hostNamespace = placement.namespace(namespace)
@@ -59,7 +59,7 @@ export function tenantText(text: string, host: KubeObject, object: KubeObject, t
     .replaceAll(`snapcontent-${host.metadata.uid}`, `snapcontent-${object.metadata.uid}`)
     .replaceAll(`${hostNamespace}/${host.metadata.name!}`, `${namespace}/${object.metadata.name!}`)
     .replaceAll(host.metadata.name!, object.metadata.name!)
-    .replace(SEALED, (name) => placement.unsealed(namespace, name) ?? name)
+    .replace(SEALED_NAME_PATTERN, (name) => placement.unsealName(namespace, name) ?? name)
   // The name of a shared namespace may be an ordinary word of the message. A generated name cannot be one.
   return placement.mode === 'single' || namespace === '' ? named : named.replaceAll(hostNamespace, namespace)
 }

@@ -10,7 +10,7 @@ import { dump, load } from 'js-yaml'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Descriptor } from '../types.ts'
 import { tenantView, type ViewOptions } from '../fixture.ts'
-import { stamp } from '../translate/last-applied.ts'
+import { applyMetadata } from '../translate/last-applied.ts'
 import { descriptors, type SyncedKind } from './registry.ts'
 
 const folder = join(import.meta.dirname, 'testdata')
@@ -45,7 +45,13 @@ function translate(head: string, input: string): string {
   assert.equal(JSON.stringify(object), before, 'a translation changes nothing in the tenant’s object')
   if ('refused' in answer) return `refused: ${answer.refused}\n`
   if ('absent' in answer) return `absent: ${answer.absent}\n`
-  const { object: host, missed } = stamp(descriptor, answer.object, object, view, answer.annotations)
+  const { object: host, droppedKeys: missed } = applyMetadata(
+    descriptor,
+    answer.object,
+    object,
+    view,
+    answer.annotations,
+  )
   for (const note of ['applied', 'parts']) host.metadata.annotations![`tenantry.dev/${note}`] = '(hash)'
   const told = [...(answer.told ?? []), ...missed.map((key) => `annotation ${key}`)].map((one) => `told: ${one}\n`)
   return told.join('') + dump(JSON.parse(JSON.stringify(host)), { lineWidth: 160, noRefs: true, sortKeys: true })

@@ -17,7 +17,7 @@ import {
 } from './publishing/annotation-references.ts'
 import { publishAnnotations } from './publishing/annotations.ts'
 import { claimHosts } from './publishing/host-names.ts'
-import { refusedIn, type Fields } from '../policy/fields.ts'
+import { compileFieldCheck, type Fields } from '../policy/fields.ts'
 import { isAllowedAnnotation } from '../policy/host-keys.ts'
 
 export const INGRESS_FIELDS: Fields = {
@@ -33,9 +33,9 @@ export const INGRESS_FIELDS: Fields = {
   HTTPIngressRuleValue: { carried: 'paths' },
   HTTPIngressPath: { carried: 'path pathType backend' },
 }
-const refused = refusedIn(INGRESS_FIELDS, 'io.k8s.api.networking.v1.IngressSpec')
+const findRejectedFields = compileFieldCheck(INGRESS_FIELDS, 'io.k8s.api.networking.v1.IngressSpec')
 
-const CLASS = 'kubernetes.io/ingress.class'
+const CLASS_ANNOTATION = 'kubernetes.io/ingress.class'
 /** Classes of GKE's controller, which reads only the annotation. Other controllers prefer the annotation to the IngressClass. */
 const ANNOTATED_CLASS = /^gce(?:-|$)/
 /** The port name by which a backend means an action of the AWS Load Balancer Controller instead of a Service. */
@@ -47,7 +47,7 @@ const MAX_KEY_NAME_LENGTH = 63
 
 const specOf = (ingress: KubeObject): IngressSpec => (ingress as Ingress).spec ?? {}
 const classOf = (ingress: KubeObject): string | undefined =>
-  specOf(ingress).ingressClassName ?? ingress.metadata.annotations?.[CLASS]
+  specOf(ingress).ingressClassName ?? ingress.metadata.annotations?.[CLASS_ANNOTATION]
 
 const backendsOf = ({ defaultBackend, rules = [] }: IngressSpec): readonly IngressBackend[] => [
   ...(defaultBackend === undefined ? [] : [defaultBackend]),
@@ -67,7 +67,7 @@ function listServices(ingress: KubeObject): string[] {
 /** The same Ingress with only those annotations that the host gets. */
 function withAllowedAnnotations(ingress: KubeObject, { rules }: TenantView): KubeObject {
   const allowed = Object.entries(ingress.metadata.annotations ?? {}).filter(
-    ([key]) => key === CLASS || isAllowedAnnotation(rules, key),
+    ([key]) => key === CLASS_ANNOTATION || isAllowedAnnotation(rules, key),
   )
   return { ...ingress, kind: 'Ingress', metadata: { ...ingress.metadata, annotations: Object.fromEntries(allowed) } }
 }
@@ -130,21 +130,27 @@ export const ingresses: Descriptor = {
         absent: `spec.ingressClassName ${problem}; ${offered.length === 0 ? 'the host administrator offers none' : `offered: ${offered.join(', ')}`}`,
       }
     }
-    const wrong = refused(specOf(ingress), 'spec')
+    const wrong = findRejectedFields(specOf(ingress), 'spec')
     if (wrong.length > 0) return { absent: wrong.join('; ') }
-    const annotatedClass = ingress.metadata.annotations?.[CLASS]
+    const annotatedClass = ingress.metadata.annotations?.[CLASS_ANNOTATION]
     if (annotatedClass !== undefined && annotatedClass !== className) {
       return {
-        absent: `the annotation ${CLASS} is ${annotatedClass}, but spec.ingressClassName is ${className}: remove one of them`,
+        absent: `the annotation ${CLASS_ANNOTATION} is ${annotatedClass}, but spec.ingressClassName is ${className}: remove one of them`,
       }
     }
-    const published = publishAnnotations(view, ingress, { host, backends: listServices(ingress), except: CLASS })
+    const published = publishAnnotations(view, ingress, {
+      host,
+      backends: listServices(ingress),
+      except: CLASS_ANNOTATION,
+    })
     if ('absent' in published) return published
 
     // An action is found by its name among the annotations. A missing Service gets a name that no other Service has.
     const hostNameOf = (one: IngressBackend): string => {
       const { name } = one.service!
-      return isAction(one) ? name : (view.hostName('Service', namespace, name) ?? placement.sealed(namespace, name, 63))
+      return isAction(one)
+        ? name
+        : (view.hostName('Service', namespace, name) ?? placement.sealedName(namespace, name, 63))
     }
     const allowed = withAllowedAnnotations(ingress, view)
     const byBackend = translateBackendAnnotations(allowed, hostNameOf)
@@ -168,7 +174,7 @@ export const ingresses: Descriptor = {
           ...(tls !== undefined && {
             tls: tls.map((one) => ({
               ...one,
-              ...((one.secretName ?? '') !== '' && { secretName: placement.sealed(namespace, one.secretName!) }),
+              ...((one.secretName ?? '') !== '' && { secretName: placement.sealedName(namespace, one.secretName!) }),
             })),
           }),
           ...(rules !== undefined && {
@@ -185,13 +191,13 @@ export const ingresses: Descriptor = {
         ...published.annotations,
         ...byBackend.annotations,
         ...claimed.annotations,
-        ...((annotatedClass !== undefined || ANNOTATED_CLASS.test(className!)) && { [CLASS]: className! }),
+        ...((annotatedClass !== undefined || ANNOTATED_CLASS.test(className!)) && { [CLASS_ANNOTATION]: className! }),
       },
       told: claimed.warnings,
     }
   },
 
-  change(desired: Ingress, host: Ingress) {
+  buildPatch(desired: Ingress, host: Ingress) {
     const spec = mergeDiff(host.spec, desired.spec)
     return spec === undefined ? undefined : { type: 'merge', body: { spec } }
   },

@@ -1,7 +1,7 @@
 /** A model of NetworkPolicy semantics, for tests that compare a virtual cluster with its host. */
 import type { StringMap } from '../../machinery/object.ts'
 import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
-import { isIn } from './network-policy.ts'
+import { isInIpBlock } from './network-policy.ts'
 import type { Peer, PolicySpec, Port } from '../policy/network-isolation.ts'
 
 export interface ModelPod {
@@ -12,7 +12,7 @@ export interface ModelPod {
 }
 
 /** A peer outside the cluster. */
-export interface Outside {
+export interface ExternalPeer {
   readonly ip: string
 }
 
@@ -23,18 +23,18 @@ export interface ModelCluster {
 }
 
 export interface Connection {
-  readonly from: ModelPod | Outside
-  readonly to: ModelPod | Outside
+  readonly from: ModelPod | ExternalPeer
+  readonly to: ModelPod | ExternalPeer
   readonly protocol: string
   readonly port: number
 }
 
 /** Whether a connection is allowed by both the sender's egress rules and the receiver's ingress rules. */
 export function allows(cluster: ModelCluster, connection: Connection): boolean {
-  return passes(cluster, connection, 'Egress') && passes(cluster, connection, 'Ingress')
+  return allowsDirection(cluster, connection, 'Egress') && allowsDirection(cluster, connection, 'Ingress')
 }
 
-function passes(cluster: ModelCluster, connection: Connection, type: 'Ingress' | 'Egress'): boolean {
+function allowsDirection(cluster: ModelCluster, connection: Connection, type: 'Ingress' | 'Egress'): boolean {
   const [own, other] = type === 'Ingress' ? [connection.to, connection.from] : [connection.from, connection.to]
   if (!('labels' in own)) return true
   const selecting = cluster.policies.filter(
@@ -55,8 +55,8 @@ function passes(cluster: ModelCluster, connection: Connection, type: 'Ingress' |
   })
 }
 
-function isPeer({ namespaces }: ModelCluster, peer: Peer, own: string, other: ModelPod | Outside): boolean {
-  if (peer.ipBlock !== undefined) return isIn(other.ip, peer.ipBlock)
+function isPeer({ namespaces }: ModelCluster, peer: Peer, own: string, other: ModelPod | ExternalPeer): boolean {
+  if (peer.ipBlock !== undefined) return isInIpBlock(other.ip, peer.ipBlock)
   if (!('labels' in other) || !selects(peer.podSelector ?? {}, other.labels)) return false
   return peer.namespaceSelector === undefined
     ? other.namespace === own
@@ -72,11 +72,11 @@ function isPort({ protocol = 'TCP', port, endPort }: Port, connection: Connectio
 }
 
 /** Parsed selectors are cached, because each is matched against many pods. */
-const read = new WeakMap<object, ReturnType<typeof labelSelectorOf>>()
+const parsedSelectors = new WeakMap<object, ReturnType<typeof labelSelectorOf>>()
 
 function selects(selector: PolicySpec['podSelector'], labels: StringMap): boolean {
   if (selector === undefined) return true
-  let known = read.get(selector)
-  if (known === undefined) read.set(selector, (known = labelSelectorOf(selector)))
+  let known = parsedSelectors.get(selector)
+  if (known === undefined) parsedSelectors.set(selector, (known = labelSelectorOf(selector)))
   return matchesLabels(known, labels)
 }

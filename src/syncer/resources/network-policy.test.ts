@@ -1,13 +1,19 @@
 import assert from 'node:assert/strict'
 import { suite, test } from 'node:test'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
-import { stamp } from '../translate/last-applied.ts'
-import type { TenantView, Server } from '../types.ts'
+import { applyMetadata } from '../translate/last-applied.ts'
+import type { TenantView, ControlPlaneEndpoint } from '../types.ts'
 import { fieldsSuite } from '../policy/fields.suite.ts'
 import { tenantPod, tenantView } from '../fixture.ts'
 import { labels } from '../identity.ts'
-import { allows, type Connection, type ModelCluster, type ModelPod, type Outside } from './network-policy-fixture.ts'
-import { NETWORK_POLICY_FIELDS, networkPolicies, WALL_POLICIES, wallPolicy } from './network-policy.ts'
+import {
+  allows,
+  type Connection,
+  type ModelCluster,
+  type ModelPod,
+  type ExternalPeer,
+} from './network-policy-fixture.ts'
+import { NETWORK_POLICY_FIELDS, networkPolicies, ISOLATION_POLICIES, createIsolationPolicy } from './network-policy.ts'
 import { pods } from './pod/pod.ts'
 import type { Peer, PolicySpec } from '../policy/network-isolation.ts'
 
@@ -109,14 +115,14 @@ function onHost(pod: ModelPod, index: number, view: TenantView): ModelPod {
   const metadata = { name: `p-${index}`, namespace: pod.namespace, uid: `u-${index}`, labels: pod.labels }
   const source = tenantPod({}, { metadata })
   const made = pods.toHost(source, view) as { object: KubeObject }
-  const { object } = stamp(pods, made.object, source, view)
+  const { object } = applyMetadata(pods, made.object, source, view)
   return { ...pod, namespace: object.metadata.namespace!, labels: object.metadata.labels! }
 }
 
 /** The isolation policies of a namespace. */
 function wallsOn(namespace: string, view: TenantView): ModelCluster['policies'] {
-  return (Object.keys(WALL_POLICIES) as (keyof typeof WALL_POLICIES)[]).map((name) => {
-    const made = networkPolicies.toHost(wallPolicy(namespace, name, 'u'), view) as { object: KubeObject }
+  return (Object.keys(ISOLATION_POLICIES) as (keyof typeof ISOLATION_POLICIES)[]).map((name) => {
+    const made = networkPolicies.toHost(createIsolationPolicy(namespace, name, 'u'), view) as { object: KubeObject }
     return { namespace: made.object.metadata.namespace!, spec: made.object['spec'] }
   })
 }
@@ -125,7 +131,7 @@ const METADATA_NAME = 'kubernetes.io/metadata.name'
 
 for (const mode of ['namespaces', 'single'] as const) {
   suite(`network policies, placement ${mode}`, () => {
-    const servers: readonly Server[] = [
+    const servers: readonly ControlPlaneEndpoint[] = [
       {
         answers: 'api',
         protocol: 'TCP',
@@ -174,7 +180,7 @@ for (const mode of ['namespaces', 'single'] as const) {
             })),
           }
           const policies = tenant.policies.map(({ namespace, spec }) => ({ metadata: { namespace }, spec }))
-          const view = tenantView({ mode, namespaces, policies, ...(wall && { walls: { networkPolicy: wall } }) })
+          const view = tenantView({ mode, namespaces, policies, ...(wall && { isolation: { networkPolicy: wall } }) })
           const other = { ...view, tenant: { ...view.tenant, uid: 'other-uid' } }
           const hostNamespaces: Record<string, StringMap> = {
             team: { [METADATA_NAME]: 'team' },
@@ -208,8 +214,8 @@ for (const mode of ['namespaces', 'single'] as const) {
             if (labels.cluster in labelled) strangers.add(made)
             return made
           })
-          const outside: Outside = { ip: '198.51.100.7' }
-          const pairs: readonly (readonly [ModelPod | Outside, ModelPod | Outside])[] = [
+          const outside: ExternalPeer = { ip: '198.51.100.7' }
+          const pairs: readonly (readonly [ModelPod | ExternalPeer, ModelPod | ExternalPeer])[] = [
             ...own.map((pod, i) => [pod, onHost(pod, i, view)] as const),
             ...foreign.map((pod) => [{ ip: pod.ip }, pod] as const),
             [outside, outside],

@@ -21,18 +21,18 @@ import type {
   NetworkPolicyPort,
   NetworkPolicySpec,
 } from '../../machinery/types/kinds.ts'
-import type { Descriptor, TenantView, Translation, Server } from '../types.ts'
+import type { Descriptor, TenantView, Translation, ControlPlaneEndpoint } from '../types.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
 import type { Fields } from '../policy/fields.ts'
 import { DOMAIN, labels } from '../identity.ts'
-import { hostSelector, type LabelSelector } from '../translate/metadata.ts'
-import { covers, type Block } from '../policy/ip-blocks.ts'
+import { translateSelector, type LabelSelector } from '../translate/metadata.ts'
+import { covers, type IpBlock } from '../policy/ip-blocks.ts'
 import {
-  egressOpenings,
-  ingressOpenings,
-  narrowed,
-  POLICED,
-  type Opening,
+  getAllowedEgress,
+  getAllowedIngress,
+  intersectTraffic,
+  POLICY_DIRECTIONS_LABEL,
+  type AllowedTraffic,
   type Peer,
   type Port,
   type PolicySpec,
@@ -50,7 +50,7 @@ export const NETWORK_POLICY_FIELDS: Fields = {
 }
 
 /** The maximum number of namespace names in one policy, because the host limits the size of an object. */
-export const MAX_NAMES = 5000
+export const MAX_POLICY_NAMESPACES = 5000
 /** The namespace and labels by which charts and manuals select the cluster DNS pods. */
 const DNS_PODS = { namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } } as const
 /** The ports that clients and policies assume for an API server. */
@@ -63,7 +63,7 @@ const MANAGER_PODS: Peer = {
   podSelector: { matchLabels: { [`${DOMAIN}/component`]: 'manager' } },
 }
 
-const NAMESPACE_NAME = 'kubernetes.io/metadata.name'
+const NAMESPACE_NAME_LABEL = 'kubernetes.io/metadata.name'
 const NAMESPACE_LABEL = 'vcluster.loft.sh/namespace'
 
 /**
@@ -71,16 +71,21 @@ const NAMESPACE_LABEL = 'vcluster.loft.sh/namespace'
  * and allows nothing, so every pod stays isolated whatever happens to the tenant's policies. The names are invalid in
  * Kubernetes, so no tenant object has them.
  */
-export const WALL_POLICIES = {
+export const ISOLATION_POLICIES = {
   'isolation:closed': [],
   'isolation:ingress': ['Ingress'],
   'isolation:egress': ['Egress'],
 } as const satisfies Record<string, readonly string[]>
 
-export const isWallPolicy = (name: string): name is keyof typeof WALL_POLICIES => Object.hasOwn(WALL_POLICIES, name)
+export const isIsolationPolicyName = (name: string): name is keyof typeof ISOLATION_POLICIES =>
+  Object.hasOwn(ISOLATION_POLICIES, name)
 
-export function wallPolicy(namespace: string, name: keyof typeof WALL_POLICIES, uid: string): KubeObject {
-  const [opens] = WALL_POLICIES[name]
+export function createIsolationPolicy(
+  namespace: string,
+  name: keyof typeof ISOLATION_POLICIES,
+  uid: string,
+): KubeObject {
+  const [opens] = ISOLATION_POLICIES[name]
   const spec = {
     podSelector: {},
     policyTypes: opens === undefined ? ['Ingress', 'Egress'] : [opens],
@@ -91,7 +96,7 @@ export function wallPolicy(namespace: string, name: keyof typeof WALL_POLICIES, 
 }
 
 /** Returns the directions in which the tenant's policies select a pod, as a label value. */
-export function policed(pod: KubeObject, policies: readonly KubeObject[]): string {
+export function getPolicyDirections(pod: KubeObject, policies: readonly KubeObject[]): string {
   const own = policies.map(({ spec }) => spec as PolicySpec)
   const selecting = own.filter(({ podSelector = {} }) =>
     matchesLabels(labelSelectorOf(podSelector), pod.metadata.labels),
@@ -102,8 +107,8 @@ export function policed(pod: KubeObject, policies: readonly KubeObject[]): strin
 }
 
 /** Selects the pods that no tenant policy selects for a direction. */
-function unpoliced(type: 'Ingress' | 'Egress'): NonNullable<LabelSelector['matchExpressions']>[number] {
-  return { key: POLICED, operator: 'NotIn', values: ['both', type.toLowerCase()] }
+function selectPodsWithoutPolicy(type: 'Ingress' | 'Egress'): NonNullable<LabelSelector['matchExpressions']>[number] {
+  return { key: POLICY_DIRECTIONS_LABEL, operator: 'NotIn', values: ['both', type.toLowerCase()] }
 }
 
 export const networkPolicies: Descriptor = {
@@ -114,16 +119,16 @@ export const networkPolicies: Descriptor = {
     const { placement } = view.tenant
     const namespace = policy.metadata.namespace!
     const spec: PolicySpec = policy.spec ?? {}
-    const peers = new Peers(view, namespace)
+    const peers = new PeerTranslator(view, namespace)
     const { podSelector = {}, policyTypes = ['Ingress'] } = spec
-    const ingress = (spec.ingress ?? []).flatMap((rule) => peers.rules('from', rule.from, rule.ports))
+    const ingress = (spec.ingress ?? []).flatMap((rule) => peers.translateRule('from', rule.from, rule.ports))
     const egress = (spec.egress ?? []).flatMap((rule) => [
-      ...peers.rules('to', rule.to, rule.ports),
-      ...serverRules(rule, namespace, view),
+      ...peers.translateRule('to', rule.to, rule.ports),
+      ...buildControlPlaneRules(rule, namespace, view),
     ])
     const name = policy.metadata.name!
-    const selected = ownPods(view, podSelector, placement.labels(namespace))
-    const others = isWallPolicy(name) ? WALL_POLICIES[name].map(unpoliced) : []
+    const selected = selectTenantPods(view, podSelector, placement.labels(namespace))
+    const others = isIsolationPolicyName(name) ? ISOLATION_POLICIES[name].map(selectPodsWithoutPolicy) : []
     return {
       object: {
         apiVersion: 'networking.k8s.io/v1',
@@ -138,11 +143,11 @@ export const networkPolicies: Descriptor = {
         } satisfies PolicySpec,
       },
       told: [
-        ...peers.left.map(
+        ...peers.droppedSelectors.map(
           (selector) =>
-            `a namespaceSelector is ignored and allows no traffic, because the policy would list more than ${MAX_NAMES} namespaces on the host; narrow the selector: ${JSON.stringify(selector).slice(0, 200)}`,
+            `a namespaceSelector is ignored and allows no traffic, because the policy would list more than ${MAX_POLICY_NAMESPACES} namespaces on the host; narrow the selector: ${JSON.stringify(selector).slice(0, 200)}`,
         ),
-        ...peers.closed.map(
+        ...peers.blockedCidrs.map(
           (cidr) =>
             `the ipBlock ${cidr} allows no traffic: network isolation blocks these addresses for this virtual cluster; use a podSelector or namespaceSelector to allow your own pods`,
         ),
@@ -150,35 +155,35 @@ export const networkPolicies: Descriptor = {
     }
   },
 
-  change(desired: NetworkPolicy, host: NetworkPolicy) {
+  buildPatch(desired: NetworkPolicy, host: NetworkPolicy) {
     const spec = mergeDiff(host.spec ?? {}, desired.spec)
     return spec === undefined ? undefined : { type: 'merge', body: { spec } }
   },
 }
 
 /** Whether the translation of a policy depends on the tenant's namespaces and their labels. */
-export function choosesNamespaces({ spec }: KubeObject): boolean {
+export function usesNamespaceSelector({ spec }: KubeObject): boolean {
   const { ingress = [], egress = [] } = (spec ?? {}) as PolicySpec
   const all = [...ingress.flatMap(({ from = [] }) => from), ...egress.flatMap(({ to = [] }) => to)]
   return all.some(({ namespaceSelector }) => namespaceSelector !== undefined && !isEmpty(namespaceSelector))
 }
 
 /** Translates a pod selector and restricts it to this tenant's pods. */
-function ownPods(view: TenantView, selector: LabelSelector, more: StringMap): LabelSelector {
-  const own = hostSelector(view, selector)
+function selectTenantPods(view: TenantView, selector: LabelSelector, more: StringMap): LabelSelector {
+  const own = translateSelector(view, selector)
   return { ...own, matchLabels: { ...own.matchLabels, ...more, [labels.cluster]: view.tenant.uid } }
 }
 
 /** Translates the peers of one policy's rules. */
-class Peers {
+class PeerTranslator {
   readonly #view: TenantView
   readonly #namespace: string
   #names = 0
   /** Namespace selectors that were dropped because they match too many namespaces. */
-  readonly left: LabelSelector[] = []
+  readonly droppedSelectors: LabelSelector[] = []
   /** IP blocks that network isolation blocks entirely. */
-  readonly closed: string[] = []
-  readonly #openings: Readonly<Record<'from' | 'to', readonly Opening[]>> | undefined
+  readonly blockedCidrs: string[] = []
+  readonly #openings: Readonly<Record<'from' | 'to', readonly AllowedTraffic[]>> | undefined
 
   constructor(view: TenantView, namespace: string) {
     this.#view = view
@@ -187,20 +192,20 @@ class Peers {
     if (isolation === undefined) return
     const named = view.servers.some(({ answers }) => answers === 'dns')
     this.#openings = {
-      from: ingressOpenings(isolation, view.hostAddresses),
-      to: egressOpenings(isolation, view.hostAddresses, named),
+      from: getAllowedIngress(isolation, view.hostAddresses),
+      to: getAllowedEgress(isolation, view.hostAddresses, named),
     }
   }
 
   /**
    * Returns the host rules for these peers. Returns no rule if no peer remains, because an empty list allows all peers.
    */
-  rules(side: 'from' | 'to', peers: readonly Peer[] = [], ports?: readonly Port[]): readonly object[] {
+  translateRule(side: 'from' | 'to', peers: readonly Peer[] = [], ports?: readonly Port[]): readonly object[] {
     const withPorts = ports === undefined ? {} : { ports }
     const openings = this.#openings?.[side]
     if (openings === undefined) {
       if (peers.length === 0) return [withPorts]
-      const own = peers.map((peer) => this.#peer(peer)).filter((peer) => peer !== undefined)
+      const own = peers.map((peer) => this.#translatePeer(peer)).filter((peer) => peer !== undefined)
       return own.length === 0 ? [] : [{ [side]: own, ...withPorts }]
     }
     const { hostAddresses } = this.#view
@@ -210,11 +215,11 @@ class Peers {
       ...peers.filter(({ ipBlock }) => ipBlock === undefined),
       ...(allowsAllPods ? [{ namespaceSelector: {} }] : []),
     ]
-      .map((peer) => this.#peer(peer))
+      .map((peer) => this.#translatePeer(peer))
       .filter((peer) => peer !== undefined)
-    const others = (which: readonly Block[] | undefined) =>
-      openings.flatMap((opening) => narrowed(opening, which, ports, hostAddresses) ?? [])
-    for (const block of blocks) if (others([block]).length === 0) this.closed.push(block.cidr)
+    const others = (which: readonly IpBlock[] | undefined) =>
+      openings.flatMap((opening) => intersectTraffic(opening, which, ports, hostAddresses) ?? [])
+    for (const block of blocks) if (others([block]).length === 0) this.blockedCidrs.push(block.cidr)
     return [
       ...(own.length === 0 ? [] : [{ [side]: own, ...withPorts }]),
       ...(peers.length === 0 || blocks.length > 0 ? others(peers.length === 0 ? undefined : blocks) : []).map(
@@ -223,30 +228,30 @@ class Peers {
     ]
   }
 
-  #peer({ podSelector = {}, namespaceSelector, ipBlock }: Peer): Peer | undefined {
+  #translatePeer({ podSelector = {}, namespaceSelector, ipBlock }: Peer): Peer | undefined {
     if (ipBlock !== undefined) return { ipBlock }
     const { placement, uid } = this.#view.tenant
     if (namespaceSelector === undefined)
-      return { podSelector: ownPods(this.#view, podSelector, placement.labels(this.#namespace)) }
+      return { podSelector: selectTenantPods(this.#view, podSelector, placement.labels(this.#namespace)) }
     const { [NAMESPACE_LABEL]: _, ...everywhere } = placement.labels(this.#namespace)
-    const pods = ownPods(this.#view, podSelector, everywhere)
+    const pods = selectTenantPods(this.#view, podSelector, everywhere)
     const single = placement.mode === 'single'
     if (isEmpty(namespaceSelector))
       return single
         ? { podSelector: pods }
         : { podSelector: pods, namespaceSelector: { matchLabels: { [labels.cluster]: uid } } }
-    const names = this.#view.namespacesWith(namespaceSelector)
+    const names = this.#view.selectNamespaces(namespaceSelector)
     if (names.length === 0) return undefined
     this.#names += names.length
-    if (this.#names > MAX_NAMES) {
-      this.left.push(namespaceSelector)
+    if (this.#names > MAX_POLICY_NAMESPACES) {
+      this.droppedSelectors.push(namespaceSelector)
       return undefined
     }
     if (single) {
       const here = { key: NAMESPACE_LABEL, operator: 'In', values: names }
       return { podSelector: { ...pods, matchExpressions: [...(pods.matchExpressions ?? []), here] } }
     }
-    const there = { key: NAMESPACE_NAME, operator: 'In', values: names.map((name) => placement.namespace(name)) }
+    const there = { key: NAMESPACE_NAME_LABEL, operator: 'In', values: names.map((name) => placement.namespace(name)) }
     return { podSelector: pods, namespaceSelector: { matchExpressions: [there] } }
   }
 }
@@ -260,7 +265,7 @@ type EgressRule = NonNullable<PolicySpec['egress']>[number]
 /**
  * Returns the extra rules that let pods reach the virtual cluster's API server or DNS server, if `rule` allows them.
  */
-function serverRules(rule: EgressRule, namespace: string, view: TenantView): readonly object[] {
+function buildControlPlaneRules(rule: EgressRule, namespace: string, view: TenantView): readonly object[] {
   // The rule already allows all traffic.
   if (view.walls.networkPolicy === undefined && (rule.to ?? []).length + (rule.ports ?? []).length === 0) return []
   const allowsEverywhere = (protocol: string, port: number): boolean =>
@@ -268,7 +273,7 @@ function serverRules(rule: EgressRule, namespace: string, view: TenantView): rea
     (rule.to ?? []).length === 0 &&
     (rule.ports ?? []).some((one) => (one.protocol ?? 'TCP') === protocol && one.port === port)
   return view.servers
-    .filter((server) => meansPort(rule.ports, server) && meansPeer(rule.to, server, namespace, view))
+    .filter((server) => matchesServerPort(rule.ports, server) && matchesServerPeer(rule.to, server, namespace, view))
     .flatMap(({ answers, addresses, clusterIPs, protocol, port }) => [
       { to: [MANAGER_PODS, ...addresses.map(toPeer)], ports: [{ protocol, port }] },
       // The Amazon VPC CNI checks egress before the cluster IP is translated. An empty list of peers would allow all.
@@ -280,7 +285,10 @@ function serverRules(rule: EgressRule, namespace: string, view: TenantView): rea
 
 const toPeer = (address: string): Peer => ({ ipBlock: { cidr: `${address}/${address.includes(':') ? 128 : 32}` } })
 
-function meansPort(ports: readonly Port[] = [], { answers, protocol, portName, port: real }: Server): boolean {
+function matchesServerPort(
+  ports: readonly Port[] = [],
+  { answers, protocol, portName, port: real }: ControlPlaneEndpoint,
+): boolean {
   if (ports.length === 0) return true
   const known = answers === 'dns' ? [53, real] : [...API_PORTS, real]
   return ports.some(({ protocol: wanted = 'TCP', port, endPort }) => {
@@ -290,18 +298,23 @@ function meansPort(ports: readonly Port[] = [], { answers, protocol, portName, p
   })
 }
 
-function meansPeer(peers: readonly Peer[] = [], server: Server, namespace: string, view: TenantView): boolean {
+function matchesServerPeer(
+  peers: readonly Peer[] = [],
+  server: ControlPlaneEndpoint,
+  namespace: string,
+  view: TenantView,
+): boolean {
   if (peers.length === 0) return true
   return peers.some(({ ipBlock, podSelector = {}, namespaceSelector }) => {
     if (ipBlock !== undefined)
-      return [...server.clusterIPs, ...server.addresses].some((address) => isIn(address, ipBlock))
+      return [...server.clusterIPs, ...server.addresses].some((address) => isInIpBlock(address, ipBlock))
     if (server.answers !== 'dns' || !matchesLabels(labelSelectorOf(podSelector), DNS_PODS.labels)) return false
     if (namespaceSelector === undefined) return namespace === DNS_PODS.namespace
-    return view.namespacesWith(namespaceSelector).includes(DNS_PODS.namespace)
+    return view.selectNamespaces(namespaceSelector).includes(DNS_PODS.namespace)
   })
 }
 
 /** Whether an address is in a block. */
-export function isIn(address: string, { cidr, except = [] }: NonNullable<Peer['ipBlock']>): boolean {
+export function isInIpBlock(address: string, { cidr, except = [] }: NonNullable<Peer['ipBlock']>): boolean {
   return isInRange(address, cidr) && !except.some((range) => isInRange(address, range))
 }

@@ -1,11 +1,11 @@
 /** The translations of all synced kinds, by kind. */
 import type { Descriptor } from '../types.ts'
 import { withGenerationCheck } from '../translate/generation.ts'
-import { budgets } from './disruption-budget.ts'
+import { podDisruptionBudgets } from './disruption-budget.ts'
 import { claims } from './storage/claim.ts'
 import { configMaps, secrets } from './config-map-secret.ts'
-import { customKind } from './custom-resource.ts'
-import { deviceClaims } from './resource-claim.ts'
+import { createCustomDescriptor } from './custom-resource.ts'
+import { resourceClaims } from './resource-claim.ts'
 import { endpointSlices } from './endpoint-slice.ts'
 import { gateways } from './gateway/gateways.ts'
 import { referenceGrants } from './gateway/grants.ts'
@@ -17,7 +17,7 @@ import { services } from './service/service.ts'
 import { snapshots } from './storage/snapshot.ts'
 import { withAnnotationChecks } from './publishing/annotations.ts'
 import type { CustomRules } from '../policy/custom-resource-rules.ts'
-import { offersGateways, type HostRules } from '../policy/host-rules.ts'
+import { allowsGateways, type HostRules } from '../policy/host-rules.ts'
 
 export const descriptors = {
   Pod: pods,
@@ -25,7 +25,7 @@ export const descriptors = {
   ConfigMap: configMaps,
   Secret: secrets,
   PersistentVolumeClaim: claims,
-  PodDisruptionBudget: budgets,
+  PodDisruptionBudget: podDisruptionBudgets,
   EndpointSlice: endpointSlices,
   NetworkPolicy: networkPolicies,
   Ingress: ingresses,
@@ -36,7 +36,7 @@ export const descriptors = {
   TCPRoute: withGenerationCheck(tcpRoutes),
   ReferenceGrant: referenceGrants,
   VolumeSnapshot: snapshots,
-  ResourceClaim: deviceClaims,
+  ResourceClaim: resourceClaims,
 } as const
 export type SyncedKind = keyof typeof descriptors
 export const KINDS = Object.keys(descriptors) as readonly SyncedKind[]
@@ -48,7 +48,7 @@ export interface Kinds {
   readonly custom: readonly SyncedKind[]
   of(kind: SyncedKind): Descriptor
   /** Returns the synced kind of an Event's `involvedObject`. */
-  named(reference: { readonly apiVersion?: string; readonly kind?: string }): SyncedKind | undefined
+  fromReference(reference: { readonly apiVersion?: string; readonly kind?: string }): SyncedKind | undefined
 }
 
 const known = new WeakMap<CustomRules, Kinds>()
@@ -62,14 +62,14 @@ export function kindsOf({ customResources }: Pick<HostRules, 'customResources'>)
 function withCustom(rules: CustomRules): Kinds {
   const all: Record<string, Descriptor> = { ...descriptors }
   for (const [definition, rule] of Object.entries(rules))
-    all[definition] = withGenerationCheck(withAnnotationChecks(customKind(definition, rule)))
+    all[definition] = withGenerationCheck(withAnnotationChecks(createCustomDescriptor(definition, rule)))
   // A custom resource uses its CRD name as its kind, in every record that is keyed by kind.
   const custom = Object.keys(rules) as SyncedKind[]
   return {
     all: [...KINDS, ...custom],
     custom,
     of: (kind) => all[kind]!,
-    named({ apiVersion = '', kind = '' }) {
+    fromReference({ apiVersion = '', kind = '' }) {
       const group = apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')))
       const found = custom.find((one) => all[one]!.kind === kind && all[one]!.resource.group === group)
       return found ?? (Object.hasOwn(descriptors, kind) ? (kind as SyncedKind) : undefined)
@@ -80,16 +80,16 @@ function withCustom(rules: CustomRules): Kinds {
 /** The Gateway API kinds. A cluster serves them only if their CRDs are installed. */
 export const GATEWAY_KINDS = ['Gateway', 'HTTPRoute', 'GRPCRoute', 'TLSRoute', 'TCPRoute', 'ReferenceGrant'] as const
 /** Kinds that are synced only if the host rules offer a class or Gateway for them. */
-const OFFERED: Readonly<Partial<Record<SyncedKind, (rules: HostRules) => boolean>>> = {
-  ...Object.fromEntries(GATEWAY_KINDS.map((kind) => [kind, offersGateways])),
+const OPTIONAL_KINDS: Readonly<Partial<Record<SyncedKind, (rules: HostRules) => boolean>>> = {
+  ...Object.fromEntries(GATEWAY_KINDS.map((kind) => [kind, allowsGateways])),
   VolumeSnapshot: ({ volumeSnapshotClasses }) => volumeSnapshotClasses.length > 0,
   ResourceClaim: ({ deviceClasses }) => deviceClasses.length > 0,
 }
 /** Whether the host rules enable the sync of a kind. */
-export const mayGo = (kind: SyncedKind, rules: HostRules): boolean => OFFERED[kind]?.(rules) ?? true
+export const isKindEnabled = (kind: SyncedKind, rules: HostRules): boolean => OPTIONAL_KINDS[kind]?.(rules) ?? true
 
 /** Kinds whose translation depends on classes, hostnames and grants, which change independently of the object. */
-export const LED_KINDS = ['Ingress', 'Gateway', 'HTTPRoute', 'GRPCRoute', 'TLSRoute', 'TCPRoute'] as const
+export const ROUTING_KINDS = ['Ingress', 'Gateway', 'HTTPRoute', 'GRPCRoute', 'TLSRoute', 'TCPRoute'] as const
 
 /** Kinds whose objects are synced only while a synced object refers to them. */
-export const REFERRED: ReadonlySet<SyncedKind> = new Set<SyncedKind>(['ConfigMap', 'Secret'])
+export const SYNCED_ON_REFERENCE: ReadonlySet<SyncedKind> = new Set<SyncedKind>(['ConfigMap', 'Secret'])

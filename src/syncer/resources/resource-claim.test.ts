@@ -2,14 +2,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { tenantView } from '../fixture.ts'
 import { fieldsSuite } from '../policy/fields.suite.ts'
-import { DEVICE_CLAIM_FIELDS, deviceClaims } from './resource-claim.ts'
+import { RESOURCE_CLAIM_FIELDS, resourceClaims } from './resource-claim.ts'
 
 const view = tenantView({ classes: { gpu: 'host', other: 'own' } })
 const metadata = { name: 'one', namespace: 'shop', uid: 'c' }
-const made = (spec: object) => deviceClaims.toHost({ kind: 'ResourceClaim', metadata, spec }, view)
+const made = (spec: object) => resourceClaims.toHost({ kind: 'ResourceClaim', metadata, spec }, view)
 
 fieldsSuite({
-  fields: DEVICE_CLAIM_FIELDS,
+  fields: RESOURCE_CLAIM_FIELDS,
   type: 'io.k8s.api.resource.v1.ResourceClaimSpec',
   carry(spec) {
     const answer = made(spec)
@@ -52,7 +52,7 @@ test('toTenant copies the allocation and consumers, without the configuration of
       { resource: 'pods', name: 'of-others', uid: 'o' },
     ],
   }
-  assert.deepEqual(deviceClaims.toTenant!({ metadata, spec: {} }, { metadata: { name: 'x' }, status }, view), {
+  assert.deepEqual(resourceClaims.toTenant!({ metadata, spec: {} }, { metadata: { name: 'x' }, status }, view), {
     status: {
       allocation: { devices: { ...devices, config: [of('FromClaim')] } },
       reservedFor: [{ resource: 'pods', name: 'web', uid: 'u-web' }],

@@ -12,21 +12,21 @@ import type {
   ResourceResourceClaim as ResourceClaim,
 } from '../../machinery/types/kinds.ts'
 import type { Descriptor, TenantView, Translation } from '../types.ts'
-import { refusedIn, type Fields } from '../policy/fields.ts'
-import { notOffered } from './classes.ts'
+import { compileFieldCheck, type Fields } from '../policy/fields.ts'
+import { describeUnofferedClass } from './classes.ts'
 
-const REQUEST = 'selectors allocationMode count tolerations capacity derivedAttributes'
+const REQUEST_FIELDS = 'selectors allocationMode count tolerations capacity derivedAttributes'
 
-export const DEVICE_CLAIM_FIELDS = {
+export const RESOURCE_CLAIM_FIELDS = {
   ResourceClaimSpec: { carried: 'devices' },
   DeviceClaim: { carried: 'requests constraints config' },
   DeviceRequest: { carried: 'name exactly firstAvailable' },
   ExactDeviceRequest: {
-    carried: REQUEST,
+    carried: REQUEST_FIELDS,
     offered: 'deviceClassName',
     refused: { adminAccess: 'would give access to devices that other tenants use: remove the field' },
   },
-  DeviceSubRequest: { carried: `name ${REQUEST}`, offered: 'deviceClassName' },
+  DeviceSubRequest: { carried: `name ${REQUEST_FIELDS}`, offered: 'deviceClassName' },
   DeviceSelector: { carried: 'cel' },
   CELDeviceSelector: { carried: 'expression' },
   DeviceToleration: { carried: 'key operator value effect tolerationSeconds' },
@@ -36,22 +36,23 @@ export const DEVICE_CLAIM_FIELDS = {
   DeviceClaimConfiguration: { carried: 'requests opaque' },
   OpaqueDeviceConfiguration: { carried: 'driver parameters' },
 } as const satisfies Fields
-const refusals = refusedIn(DEVICE_CLAIM_FIELDS, 'io.k8s.api.resource.v1.ResourceClaimSpec')
+const findRejectedFields = compileFieldCheck(RESOURCE_CLAIM_FIELDS, 'io.k8s.api.resource.v1.ResourceClaimSpec')
 
-export const deviceClaims: Descriptor = {
+export const resourceClaims: Descriptor = {
   kind: 'ResourceClaim',
   resource: resources.resourceclaims,
 
   toHost(claim: ResourceClaim, view, host): Translation {
     const { placement } = view.tenant
     const namespace = claim.metadata.namespace!
-    const why = host === undefined ? (refusals(claim.spec, 'spec')[0] ?? unoffered(claim, view)) : undefined
+    const why =
+      host === undefined ? (findRejectedFields(claim.spec, 'spec')[0] ?? checkDeviceClasses(claim, view)) : undefined
     if (why !== undefined) return { absent: why }
     return {
       object: {
         kind: 'ResourceClaim',
         metadata: {
-          name: placement.sealed(namespace, claim.metadata.name!),
+          name: placement.sealedName(namespace, claim.metadata.name!),
           namespace: placement.namespace(namespace),
         },
         spec: claim.spec,
@@ -60,20 +61,20 @@ export const deviceClaims: Descriptor = {
   },
 
   // The spec is immutable.
-  change: () => undefined,
+  buildPatch: () => undefined,
 
   toTenant(claim: ResourceClaim, host: ResourceClaim, view) {
     const { allocation, reservedFor, devices } = host.status ?? {}
     const status = {
-      ...(allocation !== undefined && { allocation: tenantAllocation(allocation) }),
-      ...(reservedFor !== undefined && { reservedFor: tenantPods(claim, reservedFor, view) }),
+      ...(allocation !== undefined && { allocation: translateAllocation(allocation) }),
+      ...(reservedFor !== undefined && { reservedFor: translateConsumers(claim, reservedFor, view) }),
       ...(devices !== undefined && { devices }),
     }
     return equalJson(status, claim.status ?? {}) ? {} : { status }
   },
 }
 
-function unoffered(claim: ResourceClaim, view: TenantView): string | undefined {
+function checkDeviceClasses(claim: ResourceClaim, view: TenantView): string | undefined {
   const requests = claim.spec.devices?.requests ?? []
   for (const [i, { exactly, firstAvailable = [] }] of requests.entries()) {
     const at = `devices.requests[${i}]`
@@ -83,19 +84,19 @@ function unoffered(claim: ResourceClaim, view: TenantView): string | undefined {
     ]
     for (const [path, { deviceClassName }] of all)
       if (view.classOf('DeviceClass', deviceClassName) !== 'host')
-        return notOffered(view, 'DeviceClass', `${path}.deviceClassName`, deviceClassName)
+        return describeUnofferedClass(view, 'DeviceClass', `${path}.deviceClassName`, deviceClassName)
   }
   return undefined
 }
 
 /** Removes the driver configuration that comes from the host's DeviceClass. */
-function tenantAllocation(allocation: AllocationResult): object {
+function translateAllocation(allocation: AllocationResult): object {
   const { config, ...devices } = allocation.devices
   const own = (config ?? []).filter(({ source }) => source !== 'FromClass')
   return { ...allocation, devices: { ...devices, ...(own.length > 0 && { config: own }) } }
 }
 
-function tenantPods(
+function translateConsumers(
   claim: ResourceClaim,
   reserved: readonly ResourceClaimConsumerReference[],
   view: TenantView,

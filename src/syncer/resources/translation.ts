@@ -1,14 +1,14 @@
 /** Translates a tenant object of any kind: the kind's own translation, then the syncer's metadata. */
 import type { KubeObject } from '../../machinery/object.ts'
-import { stamp } from '../translate/last-applied.ts'
+import { applyMetadata } from '../translate/last-applied.ts'
 import { recordFields } from '../translate/merge/host-additions.ts'
 import type { TenantView } from '../types.ts'
-import { kindsOf, REFERRED, type SyncedKind } from './registry.ts'
+import { kindsOf, SYNCED_ON_REFERENCE, type SyncedKind } from './registry.ts'
 
-export interface Translated {
+export interface TranslationResult {
   readonly object: KubeObject | undefined
   /** Warnings for the tenant. Without `object`, the reason why there is none. */
-  readonly told: readonly string[]
+  readonly warnings: readonly string[]
   /** Whether an existing host object is deleted. */
   readonly absent?: boolean
 }
@@ -18,28 +18,41 @@ export interface Translated {
  *
  * @param host the current host object
  */
-export function translated(view: TenantView, kind: SyncedKind, source: KubeObject, host?: KubeObject): Translated {
+export function translateToHost(
+  view: TenantView,
+  kind: SyncedKind,
+  source: KubeObject,
+  host?: KubeObject,
+): TranslationResult {
   const descriptor = kindsOf(view.rules).of(kind)
   const translation = descriptor.toHost(source, view, host)
   if ('absent' in translation)
-    return { object: undefined, told: translation.absent === undefined ? [] : [translation.absent], absent: true }
-  if ('refused' in translation) return { object: undefined, told: [translation.refused] }
+    return { object: undefined, warnings: translation.absent === undefined ? [] : [translation.absent], absent: true }
+  if ('refused' in translation) return { object: undefined, warnings: [translation.refused] }
   const { annotations, told = [] } = translation
-  const { object, missed, overruled } = stamp(descriptor, translation.object, source, view, annotations, host)
+  const {
+    object,
+    droppedKeys: missed,
+    overruled,
+  } = applyMetadata(descriptor, translation.object, source, view, annotations, host)
   recordFields(kind, object)
-  const warnings = overruled.length === 0 ? told : [...told, notReplaced(overruled)]
+  const warnings = overruled.length === 0 ? told : [...told, describeHostOwnedKeys(overruled)]
   // ConfigMaps and Secrets are on the host only to be mounted: no program there needs their annotations or labels.
-  return { object, told: missed.length === 0 || REFERRED.has(kind) ? warnings : [...warnings, notCarried(missed)] }
+  return {
+    object,
+    warnings:
+      missed.length === 0 || SYNCED_ON_REFERENCE.has(kind) ? warnings : [...warnings, describeHiddenKeys(missed)],
+  }
 }
 
-export function listed(items: readonly string[]): string {
+export function formatList(items: readonly string[]): string {
   return items.slice(0, 10).join(', ') + (items.length > 10 ? ` and ${items.length - 10} more` : '')
 }
 
-function notReplaced(keys: readonly string[]): string {
-  return `the host has set these labels and annotations itself, and its values stay there: ${listed(keys)}; use other keys`
+function describeHostOwnedKeys(keys: readonly string[]): string {
+  return `the host has set these labels and annotations itself, and its values stay there: ${formatList(keys)}; use other keys`
 }
 
-function notCarried(keys: readonly string[]): string {
-  return `these annotations and labels are hidden from host controllers, because the host rules do not allow them: ${listed(keys)}`
+function describeHiddenKeys(keys: readonly string[]): string {
+  return `these annotations and labels are hidden from host controllers, because the host rules do not allow them: ${formatList(keys)}`
 }

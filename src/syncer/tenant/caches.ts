@@ -4,34 +4,34 @@ import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { CLASS_KINDS, classResource } from '../from-host/classes.ts'
 import type { Descriptor, ClassKind } from '../types.ts'
-import { choosesNamespaces } from '../resources/network-policy.ts'
+import { usesNamespaceSelector } from '../resources/network-policy.ts'
 import {
   descriptors,
   GATEWAY_KINDS,
   KINDS,
   kindsOf,
-  LED_KINDS,
-  mayGo,
+  ROUTING_KINDS,
+  isKindEnabled,
   type Kinds,
   type SyncedKind,
 } from '../resources/registry.ts'
-import { hostKeys } from '../policy/ingress-hosts.ts'
-import { NOTHING, OptionalInformer } from '../host/optional-informer.ts'
+import { getHostNameKeys } from '../policy/ingress-hosts.ts'
+import { EMPTY_INFORMER, OptionalInformer } from '../host/optional-informer.ts'
 import { PodsOnHost } from './pods-on-host.ts'
 import type { HostRules } from '../policy/host-rules.ts'
-import { SNAPSHOTS, volumeSnapshotContents } from '../resources/storage/snapshot-api.ts'
+import { SNAPSHOT_API_GROUP, volumeSnapshotContents } from '../resources/storage/snapshot-api.ts'
 
 /** Index of objects by the objects that they refer to: see {@link Descriptor.references}. */
 const BY_REFERENCE = 'reference'
 /** Index of EndpointSlices that tenants write, by their addresses. */
 const BY_ADDRESS = 'address'
 /** Index of policies whose translation names namespaces. */
-const CHOOSING = 'choosing'
-/** Index of Ingresses and routes by their hostnames: see {@link hostKeys}. */
+const SELECTS_NAMESPACES_INDEX = 'choosing'
+/** Index of Ingresses and routes by their hostnames: see {@link getHostNameKeys}. */
 const BY_HOST = 'host'
 
 /** Kinds whose translation needs the host names of other objects. */
-const REFERRING = KINDS.filter((kind) => (descriptors[kind] as Descriptor).references !== undefined)
+const REFERRING_KINDS = KINDS.filter((kind) => (descriptors[kind] as Descriptor).references !== undefined)
 
 /** The classes of optional kinds, each with the kind that uses it. */
 const CLASSES_OF: Readonly<Partial<Record<ClassKind, SyncedKind>>> = {
@@ -42,7 +42,7 @@ const CLASSES_OF: Readonly<Partial<Record<ClassKind, SyncedKind>>> = {
 
 export type Visit = (kind: SyncedKind, object: KubeObject) => void
 
-export class Caches {
+export class TenantCaches {
   readonly informers: Readonly<Record<SyncedKind, Informer>>
   readonly classes: Readonly<Record<ClassKind, Informer>>
   /** VolumeSnapshotContents. */
@@ -62,7 +62,7 @@ export class Caches {
     const optional = new Map<string, OptionalInformer>()
     const watchOptional = (key: string, resource: Resource, versions?: readonly string[]): Informer => {
       // Virtual clusters are not checked for the snapshot API unless the host offers snapshots.
-      const isEnabled = resource.group === SNAPSHOTS ? () => offered('VolumeSnapshotClass') : undefined
+      const isEnabled = resource.group === SNAPSHOT_API_GROUP ? () => offered('VolumeSnapshotClass') : undefined
       const informer = new OptionalInformer(client, resource, '', versions, isEnabled)
       optional.set(key, informer)
       return informer
@@ -71,7 +71,7 @@ export class Caches {
       [...GATEWAY_KINDS, 'VolumeSnapshot', ...kinds.custom].includes(kind)
     const objects = (kind: SyncedKind): Informer => {
       // A kind that the host does not offer is left to the tenant's own controllers.
-      if (!mayGo(kind, rules)) return NOTHING
+      if (!isKindEnabled(kind, rules)) return EMPTY_INFORMER
       const { resource, versions } = of(kind)
       if (kind === 'Pod' && mixed) return new PodsOnHost(client.informer(resource), client.informer(resources.nodes))
       return isOptional(kind) ? watchOptional(kind, resource, versions) : client.informer(resource)
@@ -79,18 +79,20 @@ export class Caches {
     const classes = (kind: ClassKind): Informer => {
       const usedBy = CLASSES_OF[kind]
       if (usedBy === undefined) return client.informer(classResource(kind))
-      return mayGo(usedBy, rules) ? watchOptional(kind, classResource(kind)) : NOTHING
+      return isKindEnabled(usedBy, rules) ? watchOptional(kind, classResource(kind)) : EMPTY_INFORMER
     }
     this.informers = Object.fromEntries(kinds.all.map((kind) => [kind, objects(kind)])) as Record<SyncedKind, Informer>
     this.classes = Object.fromEntries(CLASS_KINDS.map((kind) => [kind, classes(kind)])) as Record<ClassKind, Informer>
-    this.contents = mayGo('VolumeSnapshot', rules)
+    this.contents = isKindEnabled('VolumeSnapshot', rules)
       ? watchOptional('VolumeSnapshotContent', volumeSnapshotContents)
-      : NOTHING
+      : EMPTY_INFORMER
     this.#optional = optional
-    for (const kind of REFERRING) this.informers[kind].addIndex(BY_REFERENCE, of(kind).references!)
-    for (const kind of LED_KINDS) this.informers[kind].addIndex(BY_HOST, hostKeys)
+    for (const kind of REFERRING_KINDS) this.informers[kind].addIndex(BY_REFERENCE, of(kind).references!)
+    for (const kind of ROUTING_KINDS) this.informers[kind].addIndex(BY_HOST, getHostNameKeys)
     this.informers.EndpointSlice.addIndex(BY_ADDRESS, of('EndpointSlice').addresses!)
-    this.informers.NetworkPolicy.addIndex(CHOOSING, (policy) => (choosesNamespaces(policy) ? ['yes'] : []))
+    this.informers.NetworkPolicy.addIndex(SELECTS_NAMESPACES_INDEX, (policy) =>
+      usesNamespaceSelector(policy) ? ['yes'] : [],
+    )
   }
 
   async ready(): Promise<void> {
@@ -99,8 +101,8 @@ export class Caches {
   }
 
   /** Checks again which optional kinds the virtual cluster serves. */
-  async look(): Promise<void> {
-    for (const informer of this.#optional.values()) await informer.look()
+  async refresh(): Promise<void> {
+    for (const informer of this.#optional.values()) await informer.refresh()
   }
 
   /** Returns the resource of a kind, in the version that the virtual cluster serves. */
@@ -109,8 +111,8 @@ export class Caches {
   }
 
   /** Visits each object that refers to a Service or Gateway. */
-  dependents(kind: 'Service' | 'Gateway', namespace: string, name: string, visit: Visit): void {
-    for (const one of REFERRING)
+  forEachDependent(kind: 'Service' | 'Gateway', namespace: string, name: string, visit: Visit): void {
+    for (const one of REFERRING_KINDS)
       for (const object of this.informers[one].byIndex(BY_REFERENCE, `${kind}/${namespace}/${name}`)) visit(one, object)
   }
 
@@ -120,14 +122,16 @@ export class Caches {
   }
 
   /** Visits the Ingresses and routes that have a hostname with this index key. */
-  named(key: string, visit: Visit): void {
-    for (const kind of LED_KINDS) for (const object of this.informers[kind].byIndex(BY_HOST, key)) visit(kind, object)
+  forEachWithHostname(key: string, visit: Visit): void {
+    for (const kind of ROUTING_KINDS)
+      for (const object of this.informers[kind].byIndex(BY_HOST, key)) visit(kind, object)
   }
 
   /** Visits the objects whose translation depends on namespace labels. */
-  choosing(visit: Visit): void {
-    for (const policy of this.informers.NetworkPolicy.byIndex(CHOOSING, 'yes')) visit('NetworkPolicy', policy)
-    for (const kind of LED_KINDS)
+  forEachSelectingNamespaces(visit: Visit): void {
+    for (const policy of this.informers.NetworkPolicy.byIndex(SELECTS_NAMESPACES_INDEX, 'yes'))
+      visit('NetworkPolicy', policy)
+    for (const kind of ROUTING_KINDS)
       if (kind.endsWith('Route')) for (const route of this.informers[kind].list()) visit(kind, route)
   }
 }

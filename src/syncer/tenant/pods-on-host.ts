@@ -1,5 +1,5 @@
 /** A pod informer for a virtual cluster with private nodes. It hides the pods that run on those nodes from the syncer. */
-import { isHome } from '../../apiserver/home.ts'
+import { isBoundToOwnNodes } from '../../apiserver/home.ts'
 import type { Informer, InformerEvent } from '../../client/contract.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 
@@ -12,7 +12,7 @@ export class PodsOnHost implements Informer {
     this.#nodes = nodes
   }
 
-  readonly #has = (pod: KubeObject): boolean => !isHome(pod, (name) => this.#nodes.get('', name))
+  readonly #has = (pod: KubeObject): boolean => !isBoundToOwnNodes(pod, (name) => this.#nodes.get('', name))
 
   /** The filter needs the node cache too. */
   async ready(): Promise<void> {

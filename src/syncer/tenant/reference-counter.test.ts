@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { Usage } from './reference-counter.ts'
+import { ReferenceCounter } from './reference-counter.ts'
 
 const things = ['a', 'b', 'c', 'd', '__proto__']
 
@@ -9,7 +9,7 @@ test('ReferenceCounter agrees with a naive count', () => {
   const step = fc.tuple(fc.constantFrom('p1', 'p2', 'p3', 'constructor'), fc.subarray(things))
   fc.assert(
     fc.property(fc.array(step), (steps) => {
-      const usage = new Usage()
+      const usage = new ReferenceCounter()
       const twin = new Map<string, readonly string[]>()
       const used = () => new Set([...twin.values()].flat())
       for (const [user, now] of steps) {

@@ -1,5 +1,5 @@
 /** Counts references, to tell which objects at least one pod or other user refers to. */
-export class Usage {
+export class ReferenceCounter {
   readonly #byUser = new Map<string, ReadonlySet<string>>()
   readonly #count = new Map<string, number>()
 

@@ -3,17 +3,17 @@ import type { Informer, InformerEvent } from '../../client/contract.ts'
 import { isTerminal } from '../../controllers/pods.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { equalJson } from '../../machinery/equality.ts'
-import { Bundles } from '../resources/projected/bundle-watch.ts'
+import { TrustBundleWatch } from '../resources/projected/bundle-watch.ts'
 import type { Tenant, ClassKind } from '../types.ts'
 import { CLASS_KINDS } from '../from-host/classes.ts'
-import { LED_KINDS, type SyncedKind } from '../resources/registry.ts'
-import { isShown } from '../identity.ts'
-import { WALL_POLICIES } from '../resources/network-policy.ts'
-import { isBoundHere, wasOnHost } from '../resources/pod/binding.ts'
-import { withheld } from '../resources/pod/validation.ts'
-import { NODE_LINGER } from '../from-host/nodes/tenant-nodes.ts'
-import { referencesOf } from '../resources/pod/references.ts'
-import { givesDefinitions } from '../policy/host-rules.ts'
+import { ROUTING_KINDS, type SyncedKind } from '../resources/registry.ts'
+import { isCopiedFromHost } from '../identity.ts'
+import { ISOLATION_POLICIES } from '../resources/network-policy.ts'
+import { isBoundByTenant, wasOnHost } from '../resources/pod/binding.ts'
+import { validateNewPod } from '../resources/pod/validation.ts'
+import { NODE_RETENTION_MS } from '../from-host/nodes/tenant-nodes.ts'
+import { getReferences } from '../resources/pod/references.ts'
+import { copiesCrds } from '../policy/host-rules.ts'
 import { CertificateRequests } from '../resources/projected/certificate-requests.ts'
 import {
   certificateKey,
@@ -21,14 +21,14 @@ import {
   parseCertificateKey,
   type CertificateUse,
 } from '../resources/projected/certificate-use.ts'
-import { ownVolumeOf } from '../resources/storage/own-volumes.ts'
-import { contentName, viewName } from '../resources/storage/mirrored-volume.ts'
+import { findTenantVolume } from '../resources/storage/own-volumes.ts'
+import { contentName, getDefaultVolumeName } from '../resources/storage/mirrored-volume.ts'
 import { parseTokenKey, tokenKey, tokenUses, type TokenUse } from '../resources/projected/token-use.ts'
 import { parseTrustKey, trustKey, trustUses, type TrustUse } from '../resources/projected/trust-use.ts'
 import { OutdatedPods } from '../resources/pod/outdated.ts'
 import { isOnlyBound, specChanged } from './changes.ts'
-import { CLASSED, NOWHERE, View, type HostSide } from './view.ts'
-import { isView } from '../resources/classes.ts'
+import { RUNTIME_CLASS_INDEX, UNSCHEDULED, CachedTenantView, type HostSide } from './view.ts'
+import { isMirrored } from '../resources/classes.ts'
 
 /** The work that a session can queue. */
 export interface SessionEvents {
@@ -49,14 +49,14 @@ export interface SessionEvents {
   classes(): void
 }
 
-export class Session extends View {
+export class Session extends CachedTenantView {
   readonly outdatedPods = new OutdatedPods()
-  readonly bundles: Bundles
+  readonly bundles: TrustBundleWatch
   readonly certificates: CertificateRequests
   /** Whether the initial sync is complete. */
-  reviewed = false
+  isInitialSyncDone = false
   /** The number of the tenant's work items in flight. */
-  underWay = 0
+  inFlight = 0
   readonly #stops: (() => void)[] = []
   #stopped = false
   /** False while the informers replay the existing objects. */
@@ -66,7 +66,7 @@ export class Session extends View {
 
   constructor(tenant: Tenant, host: HostSide) {
     super(tenant, host)
-    this.bundles = new Bundles(tenant.client, (use) => this.#events?.trust(use))
+    this.bundles = new TrustBundleWatch(tenant.client, (use) => this.#events?.trust(use))
     this.certificates = new CertificateRequests(tenant.client, (use) => this.#events?.certificate(use))
   }
 
@@ -90,29 +90,29 @@ export class Session extends View {
       if (kind === 'Pod') continue
       this.#on(this.informers[kind], (object, old) => {
         if (old !== undefined && old !== object && !specChanged(kind, old, object)) return
-        if (isShown(object) || (old !== undefined && isShown(old))) events.classes()
-        this.#use(kind, object, old === object, events)
-        if (!this.wanted(kind, object) && (old === undefined || !this.wanted(kind, old))) return
+        if (isCopiedFromHost(object) || (old !== undefined && isCopiedFromHost(old))) events.classes()
+        this.#updateReferences(kind, object, old === object, events)
+        if (!this.shouldSync(kind, object) && (old === undefined || !this.shouldSync(kind, old))) return
         events.down(kind, object.metadata.namespace ?? '', object.metadata.name!)
         if (kind === 'NetworkPolicy' && this.walls.networkPolicy !== undefined && this.#started)
           for (const { metadata } of this.informers.Pod.list(object.metadata.namespace!))
             events.down('Pod', metadata.namespace!, metadata.name!)
-        if (kind === 'ReferenceGrant') this.reclassify()
+        if (kind === 'ReferenceGrant') this.enqueueClassUsers()
         if (kind === 'Gateway' || kind === 'Service')
-          this.caches.dependents(kind, object.metadata.namespace!, object.metadata.name!, (one, { metadata }) =>
+          this.caches.forEachDependent(kind, object.metadata.namespace!, object.metadata.name!, (one, { metadata }) =>
             events.down(one, metadata.namespace!, metadata.name!),
           )
       })
     }
     const { classes } = this.caches
     const shown = (kind: ClassKind): boolean => this.offered(kind).length + classes[kind].list().length > 0
-    if (givesDefinitions(this.rules) || CLASS_KINDS.some(shown)) events.classes()
+    if (copiesCrds(this.rules) || CLASS_KINDS.some(shown)) events.classes()
     for (const kind of CLASS_KINDS) {
       this.#stops.push(
         classes[kind].onEvent(({ type }) => {
           if (type === 'add' && !this.#started) return
           events.classes()
-          this.reclassify()
+          this.enqueueClassUsers()
         }),
       )
     }
@@ -120,12 +120,14 @@ export class Session extends View {
     this.#stops.push(
       this.namespaces.onEvent((event) => {
         if (event.type === 'delete') {
-          this.#wall(events, event.object.metadata.name!)
+          this.#enqueueIsolationPolicies(events, event.object.metadata.name!)
           events.namespace(event.object.metadata.name!)
         }
         if (event.type === 'add' && this.#started && this.rules.fromHost.length > 0) events.classes()
         if (event.type === 'update' && equalJson(event.old.metadata.labels, event.object.metadata.labels)) return
-        this.caches.choosing((kind, { metadata }) => events.down(kind, metadata.namespace!, metadata.name!))
+        this.caches.forEachSelectingNamespaces((kind, { metadata }) =>
+          events.down(kind, metadata.namespace!, metadata.name!),
+        )
       }),
       this.nodes.watch({
         node: (name, delay) => {
@@ -137,7 +139,7 @@ export class Session extends View {
         all: events.nodes,
         // Unscheduled pods may now be allowed on other nodes.
         choice: () => {
-          for (const { metadata } of this.informers.Pod.byIndex('node', NOWHERE))
+          for (const { metadata } of this.informers.Pod.byIndex('node', UNSCHEDULED))
             events.down('Pod', metadata.namespace!, metadata.name!)
         },
       }),
@@ -145,22 +147,22 @@ export class Session extends View {
   }
 
   /** Queues the isolation policies of a namespace. */
-  #wall(events: SessionEvents, namespace: string): void {
+  #enqueueIsolationPolicies(events: SessionEvents, namespace: string): void {
     if (this.walls.networkPolicy === undefined) return
-    for (const name of Object.keys(WALL_POLICIES)) events.down('NetworkPolicy', namespace, name)
+    for (const name of Object.keys(ISOLATION_POLICIES)) events.down('NetworkPolicy', namespace, name)
   }
 
   /** Queues the isolation policies of all namespaces that have pods, and the tenant's own NetworkPolicies. */
-  rewall(): void {
+  updateIsolation(): void {
     if (this.walls.networkPolicy === undefined || this.#events === undefined) return
     const namespaces = new Set(this.informers.Pod.list().map(({ metadata }) => metadata.namespace!))
-    for (const namespace of namespaces) this.#wall(this.#events, namespace)
+    for (const namespace of namespaces) this.#enqueueIsolationPolicies(this.#events, namespace)
     for (const { metadata } of this.informers.NetworkPolicy.list())
       this.#events.down('NetworkPolicy', metadata.namespace!, metadata.name!)
   }
 
   /** Queues the pods that use a claim, which wait until it is bound to a tenant-created volume. */
-  #lookAtUsers({ metadata: { namespace, name } }: KubeObject, events: SessionEvents): void {
+  #enqueueClaimUsers({ metadata: { namespace, name } }: KubeObject, events: SessionEvents): void {
     for (const { metadata, spec } of this.informers.Pod.list(namespace!))
       if ((spec.volumes ?? []).some((volume: KubeObject) => volume['persistentVolumeClaim']?.claimName === name))
         events.down('Pod', namespace!, metadata.name!)
@@ -170,7 +172,7 @@ export class Session extends View {
   #watchVolumes(events: SessionEvents): void {
     const { PersistentVolumeClaim: claims, VolumeSnapshot: snapshots } = this.informers
     const changed = ({ type, object }: InformerEvent): void => {
-      if (type === 'add' && !isView(object)) events.ownVolume(object)
+      if (type === 'add' && !isMirrored(object)) events.ownVolume(object)
       events.volume(object.metadata.name!)
     }
     this.#stops.push(
@@ -178,9 +180,13 @@ export class Session extends View {
         const { type, object } = event
         const { volumeName } = object['spec']
         if (type === 'delete' || (type === 'update' && event.old['spec'].volumeName !== volumeName))
-          events.volume(volumeName ?? viewName(object))
-        if (type === 'update' && ownVolumeOf(event.old, this) === undefined && ownVolumeOf(object, this) !== undefined)
-          this.#lookAtUsers(object, events)
+          events.volume(volumeName ?? getDefaultVolumeName(object))
+        if (
+          type === 'update' &&
+          findTenantVolume(event.old, this) === undefined &&
+          findTenantVolume(object, this) !== undefined
+        )
+          this.#enqueueClaimUsers(object, events)
       }),
       snapshots.onEvent(({ type, object }) => {
         if (type === 'delete') events.volume(object['status']?.boundVolumeSnapshotContentName ?? contentName(object))
@@ -198,7 +204,8 @@ export class Session extends View {
         const name = pod.metadata.name!
         const gone = event.type === 'delete'
         if (gone) this.outdatedPods.forget(pod)
-        if (event.type !== 'update' || !isOnlyBound(event.old, pod)) this.#count(namespace, pod, gone, events)
+        if (event.type !== 'update' || !isOnlyBound(event.old, pod))
+          this.#updatePodReferences(namespace, pod, gone, events)
         const over =
           this.walls.quota !== undefined && event.type === 'update' && !isTerminal(event.old) && isTerminal(pod)
         if (over || event.type !== 'update' || specChanged('Pod', event.old, pod)) events.down('Pod', namespace, name)
@@ -208,65 +215,65 @@ export class Session extends View {
           for (const use of tokenUses(pod)) if (use.pod !== undefined) events.token(use)
           certificateUses(pod).forEach(events.certificate)
         }
-        if (node !== undefined && gone) events.node(node, NODE_LINGER)
+        if (node !== undefined && gone) events.node(node, NODE_RETENTION_MS)
         else if (node !== undefined && this.nodes.get(node) === undefined) events.node(node, 0)
       }),
     )
   }
 
   /** Updates the references of a pod, and queues the objects that became needed or unneeded. */
-  #count(namespace: string, pod: KubeObject, gone: boolean, events: SessionEvents): void {
+  #updatePodReferences(namespace: string, pod: KubeObject, gone: boolean, events: SessionEvents): void {
     const keys = new Set<string>()
-    const hasUnknownNode = isBoundHere(pod) && this.hostNode(pod['spec'].nodeName as string) === undefined
+    const hasUnknownNode = isBoundByTenant(pod) && this.hostNode(pod['spec'].nodeName as string) === undefined
     // A pod that cannot be synced refers to nothing. A pod that is already on the host keeps its references.
-    const stays = hasUnknownNode || (!wasOnHost(pod) && withheld(pod, this) !== undefined)
+    const stays = hasUnknownNode || (!wasOnHost(pod) && validateNewPod(pod, this) !== undefined)
     if (!gone && !stays) {
-      const references = referencesOf(pod)
+      const references = getReferences(pod)
       for (const name of references.configMaps) keys.add(`ConfigMap/${namespace}/${name}`)
       for (const name of references.secrets) keys.add(`Secret/${namespace}/${name}`)
       for (const use of trustUses(pod)) keys.add(`Trust/${namespace}/${trustKey(use)}`)
       for (const use of tokenUses(pod)) keys.add(`Token/${namespace}/${tokenKey(use)}`)
       for (const use of certificateUses(pod)) keys.add(`Certificate/${namespace}/${certificateKey(use)}`)
     }
-    for (const key of this.usage.set(`${namespace}/${pod.metadata.name!}`, keys)) {
+    for (const key of this.references.set(`${namespace}/${pod.metadata.name!}`, keys)) {
       const slash = key.indexOf('/', key.indexOf('/') + 1)
       const rest = key.slice(slash + 1)
       if (key.startsWith('Token/')) events.token(parseTokenKey(namespace, rest))
       else if (key.startsWith('Certificate/')) {
         const use = parseCertificateKey(namespace, rest)
-        this.certificates.want(use, this.usage.has(key))
+        this.certificates.want(use, this.references.has(key))
         events.certificate(use)
       } else if (key.startsWith('Trust/')) {
         const use = parseTrustKey(rest)
-        this.bundles.want(use, this.usage.has(key))
+        this.bundles.want(use, this.references.has(key))
         events.trust(use)
       } else events.down(key.startsWith('ConfigMap/') ? 'ConfigMap' : 'Secret', namespace, rest)
     }
   }
 
   /** Updates the references of an object that is not a pod. */
-  #use(kind: SyncedKind, object: KubeObject, gone: boolean, events: SessionEvents): void {
+  #updateReferences(kind: SyncedKind, object: KubeObject, gone: boolean, events: SessionEvents): void {
     const { uses } = this.kinds.of(kind)
     if (uses === undefined) return
     const keys = new Set(gone ? [] : uses(object, this))
     const user = `${kind}/${object.metadata.namespace ?? ''}/${object.metadata.name!}`
-    for (const key of this.usage.set(user, keys)) {
+    for (const key of this.references.set(user, keys)) {
       const [used, namespace, name] = key.split('/') as ['ConfigMap' | 'Secret', string, string]
       events.down(used, namespace, name)
     }
   }
 
   /** Queues the objects that name a class, after classes have changed: they may be newly allowed or rejected. */
-  reclassify(): void {
+  enqueueClassUsers(): void {
     const events = this.#events
     if (events === undefined) return
-    for (const kind of LED_KINDS)
+    for (const kind of ROUTING_KINDS)
       for (const object of this.informers[kind].list()) {
-        this.#use(kind, object, false, events)
+        this.#updateReferences(kind, object, false, events)
         events.down(kind, object.metadata.namespace!, object.metadata.name!)
       }
-    for (const pod of this.informers.Pod.byIndex(CLASSED, 'yes')) {
-      this.#count(pod.metadata.namespace!, pod, false, events)
+    for (const pod of this.informers.Pod.byIndex(RUNTIME_CLASS_INDEX, 'yes')) {
+      this.#updatePodReferences(pod.metadata.namespace!, pod, false, events)
       events.down('Pod', pod.metadata.namespace!, pod.metadata.name!)
     }
     for (const { metadata, ...claim } of this.informers.PersistentVolumeClaim.list())

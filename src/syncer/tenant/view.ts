@@ -1,42 +1,42 @@
 /** The lookups for one tenant, in its own caches and in the host's. */
 import { isClusterDnsService } from '../../apiserver/registry/services/cluster-dns.ts'
-import { newestDefault } from '../../apiserver/admission/defaults/class.ts'
+import { findNewestDefault } from '../../apiserver/admission/defaults/class.ts'
 import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { Node } from '../../controllers/objects.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { labelSelectorOf, matchesLabels, type LabelSelectorObject } from '../../machinery/selector/labels.ts'
 import type {
-  Made,
+  GeneratedSecret,
   Tenant,
   TenantView,
   ClassKind,
-  Own,
-  Target,
-  Server,
+  ReferenceSource,
+  ReferenceTarget,
+  ControlPlaneEndpoint,
   LabelledNodes,
-  Priority,
-  Runtime,
+  HostPriorityClass,
+  HostRuntimeClass,
   LinkedService,
   TenantStorage,
 } from '../types.ts'
-import { Caches } from './caches.ts'
+import { TenantCaches } from './caches.ts'
 import { classAnnotations } from '../from-host/classes.ts'
-import { kindsOf, REFERRED, type Kinds, type SyncedKind } from '../resources/registry.ts'
-import { annotations, COPIED_KEYS_ANNOTATION, SOURCE } from '../identity.ts'
+import { kindsOf, SYNCED_ON_REFERENCE, type Kinds, type SyncedKind } from '../resources/registry.ts'
+import { annotations, COPIED_KEYS_ANNOTATION, SOURCE_VERSION_ANNOTATION } from '../identity.ts'
 import { isGranted } from '../resources/gateway/grants.ts'
 import { isInForce } from '../resources/disruption-budget.ts'
-import { isWallPolicy, wallPolicy } from '../resources/network-policy.ts'
+import { isIsolationPolicyName, createIsolationPolicy } from '../resources/network-policy.ts'
 import { wasOnHost } from '../resources/pod/binding.ts'
-import { isBlanket } from '../resources/pod/tolerations.ts'
-import { Pairs } from '../host/pairs.ts'
+import { isWildcardToleration } from '../resources/pod/tolerations.ts'
+import { SyncedRevisions } from '../host/pairs.ts'
 import { TenantNodes } from '../from-host/nodes/tenant-nodes.ts'
 import type { HostRules } from '../policy/host-rules.ts'
 import { tokenKey, type TokenUse } from '../resources/projected/token-use.ts'
-import { Usage } from './reference-counter.ts'
-import { defaultWalls, rulesWithin, type Walls, type Toleration } from '../policy/isolation.ts'
-import { Window } from '../throttle/pending-pods.ts'
-import { isView } from '../resources/classes.ts'
+import { ReferenceCounter } from './reference-counter.ts'
+import { defaultIsolation, getEffectiveRules, type IsolationPolicy, type Toleration } from '../policy/isolation.ts'
+import { PendingPodLimit } from '../throttle/pending-pods.ts'
+import { isMirrored } from '../resources/classes.ts'
 import type { HostAddresses } from '../policy/network-isolation.ts'
 
 /** The host lookups that a session needs. */
@@ -47,7 +47,7 @@ export interface HostSide {
   taints(): readonly string[]
   /** Names of the extended resources on host nodes. */
   resources(): ReadonlySet<string>
-  servers(): readonly Server[]
+  servers(): readonly ControlPlaneEndpoint[]
   storage(): TenantStorage
   hostAddresses(): HostAddresses
   /** See TenantView. */
@@ -58,91 +58,93 @@ export interface HostSide {
   addressRefusal(address: string): string | undefined
   podOf(namespace: string, hostName: string): { readonly name: string; readonly uid: string } | undefined
   offered(kind: ClassKind, rules: HostRules): readonly string[]
-  priorities(rules: HostRules): readonly Priority[]
-  runtimes(rules: HostRules): readonly Runtime[]
+  priorities(rules: HostRules): readonly HostPriorityClass[]
+  runtimes(rules: HostRules): readonly HostRuntimeClass[]
   hostnameRefusal(ingress: KubeObject, host: KubeObject | undefined): string | undefined
   /** Whether the owner of one of these addresses must be resolved again. */
   isDue(addresses: readonly string[]): boolean
 }
 
 /** Index of pods that tolerate all taints. */
-export const TOLERANT = 'tolerant'
+export const TOLERATES_ALL_INDEX = 'tolerant'
 
 /** Index of pods that name a runtime class and have not been on the host. */
-export const CLASSED = 'classed'
+export const RUNTIME_CLASS_INDEX = 'classed'
 
 /** Limit on a tenant's new pods that wait for the host's scheduler at once. */
-export const WINDOW = 64
+export const MAX_PENDING_PODS = 64
 
 /** The key of unscheduled pods in the index by node. */
-export const NOWHERE = ''
+export const UNSCHEDULED = ''
 
-export class View implements TenantView {
+export class CachedTenantView implements TenantView {
   readonly tenant: Tenant
   readonly rules: HostRules
-  readonly walls: Walls
+  readonly walls: IsolationPolicy
   readonly kinds: Kinds
-  readonly caches: Caches
-  readonly informers: Caches['informers']
+  readonly caches: TenantCaches
+  readonly informers: TenantCaches['informers']
   readonly nodes: TenantNodes
   readonly namespaces: Informer
   readonly volumes: Informer
-  readonly usage = new Usage()
+  readonly references = new ReferenceCounter()
   /** The objects that the last resync found in sync. */
-  readonly pairs = new Pairs()
+  readonly syncedRevisions = new SyncedRevisions()
   /** The pods that the host's scheduler has not processed yet. */
-  readonly window = new Window(WINDOW)
+  readonly window = new PendingPodLimit(MAX_PENDING_PODS)
   /** Empty until the cluster's DNS server has been started for the first pod. */
   nameServers: readonly string[] = []
   readonly #host: HostSide
 
   constructor(tenant: Tenant, host: HostSide) {
     this.tenant = tenant
-    this.walls = tenant.walls ?? defaultWalls
-    this.rules = rulesWithin(host.rules, this.walls)
+    this.walls = tenant.walls ?? defaultIsolation
+    this.rules = getEffectiveRules(host.rules, this.walls)
     this.kinds = kindsOf(host.rules)
     this.#host = host
     const { client } = tenant
-    this.caches = new Caches(client, host.rules, (kind) => this.offered(kind).length > 0, tenant.mixed)
+    this.caches = new TenantCaches(client, host.rules, (kind) => this.offered(kind).length > 0, tenant.mixed)
     this.informers = this.caches.informers
     this.nodes = new TenantNodes(client, host.nodes, () => host.resources())
     this.namespaces = client.informer(resources.namespaces)
     this.volumes = client.informer(resources.persistentvolumes)
-    this.informers.Pod.addIndex('node', (pod) => [pod['spec'].nodeName ?? NOWHERE])
-    this.informers.Pod.addIndex(CLASSED, (pod) =>
+    this.informers.Pod.addIndex('node', (pod) => [pod['spec'].nodeName ?? UNSCHEDULED])
+    this.informers.Pod.addIndex(RUNTIME_CLASS_INDEX, (pod) =>
       pod['spec'].runtimeClassName !== undefined && !wasOnHost(pod) ? ['yes'] : [],
     )
-    this.informers.Pod.addIndex(TOLERANT, (pod) =>
-      (pod['spec'].tolerations ?? []).some((t: Toleration) => isBlanket(t)) ? ['yes'] : [],
+    this.informers.Pod.addIndex(TOLERATES_ALL_INDEX, (pod) =>
+      (pod['spec'].tolerations ?? []).some((t: Toleration) => isWildcardToleration(t)) ? ['yes'] : [],
     )
   }
 
   /** Starts the cluster's DNS server, and records its addresses. */
-  async nameIt(): Promise<void> {
+  async ensureDns(): Promise<void> {
     if (this.nameServers.length === 0) this.nameServers = (await this.tenant.names?.()) ?? []
   }
 
   get(kind: SyncedKind, namespace: string, name: string): KubeObject | undefined {
-    if (kind === 'NetworkPolicy' && isWallPolicy(name)) {
+    if (kind === 'NetworkPolicy' && isIsolationPolicyName(name)) {
       // Either cache may report a new namespace first.
       const exists = this.namespaces.get('', namespace) !== undefined || this.informers.Pod.list(namespace).length > 0
-      return exists && this.walls.networkPolicy !== undefined ? wallPolicy(namespace, name, this.tenant.uid) : undefined
+      return exists && this.walls.networkPolicy !== undefined
+        ? createIsolationPolicy(namespace, name, this.tenant.uid)
+        : undefined
     }
     return this.informers[kind].get(namespace, name)
   }
 
   /** Whether an object belongs on the host. */
-  wanted(kind: SyncedKind, object: KubeObject): boolean {
+  shouldSync(kind: SyncedKind, object: KubeObject): boolean {
     const { namespace, name } = object.metadata
     if (kind === 'Pod') return true
     if (kind === 'Service') return !(namespace === 'default' && name === 'kubernetes') && !isClusterDnsService(object)
     if (kind === 'PodDisruptionBudget') return isInForce(object)
-    if (!REFERRED.has(kind)) return this.kinds.of(kind).wanted?.(object) ?? true
-    return this.usage.has(`${kind}/${namespace!}/${name!}`)
+    if (!SYNCED_ON_REFERENCE.has(kind)) return this.kinds.of(kind).shouldSync?.(object) ?? true
+    return this.references.has(`${kind}/${namespace!}/${name!}`)
   }
 
-  tokenWanted(use: TokenUse): boolean {
-    return this.usage.has(`Token/${use.namespace}/${tokenKey(use)}`)
+  isTokenUsed(use: TokenUse): boolean {
+    return this.references.has(`Token/${use.namespace}/${tokenKey(use)}`)
   }
 
   hostName(kind: 'Service' | 'Gateway', namespace: string, name: string): string | undefined {
@@ -157,16 +159,16 @@ export class View implements TenantView {
     return Object.keys(this.get(kind, namespace, name)?.['data'] ?? {})
   }
 
-  hasCopy(namespace: string, made: Made, { metadata }: KubeObject): boolean {
+  hasCopy(namespace: string, made: GeneratedSecret, { metadata }: KubeObject): boolean {
     const recorded = this.get('Secret', namespace, made.name)?.metadata.annotations
     if (recorded?.[annotations.revision] !== metadata.resourceVersion) return false
     // A copy in the legacy format has no labels.
     if (recorded?.[COPIED_KEYS_ANNOTATION] === undefined) return false
     const source = this.#host.secretVersion(metadata.namespace!, made.host)
-    return source === undefined || recorded?.[SOURCE] === source
+    return source === undefined || recorded?.[SOURCE_VERSION_ANNOTATION] === source
   }
 
-  addressRefusal(address: string): string | undefined {
+  checkAddress(address: string): string | undefined {
     return this.#host.addressRefusal(address)
   }
 
@@ -174,7 +176,7 @@ export class View implements TenantView {
     return this.#host.isDue(addresses)
   }
 
-  namespacesWith(selector: LabelSelectorObject): readonly string[] {
+  selectNamespaces(selector: LabelSelectorObject): readonly string[] {
     const parsed = labelSelectorOf(selector)
     return this.namespaces
       .list()
@@ -185,7 +187,7 @@ export class View implements TenantView {
 
   classOf(kind: ClassKind, name: string): 'host' | 'own' | undefined {
     const existing = this.caches.classes[kind].get('', name)
-    if (existing !== undefined && !isView(existing)) return 'own'
+    if (existing !== undefined && !isMirrored(existing)) return 'own'
     return this.offered(kind).includes(name) ? 'host' : undefined
   }
 
@@ -193,11 +195,11 @@ export class View implements TenantView {
     return this.#host.offered(kind, this.rules)
   }
 
-  priorities(): readonly Priority[] {
+  priorities(): readonly HostPriorityClass[] {
     return this.#host.priorities(this.rules)
   }
 
-  runtimes(): readonly Runtime[] {
+  runtimes(): readonly HostRuntimeClass[] {
     return this.#host.runtimes(this.rules)
   }
 
@@ -206,7 +208,7 @@ export class View implements TenantView {
   }
 
   defaultClass(kind: ClassKind): string | undefined {
-    return newestDefault(this.caches.classes[kind].list(), classAnnotations(kind))
+    return findNewestDefault(this.caches.classes[kind].list(), classAnnotations(kind))
   }
 
   podOf(namespace: string, hostName: string): { readonly name: string; readonly uid: string } | undefined {
@@ -229,7 +231,7 @@ export class View implements TenantView {
     return this.volumes.get('', name) ?? this.caches.contents.get('', name)
   }
 
-  hostnameRefusal(ingress: KubeObject, host: KubeObject | undefined): string | undefined {
+  checkHostnames(ingress: KubeObject, host: KubeObject | undefined): string | undefined {
     return this.#host.hostnameRefusal(ingress, host)
   }
 
@@ -241,7 +243,7 @@ export class View implements TenantView {
     return this.informers.Gateway.get(namespace, name)
   }
 
-  granted(own: Own, target: Target): boolean {
+  isGranted(own: ReferenceSource, target: ReferenceTarget): boolean {
     return isGranted(this.informers.ReferenceGrant.list(target.namespace), own, target)
   }
 
@@ -253,7 +255,7 @@ export class View implements TenantView {
     return this.#host.hostAddresses()
   }
 
-  get servers(): readonly Server[] {
+  get servers(): readonly ControlPlaneEndpoint[] {
     return this.#host.servers()
   }
 
@@ -278,7 +280,7 @@ export class View implements TenantView {
   }
 
   /** Whether the tenant sees all nodes on which its pods can be. */
-  get seesAll(): boolean {
-    return this.tenant.nodeView === 'all' || this.nodes.isEverywhere
+  get seesAllNodes(): boolean {
+    return this.tenant.nodeView === 'all' || this.nodes.hasHostDaemonSet
   }
 }

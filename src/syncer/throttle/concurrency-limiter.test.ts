@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Limiter } from './concurrency-limiter.ts'
+import { ConcurrencyLimiter } from './concurrency-limiter.ts'
 
 const settled = () => new Promise((resolve) => setImmediate(resolve))
 
 function limiter(options: { initial?: number; min?: number; max?: number } = {}) {
   const clock = { now: 0 }
-  return { clock, limiter: new Limiter({ steady: () => clock.now, ...options }) }
+  return { clock, limiter: new ConcurrencyLimiter({ steady: () => clock.now, ...options }) }
 }
 
 /**
  * A host that always has more to do, for so many answers. `takes`: milliseconds of a write that begins beside so many
  * others. Gives the limit after each answer.
  */
-async function load(l: Limiter, clock: { now: number }, answers: number, takes: (beside: number) => number) {
+async function load(l: ConcurrencyLimiter, clock: { now: number }, answers: number, takes: (beside: number) => number) {
   const running: { readonly ends: number; readonly took: number }[] = []
   const limits: number[] = []
   let asked = 0
@@ -122,7 +122,7 @@ test('ConcurrencyLimiter raises the limit by one per round of successes, and wak
 test('ConcurrencyLimiter parks surplus workers until the limit grows or it is closed', async () => {
   const { limiter: l } = limiter({ initial: 2, max: 64 })
   const seated: number[] = []
-  for (let i = 0; i < 40; i++) void l.seat(i).then(() => seated.push(i))
+  for (let i = 0; i < 40; i++) void l.admitWorker(i).then(() => seated.push(i))
   await settled()
   const first = seated.length
   assert.ok(first > 2 && first < 40, String(first))

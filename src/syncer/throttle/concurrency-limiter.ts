@@ -6,7 +6,7 @@
  * trial. If responses stay as slow, concurrency was not the cause, and the limit is restored.
  */
 
-export interface LimiterOptions {
+export interface ConcurrencyLimiterOptions {
   /** @default 32 */
   readonly initial?: number
   /** @default 2 */
@@ -18,22 +18,22 @@ export interface LimiterOptions {
 }
 
 /** Workers allowed beyond the limit, because much work needs no write. */
-const SPARE = 16
+const SPARE_WORKERS = 16
 /** A response that takes at most this long never counts as slow. */
-const SLOW = 500
+const SLOW_THRESHOLD_MS = 500
 /** A response is slow if it takes more than this multiple of the baseline. */
-const FACTOR = 4
+const SLOW_FACTOR = 4
 /** This many consecutive slow responses start a trial, and the median of this many responses decides it. */
-const RUN = 9
+const SAMPLE_SIZE = 9
 /** A trial succeeds if latency drops to this fraction or less. */
-const HELPED = 0.75
+const TRIAL_SUCCESS_RATIO = 0.75
 /** A trial is abandoned after this time, because too few writes of its kind have occurred. */
-const PATIENCE = 30_000
+const TRIAL_TIMEOUT_MS = 30_000
 
 /** Latencies of one kind of write, in milliseconds. */
-interface Times {
+interface Latencies {
   /** The baseline: the lowest latency seen, or one that a trial showed to be independent of concurrency. */
-  usual: number
+  baseline: number
   /** The current run of slow responses. */
   slow: number[]
 }
@@ -49,19 +49,19 @@ interface Trial {
   readonly after: number[]
 }
 
-export class Limiter {
-  readonly #options: Required<LimiterOptions>
+export class ConcurrencyLimiter {
+  readonly #options: Required<ConcurrencyLimiterOptions>
   #limit: number
   #inFlight = 0
-  #good = 0
+  #successes = 0
   #lastCut = Number.NEGATIVE_INFINITY
-  readonly #times = new Map<string, Times>()
+  readonly #times = new Map<string, Latencies>()
   #trial: Trial | undefined
   readonly #waiting: (() => void)[] = []
   #changed = Promise.withResolvers<void>()
   #closed = false
 
-  constructor(options: LimiterOptions) {
+  constructor(options: ConcurrencyLimiterOptions) {
     this.#options = { initial: 32, min: 2, max: 256, ...options }
     this.#limit = this.#options.initial
   }
@@ -84,8 +84,8 @@ export class Limiter {
    * Resolves when the worker with this index may take work. Few workers beyond the limit are active, because work that
    * has left the fair queue no longer waits in a fair order.
    */
-  async seat(worker: number): Promise<void> {
-    while (!this.#closed && worker >= this.#limit + SPARE) await this.#changed.promise
+  async admitWorker(worker: number): Promise<void> {
+    while (!this.#closed && worker >= this.#limit + SPARE_WORKERS) await this.#changed.promise
   }
 
   /** Wakes all waiting workers. */
@@ -105,14 +105,14 @@ export class Limiter {
     this.#inFlight--
     if (overloaded) {
       this.#trial = undefined
-      this.#good = 0
+      this.#successes = 0
       // Halve at most once per round trip: the next responses still reflect the old limit.
-      if (this.#options.steady() - this.#lastCut > Math.max(100, milliseconds)) this.#cut()
+      if (this.#options.steady() - this.#lastCut > Math.max(100, milliseconds)) this.#halve()
     } else {
       const trial = this.#trial
-      if (trial !== undefined && this.#options.steady() - trial.since > PATIENCE) this.#restore(trial)
-      this.#time(milliseconds, kind)
-      if (++this.#good >= this.#limit && this.#trial === undefined) this.#set(this.#limit + 1)
+      if (trial !== undefined && this.#options.steady() - trial.since > TRIAL_TIMEOUT_MS) this.#restore(trial)
+      this.#recordLatency(milliseconds, kind)
+      if (++this.#successes >= this.#limit && this.#trial === undefined) this.#set(this.#limit + 1)
     }
     // The slot is reserved for the waiter, so that no other write takes it before the waiter runs.
     while (this.#waiting.length > 0 && this.#inFlight < this.#limit) {
@@ -121,48 +121,48 @@ export class Limiter {
     }
   }
 
-  #cut(): void {
+  #halve(): void {
     this.#lastCut = this.#options.steady()
     this.#set(Math.floor(this.#limit / 2))
   }
 
   #set(limit: number): void {
     const before = this.#limit
-    this.#good = 0
+    this.#successes = 0
     this.#limit = Math.min(this.#options.max, Math.max(this.#options.min, limit))
     if (this.#limit <= before) return
     this.#changed.resolve()
     this.#changed = Promise.withResolvers()
   }
 
-  #time(milliseconds: number, kind: string): void {
+  #recordLatency(milliseconds: number, kind: string): void {
     let times = this.#times.get(kind)
-    if (times === undefined) this.#times.set(kind, (times = { usual: milliseconds, slow: [] }))
-    if (this.#trial?.kind === kind) this.#judge(this.#trial, times, milliseconds)
-    if (milliseconds <= SLOW || milliseconds <= times.usual * FACTOR) {
-      times.usual = Math.min(times.usual, milliseconds)
+    if (times === undefined) this.#times.set(kind, (times = { baseline: milliseconds, slow: [] }))
+    if (this.#trial?.kind === kind) this.#evaluateTrial(this.#trial, times, milliseconds)
+    if (milliseconds <= SLOW_THRESHOLD_MS || milliseconds <= times.baseline * SLOW_FACTOR) {
+      times.baseline = Math.min(times.baseline, milliseconds)
       times.slow = []
       return
     }
     times.slow.push(milliseconds)
-    if (times.slow.length < RUN) return
-    const before = middle(times.slow)
+    if (times.slow.length < SAMPLE_SIZE) return
+    const before = median(times.slow)
     times.slow = []
     if (this.#trial !== undefined || this.#limit === this.#options.min) return
     this.#trial = { kind, since: this.#options.steady(), limit: this.#limit, before, after: [] }
-    this.#cut()
+    this.#halve()
   }
 
-  #judge(trial: Trial, times: Times, milliseconds: number): void {
+  #evaluateTrial(trial: Trial, times: Latencies, milliseconds: number): void {
     // Writes that started before the trial do not count.
     if (this.#options.steady() - milliseconds < trial.since) return
     trial.after.push(milliseconds)
-    if (trial.after.length < RUN) return
+    if (trial.after.length < SAMPLE_SIZE) return
     this.#trial = undefined
     times.slow = []
-    const after = middle(trial.after)
-    if (after <= trial.before * HELPED) return
-    times.usual = after
+    const after = median(trial.after)
+    if (after <= trial.before * TRIAL_SUCCESS_RATIO) return
+    times.baseline = after
     this.#restore(trial)
   }
 
@@ -172,4 +172,4 @@ export class Limiter {
   }
 }
 
-const middle = (numbers: readonly number[]): number => numbers.toSorted((a, b) => a - b)[numbers.length >> 1]!
+const median = (numbers: readonly number[]): number => numbers.toSorted((a, b) => a - b)[numbers.length >> 1]!

@@ -3,10 +3,10 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import type { KubeObject } from '../../machinery/object.ts'
 import { tenantPod } from '../fixture.ts'
-import { lookedAt, Window } from './pending-pods.ts'
+import { isProcessedByScheduler, PendingPodLimit } from './pending-pods.ts'
 
 test('PendingPodLimit parks keys beyond the limit, and releases them in order', () => {
-  const window = new Window(2)
+  const window = new PendingPodLimit(2)
   assert.deepEqual(
     ['a', 'b', 'c', 'd', 'a'].map((key) => window.enter(key)),
     [true, true, false, false, true],
@@ -25,7 +25,7 @@ test('PendingPodLimit never exceeds the limit or loses a key', () => {
       fc.integer({ min: 1, max: 4 }),
       fc.array(fc.tuple(fc.boolean(), fc.nat(9)), { maxLength: 200 }),
       (limit, steps) => {
-        const window = new Window(limit)
+        const window = new PendingPodLimit(limit)
         const wanting = new Set<string>()
         const enter = (key: string) => {
           if (window.enter(key)) wanting.delete(key)
@@ -50,9 +50,12 @@ test('PendingPodLimit never exceeds the limit or loses a key', () => {
 
 test('isProcessedByScheduler is true for a bound, unschedulable or gated pod', () => {
   const pod = (spec: object, status?: object): KubeObject => ({ ...tenantPod(), spec, ...(status && { status }) })
-  assert.equal(lookedAt(pod({}, {})), false)
-  assert.equal(lookedAt(pod({ schedulingGates: [] }, { conditions: [{ type: 'Ready', status: 'False' }] })), false)
-  assert.equal(lookedAt(pod({ nodeName: 'n' })), true)
-  assert.equal(lookedAt(pod({}, { conditions: [{ type: 'PodScheduled', status: 'False' }] })), true)
-  assert.equal(lookedAt(pod({ schedulingGates: [{ name: 'g' }] })), true)
+  assert.equal(isProcessedByScheduler(pod({}, {})), false)
+  assert.equal(
+    isProcessedByScheduler(pod({ schedulingGates: [] }, { conditions: [{ type: 'Ready', status: 'False' }] })),
+    false,
+  )
+  assert.equal(isProcessedByScheduler(pod({ nodeName: 'n' })), true)
+  assert.equal(isProcessedByScheduler(pod({}, { conditions: [{ type: 'PodScheduled', status: 'False' }] })), true)
+  assert.equal(isProcessedByScheduler(pod({ schedulingGates: [{ name: 'g' }] })), true)
 })

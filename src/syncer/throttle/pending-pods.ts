@@ -7,7 +7,7 @@ import type { KubeObject } from '../../machinery/object.ts'
  * Invariants: a key is open or parked, never both; `open` holds at most `limit` keys; while a key is parked, `open` is
  * full or about to be filled by the key that `leave` returned.
  */
-export class Window {
+export class PendingPodLimit {
   readonly #limit: number
   readonly #open = new Set<string>()
   /** In order of arrival. */
@@ -51,7 +51,7 @@ export class Window {
 }
 
 /** Whether the host's scheduler has processed a pod, or will ignore it until its scheduling gates are removed. */
-export function lookedAt(pod: KubeObject): boolean {
+export function isProcessedByScheduler(pod: KubeObject): boolean {
   const scheduled = (pod['status']?.conditions ?? []).some((c: { type: string }) => c.type === 'PodScheduled')
   return scheduled || pod['spec'].nodeName !== undefined || (pod['spec'].schedulingGates ?? []).length > 0
 }

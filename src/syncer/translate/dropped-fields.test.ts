@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { dropped } from './dropped-fields.ts'
+import { findDroppedFields } from './dropped-fields.ts'
 
 test('findDroppedFields reports exactly the fields that the host dropped', () => {
   const asked = {
@@ -14,10 +14,10 @@ test('findDroppedFields reports exactly the fields that the host dropped', () =>
     tolerations: [{ key: 'of-the-host' }, { key: 'a', value: 'x' }],
     containers: [{ name: 'sidecar' }, { name: 'main', image: 'mirror/i', lifecycle: {} }],
   }
-  assert.deepEqual(dropped(asked, got, 'spec'), [
+  assert.deepEqual(findDroppedFields(asked, got, 'spec'), [
     'spec.hostUsers',
     'spec.resources',
     'spec.containers[main].lifecycle.stopSignal',
   ])
-  assert.deepEqual(dropped(asked, structuredClone(asked), 'spec'), [])
+  assert.deepEqual(findDroppedFields(asked, structuredClone(asked), 'spec'), [])
 })

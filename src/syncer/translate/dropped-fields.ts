@@ -3,20 +3,20 @@
  */
 
 /** Returns the paths of requested fields that are missing, such as `spec.hostUsers`. Empty values are ignored. */
-export function dropped(requested: unknown, stored: unknown, path: string): string[] {
+export function findDroppedFields(requested: unknown, stored: unknown, path: string): string[] {
   const out: string[] = []
   // Fast path: every pod is checked, and fields are rarely missing.
-  if (!isSame(requested, stored)) collect(requested, stored, path, out)
+  if (!containsAll(requested, stored)) collect(requested, stored, path, out)
   return out
 }
 
 /** Whether every requested field is present at the same position. */
-function isSame(requested: unknown, stored: unknown): boolean {
+function containsAll(requested: unknown, stored: unknown): boolean {
   if (typeof requested !== 'object' || requested === null) return true
   if (typeof stored !== 'object' || stored === null || Array.isArray(requested) !== Array.isArray(stored)) return false
   for (const key in requested) {
     const [value, storedValue] = [(requested as Record<string, unknown>)[key], (stored as Record<string, unknown>)[key]]
-    if (storedValue === undefined || storedValue === null || !isSame(value, storedValue)) return false
+    if (storedValue === undefined || storedValue === null || !containsAll(value, storedValue)) return false
     // List items are identified by name.
     if (key === 'name' && value !== storedValue) return false
   }
@@ -31,7 +31,7 @@ function collect(requested: unknown, stored: unknown, path: string, out: string[
   }
   if (typeof requested !== 'object' || typeof stored !== 'object') return
   if (Array.isArray(requested)) {
-    if (Array.isArray(stored)) items(requested, stored, path, out)
+    if (Array.isArray(stored)) collectItems(requested, stored, path, out)
     return
   }
   for (const key of Object.keys(requested)) {
@@ -42,7 +42,7 @@ function collect(requested: unknown, stored: unknown, path: string, out: string[
   }
 }
 
-function items(requested: readonly unknown[], stored: readonly unknown[], path: string, out: string[]): void {
+function collectItems(requested: readonly unknown[], stored: readonly unknown[], path: string, out: string[]): void {
   for (const [index, item] of requested.entries()) {
     const name = nameOf(item)
     if (name !== undefined) collect(item, stored.find((one) => nameOf(one) === name) ?? item, `${path}[${name}]`, out)

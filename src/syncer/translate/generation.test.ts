@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../machinery/object.ts'
-import { translated } from '../resources/translation.ts'
+import { translateToHost } from '../resources/translation.ts'
 import { tenantView } from '../fixture.ts'
 import { kindsOf, type SyncedKind } from '../resources/registry.ts'
 
@@ -17,7 +17,7 @@ const badge = (generation: number, colour: string): KubeObject => ({
 
 /** The status that `object` gets while the host has the blue badge at generation 2. */
 function statusOf(object: KubeObject, status: object): unknown {
-  const blue = translated(view, kind, badge(7, 'blue')).object!
+  const blue = translateToHost(view, kind, badge(7, 'blue')).object!
   const host = { ...blue, metadata: { ...blue.metadata, generation: 2 }, status }
   return kindsOf(view.rules).of(kind).toTenant!(object, host, view).status
 }

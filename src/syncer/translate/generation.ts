@@ -3,7 +3,7 @@
  * created again, be changed by a webhook, or receive several changes of the tenant in one write.
  */
 import type { KubeObject } from '../../machinery/object.ts'
-import { isApplied, stamp, touchedSince } from './last-applied.ts'
+import { isApplied, applyMetadata, touchedSince } from './last-applied.ts'
 import type { Descriptor, TenantView } from '../types.ts'
 
 /**
@@ -43,6 +43,6 @@ export function withGenerationCheck(descriptor: Descriptor): Descriptor {
 function hasTenantSpec(descriptor: Descriptor, object: KubeObject, host: KubeObject, view: TenantView): boolean {
   const translation = descriptor.toHost(object, view, host)
   if (!('object' in translation)) return false
-  const desired = stamp(descriptor, translation.object, object, view, translation.annotations, host).object
-  return isApplied(desired, host) || descriptor.change(desired, host, touchedSince(desired, host)) === undefined
+  const desired = applyMetadata(descriptor, translation.object, object, view, translation.annotations, host).object
+  return isApplied(desired, host) || descriptor.buildPatch(desired, host, touchedSince(desired, host)) === undefined
 }

@@ -4,13 +4,13 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { invalid } from '../../machinery/field.ts'
 import { errors } from '../../machinery/status.ts'
 import { tenantView } from '../fixture.ts'
-import { hostRefusal } from './host-errors.ts'
+import { translateHostError } from './host-errors.ts'
 
 const { tenant } = tenantView({ mode: 'single' })
 const named = (name: string, namespace: string): KubeObject => ({ kind: 'Service', metadata: { name, namespace } })
 const service = named('web', 'shop')
 const desired = named('web-x-shop-x-acme', 'team')
-const told = (error: unknown, host = desired) => hostRefusal(error, host, service, tenant)
+const told = (error: unknown, host = desired) => translateHostError(error, host, service, tenant)
 
 test("translateHostError replaces host names with the tenant's names", () => {
   const why = invalid(

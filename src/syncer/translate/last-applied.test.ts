@@ -3,9 +3,9 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { applyMergePatch } from '../../machinery/patch/merge.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
-import { isApplied, metadataChange, stamp, touchedSince } from './last-applied.ts'
+import { isApplied, diffMetadata, applyMetadata, touchedSince } from './last-applied.ts'
 import { tenantPod, tenantView } from '../fixture.ts'
-import { annotations, identityOf, labels, MANAGER } from '../identity.ts'
+import { annotations, identityOf, labels, MANAGED_BY_VALUE } from '../identity.ts'
 
 const view = tenantView()
 const { tenant } = view
@@ -22,7 +22,7 @@ function hostOf(own: Own, host?: KubeObject): KubeObject {
   source.metadata = { ...source.metadata, ...own }
   const desired = { metadata: { name: 'web', namespace: 'h' }, spec: { image: own.image ?? 'a' } }
   const parts = (object: KubeObject) => object['spec'] as Record<string, unknown>
-  return stamp({ kind: 'Pod', parts }, desired, source, view, {}, host).object
+  return applyMetadata({ kind: 'Pod', parts }, desired, source, view, {}, host).object
 }
 
 const patched = (host: KubeObject, change: object | undefined) =>
@@ -52,7 +52,7 @@ test("a tenant's labels and annotations cannot change the identity of a host obj
     fc.property(map, map, (l, a) => {
       const host = hostOf({ labels: l, annotations: a })
       assert.deepEqual(identityOf(host), { tenant: tenant.uid, namespace: 'shop', name: 'web', uid: 'u-web' })
-      assert.equal(host.metadata.labels![labels.managedBy], MANAGER)
+      assert.equal(host.metadata.labels![labels.managedBy], MANAGED_BY_VALUE)
       assert.equal(host.metadata.annotations![annotations.cluster], 'team/acme')
       assert.equal(host.metadata.annotations![annotations.form], '2')
       assert.equal(Object.getPrototypeOf(host.metadata.labels), Object.prototype)
@@ -72,11 +72,11 @@ test('the metadata patch applies the desired keys, keeps foreign keys and conver
       host.metadata.labels!['webhook.example/added'] = 'yes'
       host.metadata.annotations!['webhook.example/added'] = 'yes'
       const desired = hostOf({ labels: l2, annotations: a2 })
-      const now = patched(host, metadataChange(desired, host))
+      const now = patched(host, diffMetadata(desired, host))
       const others = { 'webhook.example/added': 'yes' }
       assert.deepEqual(sorted(now.metadata.labels!), sorted({ ...desired.metadata.labels, ...others }))
       assert.deepEqual(sorted(now.metadata.annotations!), sorted({ ...desired.metadata.annotations, ...others }))
-      assert.equal(metadataChange(desired, now), undefined)
+      assert.equal(diffMetadata(desired, now), undefined)
     }),
   )
 })
@@ -86,8 +86,8 @@ test('the metadata patch keeps a change by the host until the tenant changes the
   const host = hostOf(first)
   host.metadata.labels = { ...host.metadata.labels, app: 'host', old: 'host' }
   delete host.metadata.labels['tier']
-  assert.equal(metadataChange(hostOf(first), host), undefined)
-  const change = metadataChange(hostOf({ labels: { app: 'b', tier: 'x' } }), host)
+  assert.equal(diffMetadata(hostOf(first), host), undefined)
+  const change = diffMetadata(hostOf({ labels: { app: 'b', tier: 'x' } }), host)
   assert.deepEqual(
     { ...(change!['labels'] as object) },
     { app: 'b' },
@@ -99,7 +99,7 @@ test('the metadata patch restores modified identity keys', () => {
   const host = hostOf({})
   host.metadata.annotations![annotations.namespace] = 'other'
   assert.deepEqual(
-    { ...(metadataChange(hostOf({}), host)!['annotations'] as object) },
+    { ...(diffMetadata(hostOf({}), host)!['annotations'] as object) },
     { [annotations.namespace]: 'shop' },
   )
 })
@@ -119,7 +119,7 @@ const former = (l: StringMap, a: StringMap): KubeObject => ({
   metadata: {
     name: 'web',
     namespace: 'h',
-    labels: { ...l, [labels.managedBy]: MANAGER, [labels.cluster]: tenant.uid },
+    labels: { ...l, [labels.managedBy]: MANAGED_BY_VALUE, [labels.cluster]: tenant.uid },
     annotations: {
       ...a,
       [annotations.cluster]: 'team/acme',
@@ -137,14 +137,14 @@ const former = (l: StringMap, a: StringMap): KubeObject => ({
 test('a host object in the legacy format is not rewritten and keeps its keys', () => {
   const own = { labels: { app: 'web', 'istio.io/rev': 'a' }, annotations: { 'linkerd.io/inject': 'enabled' } }
   const host = former({ app: 'web' }, own.annotations)
-  assert.equal(metadataChange(hostOf({ ...own, labels: { app: 'web' } }, host), host), undefined)
+  assert.equal(diffMetadata(hostOf({ ...own, labels: { app: 'web' } }, host), host), undefined)
   const desired = hostOf({ labels: { ...own.labels, app: 'b' } }, host)
-  const now = patched(host, metadataChange(desired, host))
+  const now = patched(host, diffMetadata(desired, host))
   assert.equal(now.metadata.labels!['app'], 'b')
   assert.equal(now.metadata.labels!['istio.io/rev'], undefined, 'a new key goes the new way')
   assert.equal(now.metadata.annotations!['linkerd.io/inject'], undefined, 'the tenant has taken it away')
   assert.equal(now.metadata.annotations![annotations.form], undefined)
-  assert.equal(metadataChange(hostOf({ labels: { ...own.labels, app: 'b' } }, now), now), undefined)
+  assert.equal(diffMetadata(hostOf({ labels: { ...own.labels, app: 'b' } }, now), now), undefined)
 })
 
 test('a host object has no identity if an identity key is missing', () => {
@@ -164,6 +164,6 @@ test('a host object has no identity if an identity key is missing', () => {
 
 test('the metadata patch handles maps with many keys', () => {
   const many = Object.fromEntries(Array.from({ length: 20_000 }, (_, i) => [`example.com/k${i}`, 'v']))
-  const change = metadataChange(hostOf({}), hostOf({ labels: many })) as { labels: Record<string, null> }
+  const change = diffMetadata(hostOf({}), hostOf({ labels: many })) as { labels: Record<string, null> }
   assert.equal(Object.keys(change.labels).length, 20_000)
 })

@@ -7,32 +7,32 @@
  */
 import { hash } from 'node:crypto'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
-import type { Descriptor, TenantView, Touched } from '../types.ts'
-import { annotations, DOMAIN, marks } from '../identity.ts'
-import { carriedAnnotations, carriedLabels } from './metadata.ts'
+import type { Descriptor, TenantView, IsPartChanged } from '../types.ts'
+import { annotations, DOMAIN, buildIdentityMetadata } from '../identity.ts'
+import { filterAnnotations, buildHostLabels } from './metadata.ts'
 import { isOwnershipKey } from '../policy/host-keys.ts'
 import { matches } from '../policy/host-rules.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
-const FORM = '2'
+const FORMAT_VERSION = '2'
 
 /** A fingerprint of the body that was written last: see merge/host-additions.ts. */
 export const FIELDS_ANNOTATION = `${DOMAIN}/fields`
 
 /** Whether a host object is in the legacy format. The syncer does not convert such objects. */
-export function isFormer(host: KubeObject): boolean {
+export function isLegacyFormat(host: KubeObject): boolean {
   return host.metadata.annotations?.[annotations.form] === undefined
 }
 
 /** Hashes by part: `labels/app`, `annotations/note`, `spec/image/web`. */
-type Parts = Readonly<Record<string, string>>
+type PartHashes = Readonly<Record<string, string>>
 
-function partsOf(host: KubeObject): Parts | undefined {
+function parsePartHashes(host: KubeObject): PartHashes | undefined {
   const text = host.metadata.annotations?.[annotations.parts]
   // The annotation may have been edited on the host.
   try {
     const parts = text === undefined ? undefined : (parseJson(text) as unknown)
-    return typeof parts === 'object' && parts !== null ? (parts as Parts) : undefined
+    return typeof parts === 'object' && parts !== null ? (parts as PartHashes) : undefined
   } catch {
     return undefined
   }
@@ -42,10 +42,10 @@ const digest = (value: unknown, length: number): string =>
   hash('sha256', JSON.stringify(value) ?? '', 'base64url').slice(0, length)
 
 /** A host object with its metadata, and the tenant's keys that were not synced. */
-export interface Stamped {
+export interface MetadataResult {
   readonly object: KubeObject
   /** Dropped annotations and labels that a host controller would have acted on. */
-  readonly missed: readonly string[]
+  readonly droppedKeys: readonly string[]
   /** Labels and annotations that the host added first, with another value than the tenant's. */
   readonly overruled: readonly string[]
 }
@@ -57,30 +57,30 @@ export interface Stamped {
  * @param extra additional annotations that the syncer sets
  * @param host the host object, if it exists
  */
-export function stamp(
+export function applyMetadata(
   descriptor: Pick<Descriptor, 'kind' | 'parts'>,
   desired: KubeObject,
   source: KubeObject,
   view: TenantView,
   extra: StringMap = {},
   host?: KubeObject,
-): Stamped {
+): MetadataResult {
   const { tenant } = view
-  const own = marks(source, tenant)
-  const filtered = carriedAnnotations(view, source)
-  const isLegacy = host !== undefined && isFormer(host)
+  const own = buildIdentityMetadata(source, tenant)
+  const filtered = filterAnnotations(view, source)
+  const isLegacy = host !== undefined && isLegacyFormat(host)
   const labels: StringMap = {
-    ...carriedLabels(view, descriptor.kind, source, host),
-    ...(isLegacy && keptKeys(source.metadata.labels, host, annotations.managedLabels)),
+    ...buildHostLabels(view, descriptor.kind, source, host),
+    ...(isLegacy && getLegacyKeys(source.metadata.labels, host, annotations.managedLabels)),
   }
   for (const key of Object.keys(desired.metadata.labels ?? {})) delete labels[key]
   const hostAnnotations: StringMap = {
     ...filtered.annotations,
-    ...(isLegacy && keptKeys(source.metadata.annotations, host, annotations.managedAnnotations)),
+    ...(isLegacy && getLegacyKeys(source.metadata.annotations, host, annotations.managedAnnotations)),
     ...extra,
   }
   const parts: Record<string, string> = {}
-  const last = host && partsOf(host)
+  const last = host && parsePartHashes(host)
   const overruled: string[] = []
   for (const section of ['labels', 'annotations'] as const) {
     const [wanted, actual] = [section === 'labels' ? labels : hostAnnotations, host?.metadata[section] ?? {}]
@@ -113,7 +113,7 @@ export function stamp(
       annotations: {
         ...hostAnnotations,
         ...own.annotations,
-        ...(!isLegacy && { [annotations.form]: FORM }),
+        ...(!isLegacy && { [annotations.form]: FORMAT_VERSION }),
         [annotations.applied]: applied,
         [annotations.parts]: JSON.stringify(parts),
       },
@@ -122,11 +122,11 @@ export function stamp(
   const reservedLabels = Object.keys(source.metadata.labels ?? {}).filter((key) =>
     matches(view.rules.reservedLabels, key),
   )
-  return { object, missed: isLegacy ? [] : [...filtered.missed, ...reservedLabels], overruled }
+  return { object, droppedKeys: isLegacy ? [] : [...filtered.missed, ...reservedLabels], overruled }
 }
 
 /** Returns the tenant's keys that a host object in the legacy format has untranslated. Host tools may rely on them. */
-function keptKeys(own: StringMap | undefined, host: KubeObject, list: string): StringMap {
+function getLegacyKeys(own: StringMap | undefined, host: KubeObject, list: string): StringMap {
   const out = Object.create(null) as StringMap
   for (const key of host.metadata.annotations?.[list]?.split(',') ?? [])
     if (own !== undefined && Object.hasOwn(own, key) && (host.kind === 'Pod' || !isOwnershipKey(key)))
@@ -135,8 +135,8 @@ function keptKeys(own: StringMap | undefined, host: KubeObject, list: string): S
 }
 
 /** Returns a function that reports whether the tenant has changed a part of the spec since it was last written. */
-export function touchedSince(desired: KubeObject, host: KubeObject): Touched {
-  const [now, last] = [partsOf(desired)!, partsOf(host) ?? {}]
+export function touchedSince(desired: KubeObject, host: KubeObject): IsPartChanged {
+  const [now, last] = [parsePartHashes(desired)!, parsePartHashes(host) ?? {}]
   return (part) => {
     const before = last[`spec/${part}`]
     return before === undefined ? undefined : before !== now[`spec/${part}`]
@@ -154,15 +154,15 @@ export function isApplied(desired: KubeObject, host: KubeObject): boolean {
  *
  * @param written whether other parts of the object are written anyway
  */
-export function metadataChange(
+export function diffMetadata(
   desired: KubeObject,
   host: KubeObject,
   written = false,
 ): Record<string, unknown> | undefined {
-  const last = partsOf(host)
+  const last = parsePartHashes(host)
   const change = {
-    labels: keysChange('labels', desired, host, last),
-    annotations: keysChange('annotations', desired, host, last),
+    labels: diffKeys('labels', desired, host, last),
+    annotations: diffKeys('annotations', desired, host, last),
   }
   const hostAnnotations = desired.metadata.annotations!
   const differs = (key: string): boolean =>
@@ -171,44 +171,44 @@ export function metadataChange(
   // An object without last-applied hashes is not written only to add them.
   if (!other && !written && (last === undefined || !(differs(annotations.parts) || differs(FIELDS_ANNOTATION))))
     return undefined
-  for (const key of NOTES) if (differs(key)) change.annotations[key] = hostAnnotations[key]!
+  for (const key of LAST_APPLIED_ANNOTATIONS) if (differs(key)) change.annotations[key] = hostAnnotations[key]!
   return change
 }
 
 /** The annotations that record the last write. */
-const NOTES: readonly string[] = [annotations.applied, annotations.parts, FIELDS_ANNOTATION]
+const LAST_APPLIED_ANNOTATIONS: readonly string[] = [annotations.applied, annotations.parts, FIELDS_ANNOTATION]
 
 /** Adapts a metadata patch for a write that omits the spec, so that only labels and annotations count as applied. */
-export function withoutNotes(
+export function omitSpecHashes(
   change: Record<string, unknown> | undefined,
   desired: KubeObject,
   host: KubeObject,
 ): Record<string, unknown> | undefined {
   if (change === undefined) return undefined
   const { labels, annotations: all } = change as { labels: object; annotations: Record<string, unknown> }
-  const rest = Object.fromEntries(Object.entries(all).filter(([key]) => !NOTES.includes(key)))
+  const rest = Object.fromEntries(Object.entries(all).filter(([key]) => !LAST_APPLIED_ANNOTATIONS.includes(key)))
   if (Object.keys(labels).length + Object.keys(rest).length === 0) return undefined
-  const last = partsOf(host)
+  const last = parsePartHashes(host)
   if (last !== undefined) {
-    const metadata = Object.entries(partsOf(desired)!).filter(([part]) => !part.startsWith('spec/'))
+    const metadata = Object.entries(parsePartHashes(desired)!).filter(([part]) => !part.startsWith('spec/'))
     const spec = Object.entries(last).filter(([part]) => part.startsWith('spec/'))
     rest[annotations.parts] = JSON.stringify(Object.fromEntries([...metadata, ...spec]))
   }
   return { labels, annotations: rest }
 }
 
-function keysChange(
+function diffKeys(
   section: 'labels' | 'annotations',
   desired: KubeObject,
   host: KubeObject,
-  last: Parts | undefined,
+  last: PartHashes | undefined,
 ): Record<string, string | null> {
   const want = desired.metadata[section]!
   const have = host.metadata[section] ?? {}
-  const now = partsOf(desired)!
+  const now = parsePartHashes(desired)!
   const out = Object.create(null) as Record<string, string | null>
   for (const key of Object.keys(want)) {
-    if (NOTES.includes(key) || (Object.hasOwn(have, key) && have[key] === want[key])) continue
+    if (LAST_APPLIED_ANNOTATIONS.includes(key) || (Object.hasOwn(have, key) && have[key] === want[key])) continue
     const part = `${section}/${key}`
     // The tenant has not changed this key since the last write, so the host's change stays.
     if (now[part] !== undefined && last?.[part] === now[part]) continue

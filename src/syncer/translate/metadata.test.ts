@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { tenantPod, tenantView } from '../fixture.ts'
-import { carriedLabels, hostSelector, labelKey } from './metadata.ts'
+import { buildHostLabels, translateSelector, translateLabelKey } from './metadata.ts'
 
 const KEYS = [
   'app', 'label.tenantry.dev/app', 'tenantry.dev/uid', 'a.tenantry.dev/uid', 'vcluster.loft.sh/managed-by', 'istio.io/rev',
@@ -13,7 +13,7 @@ for (const mode of ['namespaces', 'single'] as const) {
   const view = tenantView({ mode })
 
   test(`${mode}: translated label keys are distinct and valid, and never a key of the host or the syncer`, () => {
-    const hostKeys = KEYS.map((key) => labelKey(view, key))
+    const hostKeys = KEYS.map((key) => translateLabelKey(view, key))
     assert.equal(new Set(hostKeys).size, KEYS.length)
     for (const key of hostKeys) {
       const [domain, name] = key.includes('/') ? key.split('/') : ['', key]
@@ -29,11 +29,11 @@ for (const mode of ['namespaces', 'single'] as const) {
       fc.property(fc.uniqueArray(label, { maxLength: 5 }), label, (own, wanted) => {
         const pod = tenantPod()
         pod.metadata.labels = Object.fromEntries(own.map((key) => [key, 'v']))
-        const { matchLabels, matchExpressions } = hostSelector(view, {
+        const { matchLabels, matchExpressions } = translateSelector(view, {
           matchLabels: { [wanted]: 'v' },
           matchExpressions: [{ key: wanted, operator: 'Exists' }],
         })
-        const labels = carriedLabels(view, 'Pod', pod)
+        const labels = buildHostLabels(view, 'Pod', pod)
         const [key] = Object.keys(matchLabels!)
         assert.equal(matchExpressions![0]!.key, key)
         assert.equal(Object.hasOwn(labels, key!), Object.hasOwn(pod.metadata.labels, wanted))
@@ -46,7 +46,7 @@ test('single: a pod has the recommended grouping labels with tenant-specific val
   const pod = tenantPod()
   const names = (labels: Record<string, string>) => {
     pod.metadata.labels = labels
-    const host = carriedLabels(tenantView({ mode: 'single' }), 'Pod', pod)
+    const host = buildHostLabels(tenantView({ mode: 'single' }), 'Pod', pod)
     return [host['app.kubernetes.io/name'], host['app.kubernetes.io/instance']]
   }
   assert.deepEqual(names({}), ['web-x-shop-x-acme', 'web-x-shop-x-acme'])
@@ -64,6 +64,6 @@ test('ConfigMaps and Secrets lose the labels by which host controllers discover 
     ...object.metadata,
     labels: { app: 'web', 'argocd.argoproj.io/secret-type': 'cluster', grafana_dashboard: '1' },
   }
-  assert.deepEqual({ ...carriedLabels(tenantView(), 'Secret', object) }, { app: 'web' })
-  assert.deepEqual({ ...carriedLabels(tenantView({ mode: 'single' }), 'Secret', object) }, {})
+  assert.deepEqual({ ...buildHostLabels(tenantView(), 'Secret', object) }, { app: 'web' })
+  assert.deepEqual({ ...buildHostLabels(tenantView({ mode: 'single' }), 'Secret', object) }, {})
 })

@@ -12,15 +12,15 @@ import { isAllowedAnnotation, isOwnershipKey } from '../policy/host-keys.ts'
 import { matches } from '../policy/host-rules.ts'
 
 /** Labels that people and tools use to group related objects of any kind. */
-const GROUPING = ['app', 'k8s-app', 'app.kubernetes.io/*', 'helm.sh/chart']
-const NAME = 'app.kubernetes.io/name'
-const INSTANCE = 'app.kubernetes.io/instance'
+const GROUPING_LABELS = ['app', 'k8s-app', 'app.kubernetes.io/*', 'helm.sh/chart']
+const NAME_LABEL = 'app.kubernetes.io/name'
+const INSTANCE_LABEL = 'app.kubernetes.io/instance'
 /** The older form of `spec.loadBalancerSourceRanges`; the host gets it as that field, unless the field is set. */
 export const SOURCE_RANGES_ANNOTATION = 'service.beta.kubernetes.io/load-balancer-source-ranges'
 /** The maximum length of a label value. */
-const MAX_VALUE = 63
+const MAX_LABEL_VALUE_LENGTH = 63
 /** Annotations that common host controllers and runtimes act on. The tenant gets a warning when one is dropped. */
-const HEARD = [
+const WELL_KNOWN_HOST_ANNOTATIONS = [
   '*.cni.cncf.io/*', '*.cilium.io/*', 'cni.projectcalico.org/*', '*.istio.io/*', 'linkerd.io/*', '*.linkerd.io/*', 'karpenter.sh/*',
   'cluster-autoscaler.kubernetes.io/*', 'service.beta.kubernetes.io/*', 'metallb.*/*', 'external-dns.alpha.kubernetes.io/*',
   'vault.hashicorp.com/*', 'azure.workload.identity/*', 'iam.amazonaws.com/*', 'networking.gke.io/*', 'cloud.google.com/*',
@@ -32,28 +32,28 @@ const HEARD = [
 /**
  * Whether a key is in a domain that describes host objects. A tenant's key in such a domain must have no effect there.
  */
-function reserved(key: string): boolean {
+function isReservedKey(key: string): boolean {
   const slash = key.indexOf('/')
   const domain = slash < 0 ? '' : key.slice(0, slash)
   return domain === DOMAIN || domain.endsWith(`.${DOMAIN}`) || domain === 'vcluster.loft.sh'
 }
 
 /** Returns the host key of a tenant's label. */
-export function labelKey({ tenant, rules }: TenantView, key: string): string {
+export function translateLabelKey({ tenant, rules }: TenantView, key: string): string {
   const plain =
     tenant.placement.mode === 'namespaces' &&
-    !reserved(key) &&
+    !isReservedKey(key) &&
     !isOwnershipKey(key) &&
     !matches(rules.reservedLabels, key)
-  return plain ? key : prefixed('label', key)
+  return plain ? key : prefixKey('label', key)
 }
 
 /** Returns the host key of an annotation that the pod reads through the downward API. */
-export function annotationKey(key: string): string {
-  return prefixed('annotation', key)
+export function translateAnnotationKey(key: string): string {
+  return prefixKey('annotation', key)
 }
 
-function prefixed(what: string, key: string): string {
+function prefixKey(what: string, key: string): string {
   const slash = key.indexOf('/')
   if (slash < 0) return `${what}.${DOMAIN}/${key}`
   const domain = key.slice(0, slash)
@@ -63,9 +63,9 @@ function prefixed(what: string, key: string): string {
 }
 
 /** Translates a label map or a Service's selector to host keys. */
-export function hostLabels(view: TenantView, labels: StringMap | undefined): StringMap {
+export function translateLabels(view: TenantView, labels: StringMap | undefined): StringMap {
   const out = Object.create(null) as StringMap
-  for (const key of Object.keys(labels ?? {})) out[labelKey(view, key)] = labels![key]!
+  for (const key of Object.keys(labels ?? {})) out[translateLabelKey(view, key)] = labels![key]!
   return out
 }
 
@@ -79,13 +79,13 @@ export interface LabelSelector {
 }
 
 /** Translates a selector of the tenant's pods to host keys. */
-export function hostSelector(view: TenantView, selector: LabelSelector): LabelSelector {
+export function translateSelector(view: TenantView, selector: LabelSelector): LabelSelector {
   const { matchLabels, matchExpressions } = selector
   return {
     ...selector,
-    ...(matchLabels !== undefined && { matchLabels: hostLabels(view, matchLabels) }),
+    ...(matchLabels !== undefined && { matchLabels: translateLabels(view, matchLabels) }),
     ...(matchExpressions !== undefined && {
-      matchExpressions: matchExpressions.map((one) => ({ ...one, key: labelKey(view, one.key) })),
+      matchExpressions: matchExpressions.map((one) => ({ ...one, key: translateLabelKey(view, one.key) })),
     }),
   }
 }
@@ -94,7 +94,7 @@ export function hostSelector(view: TenantView, selector: LabelSelector): LabelSe
 function hasOriginalLabel({ metadata }: KubeObject, key: string): boolean {
   const { labels = {}, annotations = {} } = metadata
   if (!isOwnershipKey(key) || !Object.hasOwn(labels, key)) return false
-  const renamed = labels[prefixed('label', key)]
+  const renamed = labels[prefixKey('label', key)]
   return (renamed ?? labels[key]) === labels[key] && (annotations[markKeys.parts] ?? '').includes(`"labels/${key}"`)
 }
 
@@ -104,7 +104,7 @@ export function lacksRenamedLabels(pod: KubeObject): boolean {
   // The key of this label proves placement `single`, which has always renamed every label.
   if (Object.hasOwn(labels, 'vcluster.loft.sh/namespace')) return false
   for (const key in labels)
-    if (hasOriginalLabel(pod, key) && !Object.hasOwn(labels, prefixed('label', key))) return true
+    if (hasOriginalLabel(pod, key) && !Object.hasOwn(labels, prefixKey('label', key))) return true
   return false
 }
 
@@ -113,20 +113,27 @@ export function lacksRenamedLabels(pod: KubeObject): boolean {
  *
  * @param host the host object, if it exists
  */
-export function carriedLabels(view: TenantView, kind: string, { metadata }: KubeObject, host?: KubeObject): StringMap {
+export function buildHostLabels(
+  view: TenantView,
+  kind: string,
+  { metadata }: KubeObject,
+  host?: KubeObject,
+): StringMap {
   const { placement } = view.tenant
   const own = metadata.labels ?? {}
   if (kind === 'ConfigMap' || kind === 'Secret') {
     // Host controllers discover dashboards, clusters and certificates by label in all namespaces.
     const out = Object.create(null) as StringMap
     if (placement.mode === 'namespaces')
-      for (const key of Object.keys(own)) if (matches(GROUPING, key) && !isOwnershipKey(key)) out[key] = own[key]!
+      for (const key of Object.keys(own))
+        if (matches(GROUPING_LABELS, key) && !isOwnershipKey(key)) out[key] = own[key]!
     return out
   }
-  const out = hostLabels(view, own)
+  const out = translateLabels(view, own)
   if (placement.mode === 'namespaces') {
     // Tools that group by instance still find the label, with a value that names no application of the host.
-    if (own[INSTANCE]) out[INSTANCE] = placement.sealed(metadata.namespace ?? '', own[INSTANCE], MAX_VALUE)
+    if (own[INSTANCE_LABEL])
+      out[INSTANCE_LABEL] = placement.sealedName(metadata.namespace ?? '', own[INSTANCE_LABEL], MAX_LABEL_VALUE_LENGTH)
     // The immutable affinity terms and downward API paths of running pods use the original keys.
     if (kind === 'Pod' && host !== undefined)
       for (const key of Object.keys(own)) if (hasOriginalLabel(host, key)) out[key] = own[key]!
@@ -134,28 +141,28 @@ export function carriedLabels(view: TenantView, kind: string, { metadata }: Kube
   }
   // Tools that group by the recommended labels still find them, with values that no other selector matches.
   const owner = metadata.ownerReferences?.find((o) => o.controller === true)
-  const name = own[NAME] || own['app'] || own['k8s-app'] || owner?.name || metadata.name!
+  const name = own[NAME_LABEL] || own['app'] || own['k8s-app'] || owner?.name || metadata.name!
   const { namespace = '' } = metadata
   const value = (text: string): string =>
-    namespace === '' ? placement.sealed('', text, MAX_VALUE) : placement.name(namespace, text)
-  out[NAME] = value(name)
-  out[INSTANCE] = value(own[INSTANCE] || name)
+    namespace === '' ? placement.sealedName('', text, MAX_LABEL_VALUE_LENGTH) : placement.name(namespace, text)
+  out[NAME_LABEL] = value(name)
+  out[INSTANCE_LABEL] = value(own[INSTANCE_LABEL] || name)
   return out
 }
 
 /**
  * Returns the annotations that are synced unchanged, and the dropped keys that a host controller would have acted on.
  */
-export function carriedAnnotations(
+export function filterAnnotations(
   { rules }: TenantView,
   { metadata }: KubeObject,
 ): { readonly annotations: StringMap; readonly missed: readonly string[] } {
   const annotations = Object.create(null) as StringMap
   const missed: string[] = []
   for (const key of Object.keys(metadata.annotations ?? {})) {
-    if (isAllowedAnnotation(rules, key) && (!reserved(key) || key.startsWith(`simulated.${DOMAIN}/`)))
+    if (isAllowedAnnotation(rules, key) && (!isReservedKey(key) || key.startsWith(`simulated.${DOMAIN}/`)))
       annotations[key] = metadata.annotations![key]!
-    else if (matches(HEARD, key) && key !== SOURCE_RANGES_ANNOTATION) missed.push(key)
+    else if (matches(WELL_KNOWN_HOST_ANNOTATIONS, key) && key !== SOURCE_RANGES_ANNOTATION) missed.push(key)
   }
   return { annotations, missed }
 }

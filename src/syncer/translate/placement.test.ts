@@ -71,12 +71,12 @@ for (const mode of ['namespaces', 'single'] as const)
     const places = clusters.map((c) => placement({ mode, ...c }))
     fc.assert(
       fc.property(fc.nat(2), tricky, subdomain, fc.nat(2), tricky, subdomain, (c1, ns1, n1, c2, ns2, n2) => {
-        const [one, two] = [places[c1]!.sealed(ns1, n1), places[c2]!.sealed(ns2, n2)]
+        const [one, two] = [places[c1]!.sealedName(ns1, n1), places[c2]!.sealedName(ns2, n2)]
         assert.match(one, /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?-[0-9a-f]{10}$/)
-        assert.ok(one.length <= 253 && places[c1]!.sealed(ns1, n1, 63).length <= 63)
+        assert.ok(one.length <= 253 && places[c1]!.sealedName(ns1, n1, 63).length <= 63)
         assert.equal(one === two, c1 === c2 && ns1 === ns2 && n1 === n2)
-        if (one.length < 253) assert.equal(places[c1]!.unsealed(ns1, one), n1)
-        assert.equal(places[c1]!.unsealed(ns1, n1), undefined)
+        if (one.length < 253) assert.equal(places[c1]!.unsealName(ns1, one), n1)
+        assert.equal(places[c1]!.unsealName(ns1, n1), undefined)
       }),
       { numRuns: 2000 },
     )

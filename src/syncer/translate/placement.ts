@@ -26,44 +26,44 @@ export interface PlacementSpec {
 }
 
 /** Names of objects that the host creates itself. A tenant's object with such a name is renamed. */
-const RESERVED = new Set(['kube-root-ca.crt', 'default', 'kubernetes'])
-const MAX = 63
+const RESERVED_NAMES = new Set(['kube-root-ca.crt', 'default', 'kubernetes'])
+const MAX_LABEL_LENGTH = 63
 
 /** The number of hex digits at the end of a sealed name. */
-const SEAL = 10
+const SUFFIX_DIGITS = 10
 /** The maximum name length for most kinds. */
-const MAX_SUBDOMAIN = 253
+const MAX_SUBDOMAIN_LENGTH = 253
 
-type Readable = Pick<Placement, 'mode' | 'namespace' | 'name' | 'labels'>
+type ReadableNaming = Pick<Placement, 'mode' | 'namespace' | 'name' | 'labels'>
 
 export function placement(spec: PlacementSpec): Placement {
-  const readable = spec.mode === 'namespaces' ? ownNamespaces(spec) : singleNamespace(spec)
+  const readable = spec.mode === 'namespaces' ? createPerNamespaceNaming(spec) : createSingleNamespaceNaming(spec)
   const tail = (tenantNamespace: string) => {
     if (tenantNamespace === '') return `-x-${spec.name}`
     return spec.mode === 'single' ? `-x-${tenantNamespace}-x-${spec.name}` : ''
   }
-  const sealed = (tenantNamespace: string, name: string, max = MAX_SUBDOMAIN, what = 'sealed'): string => {
+  const sealed = (tenantNamespace: string, name: string, max = MAX_SUBDOMAIN_LENGTH, what = 'sealed'): string => {
     const head = name + tail(tenantNamespace)
-    const seal = hash(`${what}/${spec.uid}/${tenantNamespace}/${name}`, SEAL)
-    return `${head.slice(0, max - SEAL - 1).replace(/[.-]+$/, '')}-${seal}`
+    const seal = hash(`${what}/${spec.uid}/${tenantNamespace}/${name}`, SUFFIX_DIGITS)
+    return `${head.slice(0, max - SUFFIX_DIGITS - 1).replace(/[.-]+$/, '')}-${seal}`
   }
   return {
     ...readable,
     namespace: (tenantNamespace) => (tenantNamespace === '' ? '' : readable.namespace(tenantNamespace)),
     name: (tenantNamespace, name) => (tenantNamespace === '' ? sealed('', name) : readable.name(tenantNamespace, name)),
-    sealed: (tenantNamespace, name, max) => sealed(tenantNamespace, name, max),
-    made: (tenantNamespace, name) => sealed(tenantNamespace, name, MAX_SUBDOMAIN, 'made'),
-    unsealed(tenantNamespace, hostName) {
-      const end = hostName.length - SEAL - 1 - tail(tenantNamespace).length
+    sealedName: (tenantNamespace, name, max) => sealed(tenantNamespace, name, max),
+    generatedName: (tenantNamespace, name) => sealed(tenantNamespace, name, MAX_SUBDOMAIN_LENGTH, 'made'),
+    unsealName(tenantNamespace, hostName) {
+      const end = hostName.length - SUFFIX_DIGITS - 1 - tail(tenantNamespace).length
       const name = hostName.slice(0, Math.max(0, end))
-      const names = ['sealed', 'made'].map((what) => sealed(tenantNamespace, name, MAX_SUBDOMAIN, what))
+      const names = ['sealed', 'made'].map((what) => sealed(tenantNamespace, name, MAX_SUBDOMAIN_LENGTH, what))
       return name !== '' && names.includes(hostName) ? name : undefined
     },
-    account: `tenantry-${hash(`account/${spec.uid}`, SEAL)}`,
+    account: `tenantry-${hash(`account/${spec.uid}`, SUFFIX_DIGITS)}`,
   }
 }
 
-function ownNamespaces(spec: PlacementSpec): Readable {
+function createPerNamespaceNaming(spec: PlacementSpec): ReadableNaming {
   const known = new Map<string, string>()
   return {
     mode: 'namespaces',
@@ -78,22 +78,22 @@ function ownNamespaces(spec: PlacementSpec): Readable {
       return host
     },
     name: (tenantNamespace, name) =>
-      RESERVED.has(name) ? `tenantry-${name}-${hash(`${spec.uid}/${tenantNamespace}/${name}`, 8)}` : name,
+      RESERVED_NAMES.has(name) ? `tenantry-${name}-${hash(`${spec.uid}/${tenantNamespace}/${name}`, 8)}` : name,
     labels: () => ({}),
   }
 }
 
 /** Uses the same names and labels as vcluster, so that tools written for it keep working. */
-function singleNamespace(spec: PlacementSpec): Readable {
+function createSingleNamespaceNaming(spec: PlacementSpec): ReadableNaming {
   return {
     mode: 'single',
     namespace: () => spec.namespace,
     name(tenantNamespace, name) {
       const joined = `${name}-x-${tenantNamespace}-x-${spec.name}`
-      if (joined.length <= MAX && separators(joined) === 2) return joined
+      if (joined.length <= MAX_LABEL_LENGTH && countSeparators(joined) === 2) return joined
       // The name is too long or ambiguous. A hash of its parts makes it unique.
       const tail = hash(`${spec.uid}/${tenantNamespace}/${name}`, 16)
-      const head = joined.slice(0, MAX - tail.length - 1).replace(/[.-]+$/, '')
+      const head = joined.slice(0, MAX_LABEL_LENGTH - tail.length - 1).replace(/[.-]+$/, '')
       return `${head}-${tail}`
     },
     labels: (tenantNamespace) => ({
@@ -104,7 +104,7 @@ function singleNamespace(spec: PlacementSpec): Readable {
 }
 
 /** Counts the occurrences of `-x-`, including overlapping ones. */
-function separators(text: string): number {
+function countSeparators(text: string): number {
   let count = 0
   for (let at = text.indexOf('-x-'); at >= 0; at = text.indexOf('-x-', at + 1)) count++
   return count

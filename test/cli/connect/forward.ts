@@ -9,7 +9,7 @@ import type { Kubectl } from '../../support/kubectl.ts'
 import { findKubectl } from '../../support/kubernetes.ts'
 
 /** Three at a time. `words`: all but the ports. */
-export async function carries(
+export async function assertForwards(
   kubectl: Kubectl,
   words: readonly string[],
   env: Readonly<Record<string, string>>,

@@ -123,7 +123,7 @@ export const SERVICES = '/api/v1/namespaces/x/services'
  * container), `two` and `long` (an endless log) run on `one`; the other pods' names describe them.
  * @param address the address of the kubelet and of pods, which must not be loopback
  */
-export async function makeWorld(admin: Admin, kubelet: TestKubelet, address: string): Promise<void> {
+export async function createWorld(admin: Admin, kubelet: TestKubelet, address: string): Promise<void> {
   await admin.make('/api/v1/namespaces', { metadata: { name: 'x' } })
   await admin.make('/api/v1/namespaces/x/serviceaccounts', { metadata: { name: 'default' } })
   const node = async (name: string, addresses: object[], port: number) => {

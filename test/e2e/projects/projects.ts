@@ -35,7 +35,7 @@ function together(dir: string): readonly string[] {
 }
 
 /** The projects on one server, by the hand of one user. */
-export class Trial implements Disposable {
+export class ProjectRunner implements Disposable {
   readonly #kubectl: Kubectl
   readonly #manifests = import.meta.dirname
   /** The same manifests of the next version. */

@@ -1,24 +1,24 @@
 /** Lists the differences that remain between tenants and their host. */
 import type { KubeObject } from '../../../src/machinery/object.ts'
 import { equalJson } from '../../../src/machinery/equality.ts'
-import { referencesOf } from '../../../src/syncer/resources/pod/references.ts'
+import { getReferences } from '../../../src/syncer/resources/pod/references.ts'
 
 type Lists = ReadonlyMap<string, readonly KubeObject[]>
 
 const mark = (object: KubeObject, key: string): string => object.metadata.annotations?.[`tenantry.dev/${key}`] ?? ''
 
 /** @param cluster `namespace/name` of the virtual cluster */
-export function differencesOf(cluster: string, tenant: Lists, host: Lists): string[] {
+export function findDifferences(cluster: string, tenant: Lists, host: Lists): string[] {
   const out: string[] = []
   const needed = new Set<string>()
   for (const pod of tenant.get('Pod')!) {
-    const { configMaps, secrets } = referencesOf(pod)
+    const { configMaps, secrets } = getReferences(pod)
     for (const name of configMaps) needed.add(`ConfigMap ${pod.metadata.namespace!}/${name}`)
     for (const name of secrets) needed.add(`Secret ${pod.metadata.namespace!}/${name}`)
   }
   const used = new Set<string>()
   for (const pod of host.get('Pod')!)
-    for (const name of referencesOf(pod).secrets) used.add(`${pod.metadata.namespace!}/${name}`)
+    for (const name of getReferences(pod).secrets) used.add(`${pod.metadata.namespace!}/${name}`)
 
   for (const [kind, objects] of tenant) {
     const twins = Map.groupBy(
@@ -62,7 +62,7 @@ function unlike(object: KubeObject, twin: KubeObject): string[] {
  * Returns comparable strings for the parts of these objects that must not change. Tokens are renewed, and host
  * controllers update status.
  */
-export function untouched(objects: Iterable<KubeObject>): string[] {
+export function snapshotForeignObjects(objects: Iterable<KubeObject>): string[] {
   return [...objects]
     .filter((one) => !mark(one, 'name').includes(' '))
     .map(({ metadata: { namespace, name, uid, labels }, spec, data }) =>

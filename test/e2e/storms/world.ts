@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { HttpsClient } from '../../../src/client/https.ts'
 import { parseKubeconfig } from '../../../src/client/kubeconfig.ts'
 import { resources } from '../../../src/client/resources.ts'
-import { silent } from '../../../src/cluster/log.ts'
+import { silentLog } from '../../../src/cluster/log.ts'
 import { ControllerEngine } from '../../../src/controllers/engine.ts'
 import { joiningNodes } from '../../../src/controllers/sets.ts'
 import type { KubeObject } from '../../../src/machinery/object.ts'
@@ -22,7 +22,7 @@ const script = join(import.meta.dirname, '../../manager/holders/manager.ts')
 export class World implements AsyncDisposable {
   readonly #dir = mkdtempSync(join(tmpdir(), 'tenantry-storms-'))
   readonly #plane: ControlPlane
-  readonly #engine = new ControllerEngine({ log: silent })
+  readonly #engine = new ControllerEngine({ log: silentLog })
   /** Acts as the host administrator. */
   readonly host: HttpsClient
   readonly gateway: Gateway
@@ -62,7 +62,7 @@ export class World implements AsyncDisposable {
   }
 
   /** Returns diagnostics: the host's unready nodes and pods, and the manager's latest output. */
-  async said(): Promise<string> {
+  async describeFailure(): Promise<string> {
     const lists = [resources.nodes, resources.pods].map((resource) => this.host.list(resource))
     const idle = (await Promise.all(lists))
       .flatMap(({ items }) => items)
@@ -103,7 +103,7 @@ export class World implements AsyncDisposable {
   }
 
   /** Returns the synced host objects by kind. */
-  async carried(): Promise<ReadonlyMap<string, readonly KubeObject[]>> {
+  async listSyncedObjects(): Promise<ReadonlyMap<string, readonly KubeObject[]>> {
     const labelSelector = 'tenantry.dev/managed-by=tenantry'
     const kinds = ['pods', 'services', 'configmaps', 'secrets', 'namespaces'] as const
     const lists = kinds.map(async (kind) => {

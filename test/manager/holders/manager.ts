@@ -4,13 +4,13 @@ import { readFileSync } from 'node:fs'
 import { systemClock } from '../../../src/client/clock.ts'
 import { HttpsClient } from '../../../src/client/https.ts'
 import { parseKubeconfig } from '../../../src/client/kubeconfig.ts'
-import { jsonLog } from '../../../src/cluster/log.ts'
+import { createJsonLog } from '../../../src/cluster/log.ts'
 import { Runtime } from '../../../src/cluster/runtime/runtime.ts'
 import { openStore } from '../../../src/cluster/storage/store.ts'
 import { createManager } from '../../../src/manager/setup.ts'
 
 const [userAgent, kubeconfig, dataDir, seconds] = process.argv.slice(2) as [string, string, string, string]
-const log = jsonLog((line) => process.stderr.write(line), 'info')
+const log = createJsonLog((line) => process.stderr.write(line), 'info')
 const choice = { store: 'sqlite', dataDir } as const
 const connection = parseKubeconfig(readFileSync(kubeconfig, 'utf8'))
 let step = 0

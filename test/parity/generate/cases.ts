@@ -5,7 +5,7 @@ import { load } from 'js-yaml'
 import type { Case, Fixture, Step } from '../case.ts'
 import { collection, nameOf, namespaceOf, type Seed } from '../seeds.ts'
 import { applies, patches } from './patches.ts'
-import { life, listed, options, reads } from './reads.ts'
+import { lifecycleCases, listed, options, reads } from './reads.ts'
 import { subresources } from './subresources.ts'
 import { bodies, creates, fixtureObject, updates } from './writes.ts'
 
@@ -35,7 +35,7 @@ export function plan(seeds: readonly Seed[]): Plan {
       ...patches(seed, seed.kind, name),
       ...applies(seed),
       ...reads(seed, seed.kind, name),
-      ...life(seed),
+      ...lifecycleCases(seed),
       ...subresources(seed, seed.kind, name),
     )
   }

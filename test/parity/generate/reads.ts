@@ -184,7 +184,7 @@ export function options(seed: Seed, fixture: string, name: string): Case[] {
 }
 
 /** The whole life of an object. */
-export function life(seed: Seed): Case[] {
+export function lifecycleCases(seed: Seed): Case[] {
   const id = `${seed.kind} life`
   const own = ownName(id)
   const path = collection(seed.resource)

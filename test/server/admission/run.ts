@@ -1,7 +1,7 @@
 /** Runs scenarios against a server and records its responses. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Ask } from '../../support/ask.ts'
+import type { SendRaw } from '../../support/ask.ts'
 import { eventually } from '../../support/eventually.ts'
 import type { Policy, Request, Scenario } from './scenario.ts'
 import { slug } from './scenario.ts'
@@ -17,7 +17,7 @@ export interface Answer {
 const GROUP = '/apis/admissionregistration.k8s.io/v1'
 
 /** Returns responses by scenario. Creates all policies first, then waits until the server enforces them. */
-export async function runScenarios(ask: Ask, all: readonly Scenario[]): Promise<Record<string, readonly Answer[]>> {
+export async function runScenarios(ask: SendRaw, all: readonly Scenario[]): Promise<Record<string, readonly Answer[]>> {
   for (const scenario of all) {
     const name = slug(scenario.name)
     const labels = { scenario: name }
@@ -44,7 +44,7 @@ export async function runScenarios(ask: Ask, all: readonly Scenario[]): Promise<
 
 const RULES = [{ operations: ['CREATE', 'UPDATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['configmaps'] }]
 
-async function makePolicies(ask: Ask, { name, validating, mutating, loose }: Scenario): Promise<void> {
+async function makePolicies(ask: SendRaw, { name, validating, mutating, loose }: Scenario): Promise<void> {
   const own = slug(name)
   const make = async (kind: string, policies: readonly Policy[], common: Json, binding: Json): Promise<void> => {
     const base = `${GROUP}/${kind}admissionpolic`
@@ -75,7 +75,7 @@ async function makePolicies(ask: Ask, { name, validating, mutating, loose }: Sce
 }
 
 /** Waits for sentinel policies, which are created last and have effects that no other policy has. */
-async function heeded(ask: Ask): Promise<void> {
+async function heeded(ask: SendRaw): Promise<void> {
   const match = {
     matchConstraints: { resourceRules: RULES, objectSelector: { matchLabels: { marker: 'true' } } },
   }
@@ -108,12 +108,12 @@ async function heeded(ask: Ask): Promise<void> {
   await new Promise((resolve) => setTimeout(resolve, 2000))
 }
 
-async function must(ask: Ask, path: string, body: unknown): Promise<void> {
+async function must(ask: SendRaw, path: string, body: unknown): Promise<void> {
   const answer = await send(ask, '', { path, body })
   if (answer.code !== 201) throw new Error(`${path} ${JSON.stringify(body)}: ${JSON.stringify(answer.body)}`)
 }
 
-async function send(ask: Ask, namespace: string, request: Request): Promise<Answer> {
+async function send(ask: SendRaw, namespace: string, request: Request): Promise<Answer> {
   const { method = 'POST', path = 'configmaps', body, type = 'application/json', user, groups = [] } = request
   const headers: Record<string, string> = { 'content-type': type }
   if (user !== undefined) {

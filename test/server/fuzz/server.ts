@@ -9,7 +9,7 @@ import { startCluster } from '../../../src/cluster/cluster.ts'
 import { Runtime } from '../../../src/cluster/runtime/runtime.ts'
 import { openStore } from '../../../src/cluster/storage/store.ts'
 import { slowness } from '../../../src/machinery/time-fixture.ts'
-import { restDecoded } from '../../../src/store/decoded.ts'
+import { shrinkDecoded } from '../../../src/store/decoded.ts'
 
 const failures: string[] = []
 const log = {
@@ -70,7 +70,7 @@ async function tell(): Promise<void> {
   await new Promise((resolve) => setImmediate(() => setImmediate(resolve)))
   const found = longest()
   // They have their own limit, and are released when the process is idle.
-  restDecoded()
+  shrinkDecoded()
   ;(globalThis as { gc?: () => void }).gc?.()
   const { heapUsed, external } = process.memoryUsage()
   const answer = { longest: found, memory: (heapUsed + external) / 2 ** 20, failures: failures.splice(0) }

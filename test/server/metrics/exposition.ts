@@ -108,7 +108,7 @@ function counts(families: ReadonlyMap<string, Family>): Map<string, number> {
 }
 
 /** What all of them have in common: the smallest growth of each series that grew in all. */
-export function least(all: readonly ReadonlyMap<string, number>[]): Map<string, number> {
+export function findMinimumGrowth(all: readonly ReadonlyMap<string, number>[]): Map<string, number> {
   const out = new Map<string, number>()
   for (const [series, first] of all[0] ?? []) {
     const values = all.map((grown) => grown.get(series) ?? 0)

@@ -1,7 +1,7 @@
 /** Reads and writes the kube-apiserver metrics that scripts/metrics-oracle.ts records. */
 import { readFileSync, writeFileSync } from 'node:fs'
-import type { Told } from './story.ts'
-import { least, shapes } from './exposition.ts'
+import type { MetricsResult } from './story.ts'
+import { findMinimumGrowth, shapes } from './exposition.ts'
 
 export const shapesFile = new URL('shapes.txt', import.meta.url)
 export const countsFile = new URL('counts.txt', import.meta.url)
@@ -27,12 +27,12 @@ export interface Counted {
 }
 
 /** Keeps what several runs have in common. */
-export function writeGolden(runs: readonly Told[]): void {
-  const [first] = runs as [Told, ...Told[]]
+export function writeGolden(runs: readonly MetricsResult[]): void {
+  const [first] = runs as [MetricsResult, ...MetricsResult[]]
   const kept = shapes(first.families).filter((line) => !FOREIGN.test(line))
   writeFileSync(shapesFile, `${kept.toSorted().join('\n')}\n`)
   const lines = first.counted.flatMap(({ line, code }, i) => {
-    const common = least(runs.map(({ counted }) => counted[i]!.grown))
+    const common = findMinimumGrowth(runs.map(({ counted }) => counted[i]!.grown))
     const series = [...common]
       .filter(([name]) => !RESTLESS.test(name))
       .filter(([name]) => line.includes('openapi') || !name.includes('openapi/v3'))

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Pool } from 'undici'
 import { parseKubeconfig } from '../../../src/client/kubeconfig.ts'
 import type { WebhookServer } from '../webhooks/server.ts'
-import { growth, least, readExposition, without, type Family } from './exposition.ts'
+import { growth, findMinimumGrowth, readExposition, without, type Family } from './exposition.ts'
 
 type Labels = Readonly<Record<string, string>>
 
@@ -301,7 +301,7 @@ export interface StoryOptions {
   readonly settle: number
 }
 
-export interface Told {
+export interface MetricsResult {
   readonly families: ReadonlyMap<string, Family>
   /** The counter increments caused by each request. */
   readonly counted: readonly {
@@ -312,7 +312,7 @@ export interface Told {
 }
 
 /** Sends the requests one after the other and reads `/metrics` between them. */
-export async function runStory({ kubeconfig, hooks, settle }: StoryOptions): Promise<Told> {
+export async function runStory({ kubeconfig, hooks, settle }: StoryOptions): Promise<MetricsResult> {
   const { server, ca, clientCertificate, clientKey } = parseKubeconfig(kubeconfig)
   const admin = new Pool(server, { connections: 1, connect: { ca: ca!, cert: clientCertificate!, key: clientKey! } })
   const nobody = new Pool(server, { connections: 1, connect: { ca: ca! } })
@@ -338,7 +338,7 @@ export async function runStory({ kubeconfig, hooks, settle }: StoryOptions): Pro
     await read()
     const counted: { line: string; code: number; grown: Map<string, number> }[] = []
     const readings = [await read(), await read(), await read()] as const
-    const own = least([growth(readings[0], readings[1]), growth(readings[1], readings[2])])
+    const own = findMinimumGrowth([growth(readings[0], readings[1]), growth(readings[1], readings[2])])
     let before = readings[2]
     for (const request of REQUESTS) {
       const { authorization } = request.headers ?? {}

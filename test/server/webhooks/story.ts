@@ -10,7 +10,7 @@ import { SCENES } from './scenes.ts'
 import type { WebhookServer } from './server.ts'
 
 /** What happened at one request. */
-export interface Told {
+export interface RequestResult {
   readonly scene: string
   readonly ask: string
   readonly code: number
@@ -22,8 +22,8 @@ export interface Told {
 
 export const answersFile = new URL('answers.oracle.json', import.meta.url)
 
-export function readAnswers(): readonly Told[] {
-  return JSON.parse(readFileSync(answersFile, 'utf8')) as Told[]
+export function readAnswers(): readonly RequestResult[] {
+  return JSON.parse(readFileSync(answersFile, 'utf8')) as RequestResult[]
 }
 
 const BASE = '/apis/admissionregistration.k8s.io/v1'
@@ -45,11 +45,11 @@ export interface StoryOptions {
   readonly only?: string
 }
 
-export async function runStory(options: StoryOptions): Promise<readonly Told[]> {
+export async function runStory(options: StoryOptions): Promise<readonly RequestResult[]> {
   const { hooks, settle } = options
   const dials = new DialPools()
   const { send, close } = sender(options.kubeconfig, dials)
-  const told: Told[] = []
+  const told: RequestResult[] = []
   try {
     await prepare(send)
     await sleep(settle * 4)

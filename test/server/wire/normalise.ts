@@ -1,6 +1,6 @@
 /** Removes the parts of a response that vary between servers and runs. */
 import { load } from 'js-yaml'
-import type { Answered } from '../../support/ask.ts'
+import type { RawResponse } from '../../support/ask.ts'
 
 const COMPARED = [
   'access-control-allow-origin',
@@ -21,14 +21,14 @@ const PRESENT = ['audit-id', 'etag']
 const UUID = /\b[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}\b/g
 const TIME = /20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g
 
-export interface Shown {
+export interface NormalisedResponse {
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
   readonly body: string
 }
 
 /** `head`: without the body; `pretty`: with its blanks. */
-export function shown(answered: Answered, head: boolean, pretty: boolean): Shown {
+export function normaliseResponse(answered: RawResponse, head: boolean, pretty: boolean): NormalisedResponse {
   const headers: Record<string, string> = {}
   for (const name of COMPARED) if (answered.headers[name] !== undefined) headers[name] = answered.headers[name]
   for (const name of PRESENT) if (answered.headers[name] !== undefined) headers[name] = 'present'
@@ -103,7 +103,7 @@ function binary(body: Buffer): string {
 }
 
 /** What differs, each on a line, real first; '' when nothing does. */
-export function difference(real: Shown, ours: Shown): string {
+export function difference(real: NormalisedResponse, ours: NormalisedResponse): string {
   const out: string[] = []
   if (real.status !== ours.status) out.push(`status: ${real.status} | ${ours.status}`)
   for (const name of new Set([...Object.keys(real.headers), ...Object.keys(ours.headers)])) {

@@ -20,7 +20,7 @@ export interface WireRequest {
 
 /** The duration of watches. Consecutive watches are sent concurrently. */
 const SECONDS = 10
-export const lasts = ({ path }: WireRequest): boolean => path.includes(`timeoutSeconds=${SECONDS}`)
+export const isTimedWatch = ({ path }: WireRequest): boolean => path.includes(`timeoutSeconds=${SECONDS}`)
 
 const JSON_TYPE = { 'content-type': 'application/json' }
 const accept = (value: string) => ({ accept: value })

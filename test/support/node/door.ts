@@ -8,7 +8,7 @@ import { createServer, type AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import type { Machine } from './machine.ts'
 
-export class Door {
+export class PortForwarder {
   readonly #process: ChildProcess
 
   constructor(machine: Machine) {

@@ -12,13 +12,13 @@ import { kubernetesDir } from '../kubernetes.ts'
 import { Processes } from '../processes.ts'
 import { ContainerRuntime } from './container-runtime.ts'
 import { dnsObjects } from './dns.ts'
-import { Door } from './door.ts'
+import { PortForwarder } from './door.ts'
 import { addOnImages, archiveOf, defaultImages } from './images.ts'
 import { joinWithKubeadm } from './kubeadm.ts'
 import { kubeletConfiguration, proxyConfiguration } from './kubelet.ts'
 import { Machine, type RunOptions } from './machine.ts'
 import { bringUp, connect, inUrl, NETWORK, type Family, type Position } from './network.ts'
-import { obstacle } from './requirements.ts'
+import { findMissingRequirement } from './requirements.ts'
 
 export interface NodeOptions {
   /** @default 'node-1' */
@@ -54,7 +54,7 @@ export interface Plane {
  * @throws Error with the reason if this machine cannot run a node
  */
 export async function startNode(options: NodeOptions = {}): Promise<RealNode> {
-  const reason = obstacle(options.addOns)
+  const reason = findMissingRequirement(options.addOns)
   if (reason !== undefined) throw new Error(reason)
   const machine = await Machine.start(options.name ?? 'node-1')
   try {
@@ -72,7 +72,7 @@ interface Parts {
   readonly runtime: ContainerRuntime
   /** Both nodes have these of the first. */
   readonly plane: Plane
-  readonly door: Door
+  readonly door: PortForwarder
   readonly position: Position
 }
 
@@ -122,7 +122,7 @@ export class RealNode implements AsyncDisposable {
     await bringUp(machine, families)
     if (addOns) await machine.ownFolders()
     const processes = new Processes(machine)
-    const door = new Door(machine)
+    const door = new PortForwarder(machine)
     const site = {
       launcher: machine,
       dir: machine.dir,

@@ -35,7 +35,7 @@ export function findTool(name: string): string | undefined {
  *
  * @param addOns whether its network comes as add-ons
  */
-export function obstacle(addOns = false): string | undefined {
+export function findMissingRequirement(addOns = false): string | undefined {
   if (process.platform !== 'linux') return 'a real node needs Linux'
   if (process.getuid?.() !== 0) return 'a real node needs root: it makes namespaces, mounts and control groups'
   const tools = { ...TOOLS, ...(addOns && ADD_ONS.tools) }
@@ -48,12 +48,12 @@ export function obstacle(addOns = false): string | undefined {
 }
 
 /**
- * The `skip` option of a test that needs a real node, see {@link obstacle}.
+ * The `skip` option of a test that needs a real node, see {@link findMissingRequirement}.
  * @throws Error with CI=true: nothing is skipped silently there
  */
 export function skipWithoutNode(addOns = false): string | false {
   if (LATER !== undefined) return LATER
-  const reason = obstacle(addOns)
+  const reason = findMissingRequirement(addOns)
   if (reason !== undefined && process.env['CI'] === 'true') throw new Error(reason)
   return reason ?? false
 }

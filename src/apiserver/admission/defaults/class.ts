@@ -5,7 +5,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
  * The name of the class with one of these annotations set to `true`: of several the newest, of equally new ones the
  * first by name.
  */
-export function newestDefault(classes: readonly KubeObject[], annotations: readonly string[]): string | undefined {
+export function findNewestDefault(classes: readonly KubeObject[], annotations: readonly string[]): string | undefined {
   const isDefault = ({ metadata }: KubeObject): boolean => {
     const own = new Map(Object.entries(metadata.annotations ?? {}))
     return annotations.some((name) => own.get(name) === 'true')

@@ -1,6 +1,6 @@
 /** DefaultIngressClass: an ingress that names no class gets the default one. */
 import type { AdmissionPlugin } from '../contract.ts'
-import { newestDefault } from './class.ts'
+import { findNewestDefault } from './class.ts'
 
 const CLASS_ANNOTATION = 'kubernetes.io/ingress.class'
 
@@ -13,7 +13,7 @@ export const defaultIngressClass: AdmissionPlugin = {
     if (spec.ingressClassName !== undefined || Object.hasOwn(object.metadata.annotations ?? {}, CLASS_ANNOTATION))
       return
     const classes = state.list('networking.k8s.io', 'ingressclasses', '')
-    const chosen = newestDefault(classes, ['ingressclass.kubernetes.io/is-default-class'])
+    const chosen = findNewestDefault(classes, ['ingressclass.kubernetes.io/is-default-class'])
     if (chosen !== undefined) spec.ingressClassName = chosen
   },
 }

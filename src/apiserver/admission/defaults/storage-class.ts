@@ -1,6 +1,6 @@
 /** DefaultStorageClass: a claim that names no class gets the default one. */
 import type { AdmissionPlugin } from '../contract.ts'
-import { newestDefault } from './class.ts'
+import { findNewestDefault } from './class.ts'
 
 const IS_DEFAULT = 'storageclass.kubernetes.io/is-default-class'
 const IS_DEFAULT_BETA = 'storageclass.beta.kubernetes.io/is-default-class'
@@ -14,7 +14,7 @@ export const defaultStorageClass: AdmissionPlugin = {
     const spec = (object['spec'] ??= {}) as { storageClassName?: string }
     if (spec.storageClassName !== undefined || Object.hasOwn(object.metadata.annotations ?? {}, CLASS_BETA)) return
     const classes = state.list('storage.k8s.io', 'storageclasses', '')
-    const chosen = newestDefault(classes, [IS_DEFAULT, IS_DEFAULT_BETA])
+    const chosen = findNewestDefault(classes, [IS_DEFAULT, IS_DEFAULT_BETA])
     if (chosen !== undefined) spec.storageClassName = chosen
   },
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { ClusterState } from '../contract.ts'
-import { Configured, GROUP } from './configured.ts'
+import { StoredConfigurations, ADMISSION_GROUP } from './configured.ts'
 
 type Stored = Record<string, readonly KubeObject[]>
 
@@ -10,8 +10,8 @@ const named = (name: string): KubeObject => ({ apiVersion: 'v1', kind: 'K', meta
 
 /** A cluster that serves the current content of `stored` and records its lookups. */
 function cluster(stored: Stored, asked: string[] = []): ClusterState {
-  const state: Pick<ClusterState, 'any' | 'list'> = {
-    any: (group) => group === GROUP && Object.values(stored).some((list) => list.length > 0),
+  const state: Pick<ClusterState, 'hasGroupObjects' | 'list'> = {
+    hasGroupObjects: (group) => group === ADMISSION_GROUP && Object.values(stored).some((list) => list.length > 0),
     list: (group, resource) => {
       asked.push(`${group}/${resource}`)
       return [...(stored[resource] ?? [])]
@@ -25,7 +25,7 @@ const names = (...lists: readonly (readonly KubeObject[])[]): string[] =>
 
 test('StoredConfigurations rebuilds only when an object is added, removed or changed', () => {
   let makes = 0
-  const source = new Configured(['as', 'bs'], (...lists) => {
+  const source = new StoredConfigurations(['as', 'bs'], (...lists) => {
     makes++
     return names(...lists)
   })
@@ -46,16 +46,16 @@ test('StoredConfigurations rebuilds only when an object is added, removed or cha
 })
 
 test('StoredConfigurations builds and reads nothing more when one resource is empty', () => {
-  const source = new Configured(['as', 'bs'], names)
+  const source = new StoredConfigurations(['as', 'bs'], names)
   const asked: string[] = []
   assert.deepEqual(source.read(cluster({}, asked)), [])
   assert.deepEqual(asked, [])
   assert.deepEqual(source.read(cluster({ bs: [named('b')] }, asked)), [])
-  assert.deepEqual(asked, [`${GROUP}/as`])
+  assert.deepEqual(asked, [`${ADMISSION_GROUP}/as`])
 })
 
 test('clusters share nothing', () => {
-  const source = new Configured(['as'], names)
+  const source = new StoredConfigurations(['as'], names)
   const [one, other] = [cluster({ as: [named('one')] }), cluster({ as: [named('other')] })]
   assert.deepEqual([source.read(one), source.read(other), source.read(one)], [['one'], ['other'], ['one']])
 })

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { ClusterState } from '../contract.ts'
 
 /** The API group of webhooks and policies. */
-export const GROUP = 'admissionregistration.k8s.io'
+export const ADMISSION_GROUP = 'admissionregistration.k8s.io'
 
 type Lists = readonly (readonly KubeObject[])[]
 
@@ -19,7 +19,7 @@ const NONE: readonly never[] = []
  * unchanged. A cluster without such objects costs one lookup; otherwise the stored objects are compared with the
  * previous ones.
  */
-export class Configured<T> {
+export class StoredConfigurations<T> {
   readonly #resources: readonly string[]
   readonly #make: (...lists: Lists) => readonly T[]
   readonly #known = new WeakMap<ClusterState, Known<T>>()
@@ -34,10 +34,10 @@ export class Configured<T> {
   }
 
   read(state: ClusterState): readonly T[] {
-    if (!state.any(GROUP)) return NONE
+    if (!state.hasGroupObjects(ADMISSION_GROUP)) return NONE
     const lists: (readonly KubeObject[])[] = []
     for (const resource of this.#resources) {
-      const list = state.list(GROUP, resource, '')
+      const list = state.list(ADMISSION_GROUP, resource, '')
       if (list.length === 0) return NONE
       lists.push(list)
     }

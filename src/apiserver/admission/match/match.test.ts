@@ -7,16 +7,16 @@ import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
 import type { MatchResources } from './resources.ts'
 import { matchResources } from './resources.ts'
 import type { Rule } from './rules.ts'
-import { View } from './view.ts'
+import { RequestView } from './view.ts'
 
 /** Requests that the chain of a cluster saw. */
-async function seenBy(work: (cluster: TestCluster) => Promise<unknown>): Promise<View[]> {
+async function seenBy(work: (cluster: TestCluster) => Promise<unknown>): Promise<RequestView[]> {
   const seen: AdmissionRequest[] = []
   const spy: AdmissionPlugin = { name: 'Spy', handles: () => true, validate: (request) => void seen.push(request) }
   const cluster = await testCluster({ plugins: [spy] })
   seen.length = 0
   await work(cluster)
-  return seen.map((request) => new View(request))
+  return seen.map((request) => new RequestView(request))
 }
 
 const any = (more: Partial<MatchResources> = {}): MatchResources => ({
@@ -30,11 +30,11 @@ const rule = (text: string, more: Partial<Rule> = {}): Rule => {
   const apiGroups = [group === 'core' ? '' : group]
   return { operations: [operation], apiGroups, apiVersions: [version], resources: [resource], ...more }
 }
-const matched = (view: View | undefined, more: Partial<MatchResources>): string | undefined => {
+const matched = (view: RequestView | undefined, more: Partial<MatchResources>): string | undefined => {
   const served = matchResources(any(more), view!)
   return served === undefined ? undefined : `${served.info.group}/${served.info.version} ${served.info.resource}`
 }
-const pods = (view: View | undefined, text: string, more?: Partial<Rule>): boolean =>
+const pods = (view: RequestView | undefined, text: string, more?: Partial<Rule>): boolean =>
   matched(view, { resourceRules: [rule(text, more)] }) !== undefined
 
 test('rules: operations, groups, versions, resources with their parts, scopes and names', async () => {

@@ -1,10 +1,10 @@
 /** Builds the AdmissionRequest that webhooks receive and CEL expressions read, without the objects. */
 import type { ServedResource, UserInfo } from '../../contract.ts'
-import type { View } from './view.ts'
+import type { RequestView } from './view.ts'
 import { kindOf } from './view.ts'
 
 /** `resource` and `matched`: the resources that `resource` and `kind` name. Empty fields are absent, as in Go. */
-export function requestOf(view: View, resource: ServedResource, matched: ServedResource): object {
+export function buildAdmissionRequest(view: RequestView, resource: ServedResource, matched: ServedResource): object {
   const { subresource, requested, operation, request } = view
   return {
     kind: kindOf(matched, subresource),
@@ -46,7 +46,7 @@ const OPTIONS = {
 } as const
 
 /** What the client gave, and no more, as a meta.k8s.io object. A connection has its options for its object. */
-function optionsOf({ operation, request: { call, options } }: View): object | null {
+function optionsOf({ operation, request: { call, options } }: RequestView): object | null {
   if (operation === 'CONNECT') return null
   const head = { kind: OPTIONS[operation], apiVersion: 'meta.k8s.io/v1' }
   const dryRun = call.dryRun === true ? { dryRun: ['All'] } : {}

@@ -4,7 +4,7 @@ import type { LabelSelectorObject } from '../../../machinery/selector/labels.ts'
 import type { Rule } from './rules.ts'
 import { matchRules } from './rules.ts'
 import { matchesNamespace, matchesObject } from './selectors.ts'
-import type { View } from './view.ts'
+import type { RequestView } from './view.ts'
 
 /** As stored, with defaults. */
 export interface MatchResources {
@@ -19,7 +19,7 @@ export interface MatchResources {
  * The resource in whose version the request matches. Without resource rules everything matches, in the version of the
  * URL. @throws Error when a selector cannot be evaluated although the rules match
  */
-export function matchResources(match: MatchResources, view: View): ServedResource | undefined {
+export function matchResources(match: MatchResources, view: RequestView): ServedResource | undefined {
   let failed: unknown
   try {
     if (!matchesNamespace(match.namespaceSelector, view)) return undefined

@@ -1,7 +1,7 @@
 /** Matches the rules of webhooks and policies against a request. */
 import type { ServedResource } from '../../contract.ts'
-import type { View } from './view.ts'
-import { equivalents, isNamespaces } from './view.ts'
+import type { RequestView } from './view.ts'
+import { listEquivalentResources, isNamespaces } from './view.ts'
 
 /** A RuleWithOperations, or a NamedRuleWithOperations, as it is stored. */
 export interface Rule {
@@ -20,11 +20,11 @@ export interface Rule {
  * The resource in whose version the first matching rule wants the request: the one of the URL if any rule is about
  * it; with policy Equivalent also another version of the same objects.
  */
-export function matchRules(rules: readonly Rule[], exact: boolean, view: View): ServedResource | undefined {
+export function matchRules(rules: readonly Rule[], exact: boolean, view: RequestView): ServedResource | undefined {
   const { requested } = view
   for (const rule of rules) if (isAbout(rule, requested, view)) return requested
   if (exact || rules.length === 0) return undefined
-  const others = equivalents(view.request.state.catalog, requested, view.subresource)
+  const others = listEquivalentResources(view.request.state.catalog, requested, view.subresource)
   if (others.length < 2) return undefined
   for (const rule of rules) {
     for (const other of others) if (other !== requested && isAbout(rule, other, view)) return other
@@ -32,7 +32,7 @@ export function matchRules(rules: readonly Rule[], exact: boolean, view: View): 
   return undefined
 }
 
-function isAbout(rule: Rule, served: ServedResource, view: View): boolean {
+function isAbout(rule: Rule, served: ServedResource, view: RequestView): boolean {
   const { group, version, resource } = served.info
   return (
     inScope(rule.scope ?? '*', served, view.namespace) &&

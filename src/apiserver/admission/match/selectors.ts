@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { LabelSelector, LabelSelectorObject } from '../../../machinery/selector/labels.ts'
 import { isEverything, labelSelectorOf, matchesLabels } from '../../../machinery/selector/labels.ts'
 import { errors } from '../../../machinery/status.ts'
-import type { View } from './view.ts'
+import type { RequestView } from './view.ts'
 import { isNamespaces } from './view.ts'
 
 /** Stored objects are shared and never change, so that their selectors are read once. */
@@ -17,13 +17,13 @@ export function selectorOf(object: LabelSelectorObject): LabelSelector {
 }
 
 /** Cluster-wide objects other than namespaces always match. @throws StatusError 404 when the namespace is missing */
-export function matchesNamespace(selector: LabelSelectorObject, view: View): boolean {
+export function matchesNamespace(selector: LabelSelectorObject, view: RequestView): boolean {
   if (view.namespace === '' && !isNamespaces(view.requested)) return true
   const compiled = selectorOf(selector)
   return isEverything(compiled) || matchesLabels(compiled, namespaceLabels(view))
 }
 
-function namespaceLabels({ request, requested, namespace, subresource, operation }: View): KubeObject['labels'] {
+function namespaceLabels({ request, requested, namespace, subresource, operation }: RequestView): KubeObject['labels'] {
   // What is being written is newer than what is stored.
   if (isNamespaces(requested) && subresource === '' && operation !== 'DELETE') return request.object.metadata.labels
   const found = request.state.find('', 'namespaces', '', namespace)
@@ -32,7 +32,7 @@ function namespaceLabels({ request, requested, namespace, subresource, operation
 }
 
 /** One of the new and the old object is enough. */
-export function matchesObject(selector: LabelSelectorObject, { request, operation }: View): boolean {
+export function matchesObject(selector: LabelSelectorObject, { request, operation }: RequestView): boolean {
   const compiled = selectorOf(selector)
   if (isEverything(compiled)) return true
   // Connection options have no metadata, so no selector can require a label or its absence.

@@ -18,7 +18,7 @@ export interface GroupVersionKind {
 }
 
 /** The objects in one version. Shared: not to be changed. */
-export interface Versioned {
+export interface VersionedObjects {
   readonly kind: GroupVersionKind
   /** Null for a DELETE. */
   readonly object: KubeObject | null
@@ -26,7 +26,7 @@ export interface Versioned {
   readonly old: KubeObject | null
 }
 
-export class View {
+export class RequestView {
   readonly request: AdmissionRequest
   readonly operation: Operation
   /** The resource in the version of the URL. */
@@ -36,7 +36,7 @@ export class View {
   readonly namespace: string
   /** '' for a create whose name is still to be generated. */
   readonly name: string
-  #versions: Map<ServedResource, Versioned> | undefined
+  #versions: Map<ServedResource, VersionedObjects> | undefined
 
   constructor(request: AdmissionRequest) {
     const { operation, requested, subresource, namespace, name } = request
@@ -49,7 +49,7 @@ export class View {
   }
 
   /** The objects as a version shows them. What has been read stays, until {@link changed}. */
-  in(served: ServedResource): Versioned {
+  in(served: ServedResource): VersionedObjects {
     const versions = (this.#versions ??= new Map())
     let view = versions.get(served)
     if (view === undefined) {
@@ -109,7 +109,7 @@ export function isNamespaces({ info }: ServedResource): boolean {
   return info.group === '' && info.resource === 'namespaces'
 }
 
-function shown(object: KubeObject, served: ServedResource, { name, namespace, subresource }: View): KubeObject {
+function shown(object: KubeObject, served: ServedResource, { name, namespace, subresource }: RequestView): KubeObject {
   // A Binding, an Eviction, a TokenRequest is what it is.
   if (subresource !== 'scale' && kindOf(served, subresource).kind !== served.info.kind) return object
   const converted = convert(object, apiVersionOf(served.info))
@@ -131,7 +131,11 @@ interface Known {
 const known = new WeakMap<Catalog, Known>()
 
 /** The resources of all versions and groups that show the same objects and have the subresource, this one among them. */
-export function equivalents(catalog: Catalog, served: ServedResource, subresource: string): readonly ServedResource[] {
+export function listEquivalentResources(
+  catalog: Catalog,
+  served: ServedResource,
+  subresource: string,
+): readonly ServedResource[] {
   let tables = known.get(catalog)
   if (tables?.generation !== catalog.generation) {
     const byPrefix = Map.groupBy(catalog.all(), ({ prefix }) => prefix)

@@ -2,14 +2,14 @@
 import { equalJson } from '../../../machinery/equality.ts'
 import { isExtended } from '../../../machinery/kinds/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import { SHOWN } from '../../allowance/contract.ts'
+import { VIEW_ANNOTATION } from '../../allowance/contract.ts'
 import { findChangedField } from './fields.ts'
 
 /** The syncer lists in these annotations, with commas, what the node has from the host. */
 const HOST_LABELS_ANNOTATION = 'tenantry.dev/host-labels'
 const HOST_TAINTS_ANNOTATION = 'tenantry.dev/host-taints'
 const HOST_RESOURCES_ANNOTATION = 'tenantry.dev/host-resources'
-const SYNCER_ANNOTATIONS = [SHOWN, HOST_LABELS_ANNOTATION, HOST_TAINTS_ANNOTATION, HOST_RESOURCES_ANNOTATION]
+const SYNCER_ANNOTATIONS = [VIEW_ANNOTATION, HOST_LABELS_ANNOTATION, HOST_TAINTS_ANNOTATION, HOST_RESOURCES_ANNOTATION]
 const PARTLY_EDITABLE = ['spec.taints', 'spec.unschedulable', 'status.capacity', 'status.allocatable']
 
 /** Returns why an update of a mirrored Node is rejected. */

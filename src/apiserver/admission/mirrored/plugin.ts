@@ -4,11 +4,11 @@
  */
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import { SHOWN } from '../../allowance/contract.ts'
+import { VIEW_ANNOTATION } from '../../allowance/contract.ts'
 import { PROCESS_USER, SYNCER_USER } from '../../authn/engine.ts'
 import { warn } from '../../registry/core.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
-import { refusal } from '../refusal.ts'
+import { admissionDenied } from '../refusal.ts'
 import { findChangedField } from './fields.ts'
 import { checkNodeUpdate } from './nodes.ts'
 import { checkClaimUpdate, checkVolumeDeletion, checkVolumeUpdate, isVolumeResource } from './volumes.ts'
@@ -19,9 +19,9 @@ const DEFAULT_CLASS_ANNOTATION = /\.kubernetes\.io\/is-default-class$/
 const isInternal = ({ call }: AdmissionRequest): boolean => call.user === SYNCER_USER || call.user === PROCESS_USER
 
 /** The rule `fromHost` marks its objects with a label, and all other mirrored objects have an annotation. */
-const isFromHost = ({ metadata }: KubeObject): boolean => metadata.labels?.[SHOWN] === 'shown'
+const isFromHost = ({ metadata }: KubeObject): boolean => metadata.labels?.[VIEW_ANNOTATION] === 'shown'
 const isMirrored = (object: KubeObject): boolean =>
-  object.metadata.annotations?.[SHOWN] !== undefined || isFromHost(object)
+  object.metadata.annotations?.[VIEW_ANNOTATION] !== undefined || isFromHost(object)
 
 export const mirroredObjects: AdmissionPlugin = {
   name: 'MirroredObjects',
@@ -32,7 +32,8 @@ export const mirroredObjects: AdmissionPlugin = {
   },
   mutate(request) {
     // A manifest that was exported from a mirrored volume describes a volume of the tenant's own.
-    if (request.operation === 'CREATE' && !isInternal(request)) delete request.object.metadata.annotations?.[SHOWN]
+    if (request.operation === 'CREATE' && !isInternal(request))
+      delete request.object.metadata.annotations?.[VIEW_ANNOTATION]
   },
   validate(request) {
     const { old, operation, resource } = request
@@ -41,7 +42,7 @@ export const mirroredObjects: AdmissionPlugin = {
     if (isMirrored(old)) why = operation === 'DELETE' ? checkDeletion(request, old) : checkUpdate(request, old)
     else if (operation === 'UPDATE' && resource.prefix === 'core/persistentvolumeclaims/')
       why = checkClaimUpdate(request, old)
-    if (why !== undefined) throw refusal(request, why)
+    if (why !== undefined) throw admissionDenied(request, why)
   },
 }
 
@@ -63,7 +64,7 @@ function checkUpdate(request: AdmissionRequest, old: KubeObject): string | undef
   // Without its marker the object is the tenant's own, and the syncer leaves it alone.
   if (!isMirrored(object)) return undefined
   const field = findChangedField(object, old) ?? findChangedMetadata(object, old)
-  const marker = `${isFromHost(old) ? 'label' : 'annotation'} ${SHOWN}`
+  const marker = `${isFromHost(old) ? 'label' : 'annotation'} ${VIEW_ANNOTATION}`
   return field && `${field} is mirrored from the host cluster and cannot be changed here: ask the host administrator, create your own ${old.kind} under another name, or remove the ${marker} to stop the mirroring` // prettier-ignore
 }
 
@@ -71,7 +72,7 @@ function findChangedMetadata({ metadata }: KubeObject, old: KubeObject): string 
   if (isFromHost(old)) return equalJson(metadata.labels, old.metadata.labels) ? undefined : 'metadata.labels'
   const [now, before] = [metadata.annotations ?? {}, old.metadata.annotations ?? {}]
   const key = Object.keys({ ...now, ...before }).find(
-    (one) => (one === SHOWN || DEFAULT_CLASS_ANNOTATION.test(one)) && now[one] !== before[one],
+    (one) => (one === VIEW_ANNOTATION || DEFAULT_CLASS_ANNOTATION.test(one)) && now[one] !== before[one],
   )
   return key && `metadata.annotations[${key}]`
 }

@@ -5,7 +5,7 @@
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { ResourceInfo } from '../../../machinery/types/table.ts'
-import { isShown, SHOWN } from '../../allowance/contract.ts'
+import { isMirroredFromHost, VIEW_ANNOTATION } from '../../allowance/contract.ts'
 import { RETAINABLE, type Retainable } from '../../allowance/retained.ts'
 import { warn } from '../../registry/core.ts'
 import type { AdmissionRequest } from '../contract.ts'
@@ -33,9 +33,9 @@ export function checkVolumeUpdate(request: AdmissionRequest, old: KubeObject): s
   const { object, resource, state, call } = request
   const kind = findKind(resource.info)!
   const { policyField, referenceField } = kind
-  const field = isShown(object)
+  const field = isMirroredFromHost(object)
     ? findChangedField(object, old, [`spec.${policyField}`, `spec.${referenceField}`])
-    : `metadata.annotations[${SHOWN}]`
+    : `metadata.annotations[${VIEW_ANNOTATION}]`
   if (field !== undefined)
     return `${field} is mirrored from the host cluster and cannot be changed here: only spec.${policyField}, spec.${referenceField}, labels and annotations can`
   const policy = object['spec'][policyField] as unknown
@@ -79,6 +79,6 @@ export function checkClaimUpdate({ object, state }: AdmissionRequest, old: KubeO
   if (name === undefined || name === old['spec']?.volumeName) return undefined
   const volume = state.find('', 'persistentvolumes', '', name)
   // The names of future mirrored volumes are predictable.
-  if (volume === undefined ? !name.startsWith('pvc-') : !isShown(volume)) return undefined
+  if (volume === undefined ? !name.startsWith('pvc-') : !isMirroredFromHost(volume)) return undefined
   return `spec.volumeName can name a volume of the host cluster only when the claim is created: create the claim again with it, or set spec.claimRef of the volume ${name} to this claim`
 }

@@ -2,7 +2,7 @@
 import type { AdmissionRequest } from '../contract.ts'
 
 /** Whether the node has a verb on what stands for a resource here: an audience, or a signer. */
-export function mayAsk(
+export function isNodeAuthorized(
   { call, state, requested, namespace }: AdmissionRequest,
   verb: string,
   resource: string,

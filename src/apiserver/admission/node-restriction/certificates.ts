@@ -2,21 +2,21 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import type { AdmissionRequest } from '../contract.ts'
-import { refusal } from '../refusal.ts'
-import { mayAsk } from './ask.ts'
+import { admissionDenied } from '../refusal.ts'
+import { isNodeAuthorized } from './ask.ts'
 
 const MIRROR = 'kubernetes.io/config.mirror'
 const quoted = (text: unknown): string => JSON.stringify(text ?? '')
 
 export function checkPodCertificate(request: AdmissionRequest, node: string): void {
   const { operation, subresource, namespace, object, state } = request
-  if (operation !== 'CREATE') throw refusal(request, `unexpected operation ${operation}`)
-  if (subresource !== '') throw refusal(request, `unexpected subresource ${subresource}`)
+  if (operation !== 'CREATE') throw admissionDenied(request, `unexpected operation ${operation}`)
+  if (subresource !== '') throw admissionDenied(request, `unexpected subresource ${subresource}`)
   const spec = (object['spec'] ?? {}) as Record<string, string | undefined>
   const { nodeName, nodeUID, podName = '', podUID, serviceAccountName = '', serviceAccountUID } = spec
   if (nodeName !== node) {
     const text = `PodCertificateRequest.Spec.NodeName=${quoted(nodeName)}, which is not the requesting node ${quoted(node)}`
-    throw refusal(request, text)
+    throw admissionDenied(request, text)
   }
   const find = (resource: string, space: string, name: string, what: string): KubeObject => {
     const found = state.find('', resource, space, name)
@@ -37,15 +37,15 @@ export function checkPodCertificate(request: AdmissionRequest, node: string): vo
   }
   if (running['spec']?.nodeName !== node) {
     const text = `pod ${quoted(pod)} is not running on node ${quoted(node)} named in the PodCertificateRequest`
-    throw refusal(request, text)
+    throw admissionDenied(request, text)
   }
   if (Object.hasOwn(running.metadata.annotations ?? {}, MIRROR)) {
-    throw refusal(request, `pod ${quoted(pod)} is a mirror pod`)
+    throw admissionDenied(request, `pod ${quoted(pod)} is a mirror pod`)
   }
   if (running['spec']?.serviceAccountName !== serviceAccountName) {
     const text = `contains serviceAccountName (${quoted(serviceAccountName)}) that differs from running pod`
     const own = quoted(running['spec']?.serviceAccountName)
-    throw refusal(request, `PodCertificateRequest for pod ${quoted(pod)} ${text} (${own})`)
+    throw admissionDenied(request, `PodCertificateRequest for pod ${quoted(pod)} ${text} (${own})`)
   }
   const account = find(
     'serviceaccounts',
@@ -76,8 +76,8 @@ function checkSigner(
   )
   if (mounted) return
   const verb = 'request-serviceaccounts-podcertificate-signer'
-  if (mayAsk(request, verb, signer.replaceAll('/', ':'), account)) return
-  throw refusal(
+  if (isNodeAuthorized(request, verb, signer.replaceAll('/', ':'), account)) return
+  throw admissionDenied(
     request,
     `pod ${quoted(pod)} does not mount a podCertificate projected volume for signer ${quoted(signer)}`,
   )

@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { AdmissionRequest } from '../contract.ts'
-import { refusal } from '../refusal.ts'
+import { admissionDenied } from '../refusal.ts'
 
 /** Labels under Kubernetes' own domains that kubelets set. */
 const OWN: ReadonlySet<string> = new Set([
@@ -22,7 +22,7 @@ const OWN: ReadonlySet<string> = new Set([
 export function checkNode(request: AdmissionRequest, node: string): void {
   const { operation, name, object, old } = request
   const self = JSON.stringify(node)
-  const no = (why: string): Error => refusal(request, why)
+  const no = (why: string): Error => admissionDenied(request, why)
   if (name !== node) throw no(`node ${self} is not allowed to modify node ${JSON.stringify(name)}`)
   const configSource: unknown = object['spec']?.configSource
   if (operation === 'CREATE') {

@@ -4,11 +4,11 @@
  */
 import type { UserInfo } from '../../contract.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
-import { refusal } from '../refusal.ts'
+import { admissionDenied } from '../refusal.ts'
 import { checkPodCertificate } from './certificates.ts'
 import { checkNode } from './node.ts'
 import { checkEviction, checkPod, checkPodStatus } from './pod.ts'
-import { checkClaimStatus, checkCsiNode, checkLease, checkRequest, checkSlice } from './small.ts'
+import { checkClaimStatus, checkCsiNode, checkLease, checkCertificateRequest, checkSlice } from './small.ts'
 import { checkToken } from './token.ts'
 
 const PREFIX = 'system:node:'
@@ -28,7 +28,7 @@ const CHECKS: ReadonlyMap<string, Check> = new Map([
   ['/persistentvolumeclaims', checkClaimStatus],
   ['/serviceaccounts', checkToken],
   ['certificates.k8s.io/podcertificaterequests', checkPodCertificate],
-  ['certificates.k8s.io/certificatesigningrequests', checkRequest],
+  ['certificates.k8s.io/certificatesigningrequests', checkCertificateRequest],
   ['coordination.k8s.io/leases', checkLease],
   ['storage.k8s.io/csinodes', checkCsiNode],
   ['resource.k8s.io/resourceslices', checkSlice],
@@ -41,7 +41,7 @@ export const nodeRestriction: AdmissionPlugin = {
     const { user } = request.call
     const node = nodeOf(user)
     if (node === undefined) return
-    if (node === '') throw refusal(request, `could not determine node from user ${JSON.stringify(user.name)}`)
+    if (node === '') throw admissionDenied(request, `could not determine node from user ${JSON.stringify(user.name)}`)
     const { group, resource } = request.resource.info
     CHECKS.get(`${group}/${resource}`)!(request, node)
   },
@@ -60,7 +60,7 @@ function pods(request: AdmissionRequest, node: string): void {
       return
     default: {
       const text = `unexpected pod subresource ${JSON.stringify(request.subresource)}, only 'status' and 'eviction' are allowed`
-      throw refusal(request, text)
+      throw admissionDenied(request, text)
     }
   }
 }

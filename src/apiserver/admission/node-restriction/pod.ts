@@ -5,8 +5,8 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { AdmissionRequest } from '../contract.ts'
-import { refusal } from '../refusal.ts'
-import { apiReference } from './reference.ts'
+import { admissionDenied } from '../refusal.ts'
+import { findApiReference } from './reference.ts'
 
 const MIRROR = 'kubernetes.io/config.mirror'
 const quoted = (text: string): string => JSON.stringify(text)
@@ -18,10 +18,10 @@ export function checkPod(request: AdmissionRequest, node: string): void {
       return
     case 'DELETE':
       if (request.old?.['spec']?.nodeName === node) return
-      throw refusal(request, `node ${quoted(node)} can only delete pods with spec.nodeName set to itself`)
+      throw admissionDenied(request, `node ${quoted(node)} can only delete pods with spec.nodeName set to itself`)
     default: {
       const text = `unexpected operation ${quoted(request.operation)}, node ${quoted(node)} can only create and delete mirror pods`
-      throw refusal(request, text)
+      throw admissionDenied(request, text)
     }
   }
 }
@@ -37,7 +37,7 @@ interface Owner {
 
 function checkMirror(request: AdmissionRequest, node: string): void {
   const { object } = request
-  const no = (why: string): Error => refusal(request, why)
+  const no = (why: string): Error => admissionDenied(request, why)
   const only = (what: string): Error => no(`node ${quoted(node)} can only create pods with ${what}`)
   if (!Object.hasOwn(object.metadata.annotations ?? {}, MIRROR)) {
     throw no(`pod does not have ${quoted(MIRROR)} annotation, node ${quoted(node)} can only create mirror pods`)
@@ -58,7 +58,7 @@ function checkMirror(request: AdmissionRequest, node: string): void {
   if (found.metadata.uid !== owner.uid) {
     throw no(`node ${node} UID mismatch: expected ${owner.uid ?? ''} got ${found.metadata.uid}`)
   }
-  const reference = apiReference(object)
+  const reference = findApiReference(object)
   if (reference !== undefined) throw no(`node ${quoted(node)} can not create pods that reference ${reference}`)
 }
 
@@ -70,17 +70,18 @@ const CLAIM_STATUSES = [
 
 export function checkPodStatus(request: AdmissionRequest, node: string): void {
   const { operation, object, old } = request
-  if (operation !== 'UPDATE' || old === undefined) throw refusal(request, `unexpected operation ${quoted(operation)}`)
+  if (operation !== 'UPDATE' || old === undefined)
+    throw admissionDenied(request, `unexpected operation ${quoted(operation)}`)
   if (old['spec']?.nodeName !== node) {
     const text = `node ${quoted(node)} can only update pod status for pods with spec.nodeName set to itself`
-    throw refusal(request, text)
+    throw admissionDenied(request, text)
   }
   if (!equalJson(object.metadata.labels ?? {}, old.metadata.labels ?? {})) {
-    throw refusal(request, `node ${quoted(node)} cannot update labels through pod status`)
+    throw admissionDenied(request, `node ${quoted(node)} cannot update labels through pod status`)
   }
   for (const [field, name] of CLAIM_STATUSES) {
     if (equalJson(statusField(object, field), statusField(old, field))) continue
-    throw refusal(request, `node ${quoted(node)} cannot update ${name}`)
+    throw admissionDenied(request, `node ${quoted(node)} cannot update ${name}`)
   }
 }
 
@@ -88,11 +89,11 @@ const statusField = (pod: KubeObject, field: string): unknown => pod['status']?.
 
 export function checkEviction(request: AdmissionRequest, node: string): void {
   const { operation, namespace, name, object } = request
-  if (operation !== 'CREATE') throw refusal(request, `unexpected operation ${operation}`)
+  if (operation !== 'CREATE') throw admissionDenied(request, `unexpected operation ${operation}`)
   const wanted = name === '' ? (object.metadata.name ?? '') : name
-  if (wanted === '') throw refusal(request, 'could not determine pod from request data')
+  if (wanted === '') throw admissionDenied(request, 'could not determine pod from request data')
   const pod = request.state.find('', 'pods', namespace, wanted)
   if (pod === undefined) throw errors.notFound({ group: '', resource: 'pods' }, wanted)
   if (pod['spec']?.nodeName === node) return
-  throw refusal(request, `node ${node} can only evict pods with spec.nodeName set to itself`)
+  throw admissionDenied(request, `node ${node} can only evict pods with spec.nodeName set to itself`)
 }

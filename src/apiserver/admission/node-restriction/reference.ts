@@ -36,7 +36,7 @@ interface Container {
 type Volume = Readonly<Record<string, unknown>>
 
 /** The first kind that a pod refers to, in upstream's order and words. */
-export function apiReference(pod: KubeObject): string | undefined {
+export function findApiReference(pod: KubeObject): string | undefined {
   const spec = pod['spec'] ?? {}
   const volumes = (spec.volumes ?? []) as readonly Volume[]
   if ((spec.serviceAccountName ?? '') !== '') return 'serviceaccounts'

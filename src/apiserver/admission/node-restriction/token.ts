@@ -4,8 +4,8 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import type { AdmissionRequest } from '../contract.ts'
-import { refusal } from '../refusal.ts'
-import { mayAsk } from './ask.ts'
+import { admissionDenied } from '../refusal.ts'
+import { isNodeAuthorized } from './ask.ts'
 
 export function checkToken(request: AdmissionRequest, node: string): void {
   const { operation, subresource, object, namespace, state } = request
@@ -13,33 +13,33 @@ export function checkToken(request: AdmissionRequest, node: string): void {
   const spec = object['spec'] ?? {}
   const ref = spec.boundObjectRef as { apiVersion?: string; kind?: string; name?: string; uid?: string } | undefined
   if (ref?.apiVersion !== 'v1' || ref.kind !== 'Pod' || (ref.name ?? '') === '') {
-    throw refusal(request, 'node requested token not bound to a pod')
+    throw admissionDenied(request, 'node requested token not bound to a pod')
   }
-  if ((ref.uid ?? '') === '') throw refusal(request, 'node requested token with a pod binding without a uid')
+  if ((ref.uid ?? '') === '') throw admissionDenied(request, 'node requested token with a pod binding without a uid')
   const pod = state.find('', 'pods', namespace, ref.name!)
   if (pod === undefined) throw errors.notFound({ group: '', resource: 'pods' }, ref.name!)
   if (pod.metadata.uid !== ref.uid) {
     const text = `the UID in the bound object reference (${ref.uid}) does not match the UID in record`
-    throw refusal(request, `${text}. The object might have been deleted and then recreated`)
+    throw admissionDenied(request, `${text}. The object might have been deleted and then recreated`)
   }
   if (pod['spec']?.nodeName !== node) {
-    throw refusal(request, 'node requested token bound to a pod scheduled on a different node')
+    throw admissionDenied(request, 'node requested token bound to a pod scheduled on a different node')
   }
   checkAudience(request, pod, (spec.audiences ?? []) as readonly string[])
 }
 
 function checkAudience(request: AdmissionRequest, pod: KubeObject, audiences: readonly string[]): void {
-  if (audiences.length > 1) throw refusal(request, 'node may only request 0 or 1 audiences')
+  if (audiences.length > 1) throw admissionDenied(request, 'node may only request 0 or 1 audiences')
   const audience = audiences[0] ?? ''
   const { used, failed } = usesAudience(request, pod, audience)
   if (used) return
   if (failed.length > 0) {
     const why = failed.length === 1 ? failed[0]! : `[${failed.join(', ')}]`
-    throw refusal(request, `error validating audience ${JSON.stringify(audience)}: ${why}`)
+    throw admissionDenied(request, `error validating audience ${JSON.stringify(audience)}: ${why}`)
   }
-  if (mayAsk(request, 'request-serviceaccounts-token-audience', audience, request.name)) return
+  if (isNodeAuthorized(request, 'request-serviceaccounts-token-audience', audience, request.name)) return
   const text = `${request.call.user.name} is not authorized to request tokens for audience ${JSON.stringify(audience)}`
-  throw refusal(request, text)
+  throw admissionDenied(request, text)
 }
 
 interface Volume {

@@ -2,8 +2,8 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Values } from '../../../machinery/policy/evaluate.ts'
 import type { ServedResource } from '../../contract.ts'
-import { requestOf } from '../match/request.ts'
-import type { View } from '../match/view.ts'
+import { buildAdmissionRequest } from '../match/request.ts'
+import type { RequestView } from '../match/view.ts'
 import { isNamespaces } from '../match/view.ts'
 import { authorizerValues } from './authorizer.ts'
 
@@ -11,13 +11,18 @@ import { authorizerValues } from './authorizer.ts'
  * The values for a request that matched in the version of `matched`. Match conditions get no namespace, and the
  * request's resource as the URL has it.
  */
-export function activate(view: View, matched: ServedResource, params: KubeObject | null, conditions: boolean): Values {
+export function buildActivation(
+  view: RequestView,
+  matched: ServedResource,
+  params: KubeObject | null,
+  conditions: boolean,
+): Values {
   const { object, old } = view.in(matched)
   const resource = conditions ? view.requested : matched
   return {
     object,
     oldObject: old,
-    request: requestOf(view, resource, matched),
+    request: buildAdmissionRequest(view, resource, matched),
     namespaceObject: conditions ? null : namespaceOf(view),
     params,
     ...authorizerValues(view),
@@ -25,7 +30,7 @@ export function activate(view: View, matched: ServedResource, params: KubeObject
 }
 
 /** The namespace of the object, as far as expressions may see it. Null for cluster-wide objects and namespaces. */
-function namespaceOf(view: View): object | null {
+function namespaceOf(view: RequestView): object | null {
   if (view.namespace === '' || isNamespaces(view.requested)) return null
   const found = view.request.state.find('', 'namespaces', '', view.namespace)
   if (found === undefined) return null

@@ -5,7 +5,7 @@ const MOST_VALUE_BYTES = 10 * 1024
 const MOST_FAILURES = 50
 const FAILURES = 'validation.policy.admission.k8s.io/validation_failure'
 
-export interface Failure {
+export interface ValidationFailure {
   readonly message: string
   readonly policy: string
   readonly binding: string
@@ -13,10 +13,10 @@ export interface Failure {
   readonly validationActions: readonly string[]
 }
 
-export class AuditNotes {
+export class AuditAnnotations {
   readonly #sink: AuditSink | undefined
   readonly #values = new Map<string, string[]>()
-  readonly #failures: Failure[] = []
+  readonly #failures: ValidationFailure[] = []
 
   /** Without a sink nothing is kept. */
   constructor(sink: AuditSink | undefined) {
@@ -34,7 +34,7 @@ export class AuditNotes {
   }
 
   /** A validation that failed, of a binding with the action Audit. */
-  failure(failure: Failure): void {
+  failure(failure: ValidationFailure): void {
     if (this.#sink !== undefined && this.#failures.length < MOST_FAILURES) this.#failures.push(failure)
   }
 

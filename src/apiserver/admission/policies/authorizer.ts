@@ -6,11 +6,11 @@ import type { CelAuthorizer } from '../../../machinery/cel/contract.ts'
 import { AuthorizerValue, requestResource } from '../../../machinery/cel/library/authz.ts'
 import type { Attributes, Decision, UserInfo } from '../../contract.ts'
 import type { AdmissionRequest } from '../contract.ts'
-import type { View } from '../match/view.ts'
+import type { RequestView } from '../match/view.ts'
 
 type Asked = Parameters<CelAuthorizer['authorize']>[0]
 
-export function authorizerValues(view: View): Readonly<Record<string, unknown>> {
+export function authorizerValues(view: RequestView): Readonly<Record<string, unknown>> {
   const authorizer: CelAuthorizer = { authorize: (asked) => decide(view.request, asked) }
   const { info } = view.requested
   const { name, namespace, subresource } = view

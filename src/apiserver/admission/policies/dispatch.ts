@@ -3,10 +3,10 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { StatusError } from '../../../machinery/status.ts'
 import type { ServedResource } from '../../contract.ts'
 import { matchResources } from '../match/resources.ts'
-import type { View } from '../match/view.ts'
-import { ConfigError, kindText, paramResource, paramsOf } from './params.ts'
+import type { RequestView } from '../match/view.ts'
+import { ConfigError, formatParamKind, paramResource, resolveParams } from './params.ts'
 import type { Pause } from './slices.ts'
-import type { Hook } from './source.ts'
+import type { BoundPolicy } from './source.ts'
 import type { BindingSpec, PolicySpec } from './spec.ts'
 import { specOf } from './spec.ts'
 
@@ -19,18 +19,18 @@ export interface Invocation {
 }
 
 /** A policy or binding that cannot be evaluated. `message` gives the reason. */
-export interface Misconfigured {
+export interface Misconfiguration {
   readonly policy: KubeObject
   readonly binding?: KubeObject
   readonly message: string
 }
 
 /** Calls `each` or `wrong` for each match, in name order, and yields where other requests may run. */
-export function* invocationsOf(
-  hooks: readonly Hook[],
-  view: View,
+export function* findInvocations(
+  hooks: readonly BoundPolicy[],
+  view: RequestView,
   each: (invocation: Invocation) => Generator<Pause, void>,
-  wrong: (misconfigured: Misconfigured) => void,
+  wrong: (misconfigured: Misconfiguration) => void,
 ): Generator<Pause, void> {
   for (const { policy, bindings } of hooks) {
     const found = attempt(() => targetOf(specOf<PolicySpec>(policy), view))
@@ -67,22 +67,22 @@ interface Found {
 }
 
 /** Undefined: the policy is not about the request. */
-function targetOf({ matchConstraints, paramKind }: PolicySpec, view: View): Found | undefined {
+function targetOf({ matchConstraints, paramKind }: PolicySpec, view: RequestView): Found | undefined {
   if (matchConstraints === undefined) throw new ConfigError('policy contained no match constraints, a required field')
   const matched = matchResources(matchConstraints, view)
   if (matched === undefined) return undefined
   if (paramKind === undefined) return { matched, paramKind: undefined }
   const served = paramResource(view.request.state.catalog, paramKind)
   if (served !== undefined) return { matched, paramKind: served }
-  throw new ConfigError(`failed to find resource referenced by paramKind: '${kindText(paramKind)}'`)
+  throw new ConfigError(`failed to find resource referenced by paramKind: '${formatParamKind(paramKind)}'`)
 }
 
 /** Undefined: the binding is not about the request. */
 function boundParams(
   { matchResources: match, paramRef }: BindingSpec,
   paramKind: ServedResource | undefined,
-  view: View,
+  view: RequestView,
 ): readonly (KubeObject | null)[] | undefined {
   if (match !== undefined && matchResources(match, view) === undefined) return undefined
-  return paramsOf(view.request.state, paramKind, paramRef, view.namespace)
+  return resolveParams(view.request.state, paramKind, paramRef, view.namespace)
 }

@@ -6,42 +6,43 @@ import { StatusError } from '../../../machinery/status.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import { copyJson } from '../../registry/json.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
-import { GROUP } from '../match/configured.ts'
-import { View } from '../match/view.ts'
-import { refusal } from '../refusal.ts'
-import { Reinvocation, Repeats } from '../reinvocation.ts'
-import { activate } from './activation.ts'
+import { ADMISSION_GROUP } from '../match/configured.ts'
+import { RequestView } from '../match/view.ts'
+import { admissionDenied } from '../refusal.ts'
+import { Reinvocation, ReinvocationTracker } from '../reinvocation.ts'
+import { buildActivation } from './activation.ts'
 import { compiledMutating } from './compiled.ts'
 import type { Invocation } from './dispatch.ts'
-import { invocationsOf } from './dispatch.ts'
+import { findInvocations } from './dispatch.ts'
 import type { PolicyError } from '../../metrics/admission.ts'
-import { errorOf } from './error.ts'
-import { EXEMPT } from './exempt.ts'
+import { classifyPolicyError } from './error.ts'
+import { EXEMPT_RESOURCES } from './exempt.ts'
 import { mutateOne } from './mutating.ts'
-import { inSlices, type Pause } from './slices.ts'
-import type { Hook } from './source.ts'
-import { policiesOf } from './source.ts'
+import { runInTimeSlices, type Pause } from './slices.ts'
+import type { BoundPolicy } from './source.ts'
+import { getPolicies } from './source.ts'
 import type { MutatingSpec } from './spec.ts'
 import { specOf } from './spec.ts'
 
 const NAME = 'MutatingAdmissionPolicy'
 
-const configured = policiesOf('mutatingadmissionpolicy')
+const configured = getPolicies('mutatingadmissionpolicy')
 
 export const mutatingAdmissionPolicy: AdmissionPlugin = {
   name: NAME,
   handles: (operation, { group, resource }) =>
-    (operation === 'CREATE' || operation === 'UPDATE') && (group !== GROUP || !EXEMPT.has(resource)),
+    (operation === 'CREATE' || operation === 'UPDATE') &&
+    (group !== ADMISSION_GROUP || !EXEMPT_RESOURCES.has(resource)),
   mutate(request) {
     const hooks = configured.read(request.state)
     if (hooks.length === 0) return
-    return inSlices(new Dispatch(request).run(hooks), request.call)
+    return runInTimeSlices(new Dispatch(request).run(hooks), request.call)
   },
 }
 
 /** What is kept from the first run to the second. */
 interface Memory {
-  readonly repeats: Repeats
+  readonly repeats: ReinvocationTracker
   /** The object as this plug-in left it. */
   output: KubeObject | undefined
 }
@@ -54,18 +55,18 @@ interface Failure {
 
 class Dispatch {
   readonly #request: AdmissionRequest
-  readonly #view: View
+  readonly #view: RequestView
   readonly #failures: Failure[] = []
 
   constructor(request: AdmissionRequest) {
     this.#request = request
-    this.#view = new View(request)
+    this.#view = new RequestView(request)
   }
 
   /** @throws StatusError 403 with all that failed under the failure policy Fail */
-  *run(hooks: readonly Hook[]): Generator<Pause, void> {
+  *run(hooks: readonly BoundPolicy[]): Generator<Pause, void> {
     const invocations: Invocation[] = []
-    yield* invocationsOf(
+    yield* findInvocations(
       hooks,
       this.#view,
       // oxlint-disable-next-line require-yield -- they are asked together, after all have been found
@@ -81,7 +82,7 @@ class Dispatch {
   *#invoke(invocations: readonly Invocation[]): Generator<Pause, void> {
     const { object } = this.#request
     const reinvocation = (this.#request.reinvocation ??= new Reinvocation())
-    const memory = reinvocation.memory(NAME, (): Memory => ({ repeats: new Repeats(), output: undefined }))
+    const memory = reinvocation.memory(NAME, (): Memory => ({ repeats: new ReinvocationTracker(), output: undefined }))
     // Built-in plug-ins ran since and may have changed the object.
     if (reinvocation.again && !equalJson(memory.output, object)) memory.repeats.changed()
     for (const invocation of invocations) {
@@ -94,13 +95,13 @@ class Dispatch {
     { policy, binding, matched }: Invocation,
     params: KubeObject | null,
     reinvocation: Reinvocation,
-    repeats: Repeats,
+    repeats: ReinvocationTracker,
   ): Generator<Pause, void> {
     const compiled = yield* compiledMutating(policy)
     const metrics = this.#request.state.metrics.admission
     yield this.#view.ready(matched)
     if (compiled.conditions.length > 0) {
-      const values = withVariables(compiled.composed, activate(this.#view, matched, params, true))
+      const values = withVariables(compiled.composed, buildActivation(this.#view, matched, params, true))
       const since = performance.now()
       const met = yield* meetsConditions(compiled.conditions, values, compiled.ignore)
       if (!met.matches) {
@@ -120,7 +121,7 @@ class Dispatch {
       metrics.mutatingPolicy(policy.metadata.name!, binding.metadata.name!, error, seconds)
     if (failed.length === 0) count('no_error')
     for (const message of failed) {
-      count(errorOf(message))
+      count(classifyPolicyError(message))
       this.#fail(policy, binding, message, 'Invalid')
     }
     if (changed) {
@@ -139,7 +140,7 @@ class Dispatch {
 
   #refusal(): StatusError {
     const causes = this.#failures.map(({ message }) => ({ message }))
-    const { status } = refusal(this.#request, 'admission request denied by policy', causes)
+    const { status } = admissionDenied(this.#request, 'admission request denied by policy', causes)
     const { message, reason = status.reason ?? 'Forbidden' } = this.#failures[0]!
     return new StatusError({ ...status, message, reason })
   }

@@ -2,17 +2,17 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 import { withVariables } from '../../../machinery/policy/composition.ts'
 import type { Checked } from '../../../machinery/policy/evaluate.ts'
-import { BINDING_BUDGET, OutOfBudget, evaluate } from '../../../machinery/policy/evaluate.ts'
+import { BINDING_BUDGET, OutOfBudgetError, evaluate } from '../../../machinery/policy/evaluate.ts'
 import { MutationError, configurationOf, operationsOf } from '../../../machinery/policy/mutation.ts'
 import type { ServedResource } from '../../contract.ts'
-import type { View } from '../match/view.ts'
-import { activate } from './activation.ts'
+import type { RequestView } from '../match/view.ts'
+import { buildActivation } from './activation.ts'
 import type { CompiledMutating } from './compiled.ts'
 import { replaceObject } from './object.ts'
 import type { Pause } from './slices.ts'
 import { applyConfiguration, applyOperations } from './patch.ts'
 
-export interface Mutated {
+export interface MutationResult {
   readonly changed: boolean
   /** What could not be done, and why. */
   readonly failed: readonly string[]
@@ -24,17 +24,17 @@ export interface Mutated {
  */
 export function* mutateOne(
   policy: CompiledMutating,
-  view: View,
+  view: RequestView,
   matched: ServedResource,
   params: KubeObject | null,
-): Generator<Pause, Mutated> {
+): Generator<Pause, MutationResult> {
   const failed: string[] = []
   let changed = false
   for (const mutation of policy.mutations) {
     yield view.ready(matched)
     const { object } = view.in(matched)
     if (object === null) continue
-    const values = withVariables(policy.composed, activate(view, matched, params, false))
+    const values = withVariables(policy.composed, buildActivation(view, matched, params, false))
     try {
       const value = valueOf(mutation, values)
       const made =
@@ -44,7 +44,7 @@ export function* mutateOne(
       checkVersion(view, matched)
       if (made !== object && (yield* replaceObject(view, matched, made))) changed = true
     } catch (error) {
-      if (!(error instanceof MutationError || error instanceof OutOfBudget)) throw error
+      if (!(error instanceof MutationError || error instanceof OutOfBudgetError)) throw error
       failed.push(error.message)
     }
     yield
@@ -53,7 +53,7 @@ export function* mutateOne(
 }
 
 /** Upstream cannot bring a built-in object back that a policy met in another version than the request's. */
-function checkVersion({ requested }: View, matched: ServedResource): void {
+function checkVersion({ requested }: RequestView, matched: ServedResource): void {
   if (matched === requested || matched.custom !== undefined) return
   const name = ({ info }: ServedResource): string => `${info.version}.${info.kind}`
   throw new MutationError(`converting (${name(matched)}) to (${name(requested)}): unknown conversion`)

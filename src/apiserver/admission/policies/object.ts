@@ -12,10 +12,10 @@ import { outside } from '../../registry/core.ts'
 import { convertObject } from '../../registry/versions/custom-views.ts'
 import { copyJson } from '../../registry/json.ts'
 import { setManagers } from '../../registry/write/managers.ts'
-import { ordered } from '../../registry/stored.ts'
-import { defaulted, reshape } from '../../registry/write/strategy.ts'
+import { orderFields } from '../../registry/stored.ts'
+import { applyDefaults, reshape } from '../../registry/write/strategy.ts'
 import { scale } from '../../subresources/scale.ts'
-import type { View } from '../match/view.ts'
+import type { RequestView } from '../match/view.ts'
 import { kindOf } from '../match/view.ts'
 import { awaited, type Pause } from './slices.ts'
 
@@ -24,7 +24,7 @@ import { awaited, type Pause } from './slices.ts'
  * object. Server-owned fields are preserved. Returns whether anything changed.
  * @throws StatusError 500, as upstream, if it is not an object of the kind; 400 for another namespace
  */
-export function* replaceObject(view: View, served: ServedResource, made: unknown): Generator<Pause, boolean> {
+export function* replaceObject(view: RequestView, served: ServedResource, made: unknown): Generator<Pause, boolean> {
   const { request, subresource } = view
   const own = decoded(made, served, subresource)
   const parent = subresource === 'scale' ? withScale(view, served, own) : own
@@ -33,13 +33,13 @@ export function* replaceObject(view: View, served: ServedResource, made: unknown
   const version = versionOf(stored)
   const { custom } = stored
   let next: KubeObject
-  if (custom === undefined) next = defaulted(stored, parent, () => request.state.now())
+  if (custom === undefined) next = applyDefaults(stored, parent, () => request.state.now())
   else {
     const back =
       custom.conversion === undefined || parent.apiVersion === version
         ? convert(parent, version)
         : yield* awaited(outside(request.call, convertObject(parent, custom, version)))
-    next = ordered(back, stored.info.kind, version)
+    next = orderFields(back, stored.info.kind, version)
     reshape(stored, next)
   }
   const { managedFields, namespace } = object.metadata
@@ -78,7 +78,7 @@ function decoded(made: unknown, served: ServedResource, subresource: string): Ku
 }
 
 function withScale(
-  { request, name, namespace, subresource }: View,
+  { request, name, namespace, subresource }: RequestView,
   served: ServedResource,
   made: KubeObject,
 ): KubeObject {

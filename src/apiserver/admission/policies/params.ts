@@ -44,7 +44,7 @@ export function paramResource(catalog: Catalog, { apiVersion = '', kind = '' }: 
 }
 
 /** `example.com/v1, Kind=Limit` */
-export function kindText({ apiVersion = '', kind = '' }: ParamKind): string {
+export function formatParamKind({ apiVersion = '', kind = '' }: ParamKind): string {
   return `${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${kind}`
 }
 
@@ -52,7 +52,7 @@ export function kindText({ apiVersion = '', kind = '' }: ParamKind): string {
  * The parameters that a binding is evaluated with, one after the other; null alone when it uses none. None at all:
  * the binding has no effect. @throws ConfigError
  */
-export function paramsOf(
+export function resolveParams(
   state: ClusterState,
   served: ServedResource | undefined,
   ref: ParamRef | undefined,

@@ -3,11 +3,11 @@ import { test } from 'node:test'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { AuditSink } from '../../contract.ts'
 import type { TestCluster } from '../../registry/fixture.ts'
-import { call, pod, refusalOf, testCluster } from '../../registry/fixture.ts'
+import { call, pod, captureStatusError, testCluster } from '../../registry/fixture.ts'
 import { finish } from '../../../machinery/schema/steps.ts'
 import { compiledValidating } from './compiled.ts'
-import { inSlices } from './slices.ts'
-import { longestTurn, slowness, spent } from '../../../machinery/time-fixture.ts'
+import { runInTimeSlices } from './slices.ts'
+import { longestTick, slowness, spent } from '../../../machinery/time-fixture.ts'
 
 const GROUP = 'admissionregistration.k8s.io/v1'
 const RULES = [{ operations: ['CREATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['configmaps'] }]
@@ -42,7 +42,7 @@ test('a policy counts from its first moment to its last', async () => {
   const cluster = await testCluster()
   const refused =
     /^422 Invalid: configmaps "a" is forbidden: ValidatingAdmissionPolicy 'p' with binding 'p' denied request/
-  const attempt = () => refusalOf(cluster.create('v1/configmaps', map('a')))
+  const attempt = () => captureStatusError(cluster.create('v1/configmaps', map('a')))
   await policy(cluster, 'p', { validations: [{ expression: 'false' }] })
   assert.match(await attempt(), refused)
   const target = cluster.target(`${GROUP}/validatingadmissionpolicybindings`, '', 'p')
@@ -98,7 +98,7 @@ test('Pod Security notes the enforced policy and what violates the audited one',
   await cluster.create('v1/serviceaccounts', { metadata: { name: 'default', namespace: 'n' } })
   const notes = async (namespace: string, extra: object): Promise<Record<string, string>> => {
     const audit = sink()
-    await refusalOf(cluster.create('v1/pods', pod('p', namespace, extra), { ...call, audit }))
+    await captureStatusError(cluster.create('v1/pods', pod('p', namespace, extra), { ...call, audit }))
     return audit.notes
   }
   assert.deepEqual(await notes('default', { hostNetwork: true }), {
@@ -125,8 +125,8 @@ test('expensive policies yield to other requests and terminate', async () => {
     await policy(cluster, `p${i}`, { failurePolicy: 'Ignore', validations })
   }
   const began = spent()
-  const { result: outcome, longest } = await longestTurn(() =>
-    refusalOf(cluster.create('v1/configmaps', map('x'), { ...call, deadline: performance.now() + 50 })),
+  const { result: outcome, longest } = await longestTick(() =>
+    captureStatusError(cluster.create('v1/configmaps', map('x'), { ...call, deadline: performance.now() + 50 })),
   )
   assert.equal(outcome.slice(0, 11), '504 Timeout')
   assert.ok(spent() - began < 2000 * slowness())
@@ -139,5 +139,5 @@ test('fast policy evaluation is synchronous', () => {
   function* quick(): Generator<void, string> {
     return 'done'
   }
-  assert.equal(inSlices(quick(), call), 'done')
+  assert.equal(runInTimeSlices(quick(), call), 'done')
 })

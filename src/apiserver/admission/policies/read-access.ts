@@ -9,7 +9,7 @@ import { errors } from '../../../machinery/status.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { UserInfo } from '../../contract.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
-import { GROUP } from '../match/configured.ts'
+import { ADMISSION_GROUP } from '../match/configured.ts'
 import type { ParamKind } from './params.ts'
 import { paramResource } from './params.ts'
 import type { BindingSpec, PolicySpec } from './spec.ts'
@@ -23,7 +23,7 @@ export const policyReadAccess: AdmissionPlugin = {
   handles: (operation, { group, resource }, subresource) =>
     operation !== 'DELETE' &&
     subresource === '' &&
-    group === GROUP &&
+    group === ADMISSION_GROUP &&
     (BINDINGS.test(resource) || POLICIES.test(resource)),
   validate(request) {
     if (request.call.user.groups.includes('system:masters')) return
@@ -52,7 +52,7 @@ function checkBinding(request: AdmissionRequest): void {
   const { name = '', namespace = '' } = paramRef
   const verb = name === '' ? 'list' : 'get'
   const policies = resource.info.resource.replace(/ybindings$/, 'ies')
-  const policy = state.find(GROUP, policies, '', policyName)
+  const policy = state.find(ADMISSION_GROUP, policies, '', policyName)
   const paramKind = policy === undefined ? undefined : specOf<PolicySpec>(policy).paramKind
   if (mayRead(request, paramKind, verb, namespace, name)) return
   const user = userText(request.call.user)

@@ -27,7 +27,7 @@ export function* awaited<T>(wait: Promise<T>): Generator<Pause, T> {
  * Runs `work` to completion; it yields where it may be interrupted.
  * @throws StatusError 504 when it takes too long or the request is abandoned
  */
-export function inSlices<T>(work: Generator<Pause, T>, call: Call): T | Promise<T> {
+export function runInTimeSlices<T>(work: Generator<Pause, T>, call: Call): T | Promise<T> {
   const start = performance.now()
   for (;;) {
     const step = work.next()

@@ -8,24 +8,26 @@
  * and webhooks share the code for rules and selectors (`admission/match`).
  */
 import type { KubeObject } from '../../../machinery/object.ts'
-import { Configured } from '../match/configured.ts'
+import { StoredConfigurations } from '../match/configured.ts'
 import type { BindingSpec } from './spec.ts'
 import { specOf } from './spec.ts'
 
 /** A policy that has bindings. */
-export interface Hook {
+export interface BoundPolicy {
   readonly policy: KubeObject
   readonly bindings: readonly KubeObject[]
 }
 
 /** The policies of one kind that have bindings, by name. `kind`: `validatingadmissionpolicy`. */
-export function policiesOf(kind: 'validatingadmissionpolicy' | 'mutatingadmissionpolicy'): Configured<Hook> {
-  return new Configured([`${kind}bindings`, `${kind.slice(0, -1)}ies`], join)
+export function getPolicies(
+  kind: 'validatingadmissionpolicy' | 'mutatingadmissionpolicy',
+): StoredConfigurations<BoundPolicy> {
+  return new StoredConfigurations([`${kind}bindings`, `${kind.slice(0, -1)}ies`], join)
 }
 
-function join(bindings: readonly KubeObject[] = [], policies: readonly KubeObject[] = []): readonly Hook[] {
+function join(bindings: readonly KubeObject[] = [], policies: readonly KubeObject[] = []): readonly BoundPolicy[] {
   const byPolicy = Map.groupBy(bindings, (binding) => specOf<BindingSpec>(binding).policyName ?? '')
-  const out: Hook[] = []
+  const out: BoundPolicy[] = []
   for (const policy of policies) {
     const own = byPolicy.get(policy.metadata.name ?? '')
     if (own !== undefined) out.push({ policy, bindings: own })

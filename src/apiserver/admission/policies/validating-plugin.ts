@@ -1,18 +1,18 @@
 /** ValidatingAdmissionPolicy: the matching policies can deny a write, add a warning or add an audit annotation. */
 import { StatusError } from '../../../machinery/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
-import { GROUP } from '../match/configured.ts'
-import { View } from '../match/view.ts'
-import { refusal } from '../refusal.ts'
-import { AuditNotes } from './audit.ts'
+import { ADMISSION_GROUP } from '../match/configured.ts'
+import { RequestView } from '../match/view.ts'
+import { admissionDenied } from '../refusal.ts'
+import { AuditAnnotations } from './audit.ts'
 import { compiledValidating } from './compiled.ts'
-import type { Invocation, Misconfigured } from './dispatch.ts'
-import { invocationsOf } from './dispatch.ts'
-import { errorOf } from './error.ts'
-import { EXEMPT } from './exempt.ts'
-import { inSlices, type Pause } from './slices.ts'
-import type { Hook } from './source.ts'
-import { policiesOf } from './source.ts'
+import type { Invocation, Misconfiguration } from './dispatch.ts'
+import { findInvocations } from './dispatch.ts'
+import { classifyPolicyError } from './error.ts'
+import { EXEMPT_RESOURCES } from './exempt.ts'
+import { runInTimeSlices, type Pause } from './slices.ts'
+import type { BoundPolicy } from './source.ts'
+import { getPolicies } from './source.ts'
 import type { BindingSpec, ValidatingSpec } from './spec.ts'
 import { specOf } from './spec.ts'
 import type { Denial } from './validating.ts'
@@ -24,15 +24,15 @@ const CODES: ReadonlyMap<string, number> = new Map([
   ['Invalid', 422],
 ])
 
-const configured = policiesOf('validatingadmissionpolicy')
+const configured = getPolicies('validatingadmissionpolicy')
 
 export const validatingAdmissionPolicy: AdmissionPlugin = {
   name: 'ValidatingAdmissionPolicy',
-  handles: (_operation, { group, resource }) => group !== GROUP || !EXEMPT.has(resource),
+  handles: (_operation, { group, resource }) => group !== ADMISSION_GROUP || !EXEMPT_RESOURCES.has(resource),
   validate(request) {
     const hooks = configured.read(request.state)
     if (hooks.length === 0) return
-    return inSlices(new Dispatch(request).run(hooks), request.call)
+    return runInTimeSlices(new Dispatch(request).run(hooks), request.call)
   },
 }
 
@@ -46,20 +46,20 @@ interface Denied extends Pick<Denial, 'message' | 'reason'> {
 
 class Dispatch {
   readonly #request: AdmissionRequest
-  readonly #view: View
-  readonly #audit: AuditNotes
+  readonly #view: RequestView
+  readonly #audit: AuditAnnotations
   /** The request is rejected with the first of them. */
   #denied: Denied | undefined
 
   constructor(request: AdmissionRequest) {
     this.#request = request
-    this.#view = new View(request)
-    this.#audit = new AuditNotes(request.call.audit)
+    this.#view = new RequestView(request)
+    this.#audit = new AuditAnnotations(request.call.audit)
   }
 
   /** @throws StatusError when a policy denies the request */
-  *run(hooks: readonly Hook[]): Generator<Pause, void> {
-    yield* invocationsOf(
+  *run(hooks: readonly BoundPolicy[]): Generator<Pause, void> {
+    yield* findInvocations(
       hooks,
       this.#view,
       (invocation) => this.#ask(invocation),
@@ -78,7 +78,13 @@ class Dispatch {
       const { denials, annotations, errors, ignored } = yield* validateOne(name, compiled, this.#view, matched, param)
       const seconds = (performance.now() - since) / 1000
       const count: Count = (action, message) =>
-        this.#request.state.metrics.admission.validatingPolicy(name, bound, action, errorOf(message), seconds)
+        this.#request.state.metrics.admission.validatingPolicy(
+          name,
+          bound,
+          action,
+          classifyPolicyError(message),
+          seconds,
+        )
       for (const message of ignored) count('allow', message)
       for (const { message } of denials) {
         for (const action of validationActions) count(action.toLowerCase() as Parameters<Count>[0], message)
@@ -103,7 +109,7 @@ class Dispatch {
     }
   }
 
-  #misconfigured({ policy, binding, message }: Misconfigured): void {
+  #misconfigured({ policy, binding, message }: Misconfiguration): void {
     if (specOf<ValidatingSpec>(policy).failurePolicy === 'Ignore') return
     this.#deny({ policy: policy.metadata.name!, binding: binding?.metadata.name, message, reason: '' })
   }
@@ -115,7 +121,7 @@ class Dispatch {
   #refusal({ policy, binding, message, reason }: Denied): StatusError {
     const by = binding === undefined ? `'${policy}'` : `'${policy}' with binding '${binding}'`
     const text = `ValidatingAdmissionPolicy ${by} denied request: ${message}`
-    const { status } = refusal(this.#request, text, [{ message: text }])
+    const { status } = admissionDenied(this.#request, text, [{ message: text }])
     const known = reason === '' ? 'Invalid' : reason
     return new StatusError({ ...status, reason: known, code: CODES.get(known) ?? 422 })
   }

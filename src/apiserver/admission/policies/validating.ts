@@ -3,11 +3,11 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { withVariables } from '../../../machinery/policy/composition.ts'
 import { meetsConditions } from '../../../machinery/policy/conditions.ts'
 import type { Outcome, Values } from '../../../machinery/policy/evaluate.ts'
-import { BINDING_BUDGET, OutOfBudget, evaluate } from '../../../machinery/policy/evaluate.ts'
+import { BINDING_BUDGET, OutOfBudgetError, evaluate } from '../../../machinery/policy/evaluate.ts'
 import type { CelBudget } from '../../../machinery/cel/contract.ts'
 import type { ServedResource } from '../../contract.ts'
-import type { View } from '../match/view.ts'
-import { activate } from './activation.ts'
+import type { RequestView } from '../match/view.ts'
+import { buildActivation } from './activation.ts'
 import type { CompiledValidating } from './compiled.ts'
 
 /** The result of one validation. `index` is its position in the policy, or 0 if the whole policy failed. */
@@ -17,7 +17,7 @@ export interface Denial {
   readonly reason: string
 }
 
-export interface Validated {
+export interface ValidationResult {
   readonly denials: readonly Denial[]
   /** Values for the audit log. */
   readonly annotations: readonly { readonly key: string; readonly value: string }[]
@@ -27,22 +27,22 @@ export interface Validated {
   readonly errors: readonly string[]
 }
 
-const NOTHING: Validated = { denials: [], annotations: [], errors: [], ignored: [] }
+const NOTHING: ValidationResult = { denials: [], annotations: [], errors: [], ignored: [] }
 const MOST_MESSAGE_BYTES = 5 * 1024
 
 export function* validateOne(
   name: string,
   policy: CompiledValidating,
-  view: View,
+  view: RequestView,
   matched: ServedResource,
   params: KubeObject | null,
-): Generator<void, Validated> {
+): Generator<void, ValidationResult> {
   const { ignore, composed } = policy
-  const failed = (message: string): Validated =>
+  const failed = (message: string): ValidationResult =>
     ignore ? { ...NOTHING, ignored: [message] } : { ...NOTHING, denials: [{ index: 0, message, reason: '' }] }
   if (policy.conditions.length > 0) {
     const since = performance.now()
-    const values = withVariables(composed, activate(view, matched, params, true))
+    const values = withVariables(composed, buildActivation(view, matched, params, true))
     const met = yield* meetsConditions(policy.conditions, values, ignore)
     if (!met.matches) {
       const { state, operation } = view.request
@@ -52,12 +52,12 @@ export function* validateOne(
       return 'error' in met ? failed(met.error) : NOTHING
     }
   }
-  const values = activate(view, matched, params, false)
+  const values = buildActivation(view, matched, params, false)
   try {
     const found = yield* validations(policy, values)
     return { ...found, ...(yield* annotations(policy, values)) }
   } catch (error) {
-    if (error instanceof OutOfBudget) return failed(error.message)
+    if (error instanceof OutOfBudgetError) return failed(error.message)
     throw error
   }
 }
@@ -65,7 +65,7 @@ export function* validateOne(
 function* validations(
   policy: CompiledValidating,
   values: Values,
-): Generator<void, Pick<Validated, 'denials' | 'ignored'>> {
+): Generator<void, Pick<ValidationResult, 'denials' | 'ignored'>> {
   const { composed, ignore } = policy
   const budget = { left: BINDING_BUDGET }
   const own = withVariables(composed, values)
@@ -98,7 +98,7 @@ function denied(policy: CompiledValidating, index: number, values: Values, budge
     const outcome = messageExpression === undefined ? undefined : evaluate(messageExpression, values, budget)
     if (outcome?.ok === true && typeof outcome.value === 'string') message = usable(outcome.value)
   } catch (error) {
-    if (!(error instanceof OutOfBudget)) throw error
+    if (!(error instanceof OutOfBudgetError)) throw error
     return policy.ignore ? undefined : { index, message: `failed messageExpression: ${error.message}`, reason: '' }
   }
   if (message === '') message = (spec.message ?? '').trim()
@@ -115,7 +115,7 @@ function usable(message: string): string {
 function* annotations(
   policy: CompiledValidating,
   values: Values,
-): Generator<void, Pick<Validated, 'annotations' | 'errors'>> {
+): Generator<void, Pick<ValidationResult, 'annotations' | 'errors'>> {
   const { composed, ignore } = policy
   const budget = { left: BINDING_BUDGET }
   const { authorizer: _hidden, 'authorizer.requestResource': _too, ...seen } = values

@@ -11,7 +11,7 @@ import type { Status } from '../../../machinery/status.ts'
 import { typeTable } from '../../../machinery/types/index.ts'
 
 /** The relevant fields of a webhook's response. */
-export interface Verdict {
+export interface WebhookResponse {
   readonly allowed: boolean
   readonly status: Partial<Status> | undefined
   /** JSON patch as JSON text; empty: none. */
@@ -28,14 +28,14 @@ const NO_PATCH = Buffer.alloc(0)
 /** Warnings and annotations that are taken, of each. */
 const MAX_NOTES = 256
 
-export interface Expected {
+export interface ExpectedResponse {
   readonly uid: string
   readonly version: 'v1' | 'v1beta1'
   readonly mutating: boolean
 }
 
 /** @throws DecodeError for values of wrong types; InvalidAnswer */
-export function verdictOf(review: Json, { uid, version, mutating }: Expected): Verdict {
+export function parseWebhookResponse(review: Json, { uid, version, mutating }: ExpectedResponse): WebhookResponse {
   const kind = text(review, 'kind', 'AdmissionReview.kind')
   const apiVersion = text(review, 'apiVersion', 'AdmissionReview.apiVersion')
   const other = version === 'v1' ? 'v1beta1' : 'v1'
@@ -44,7 +44,7 @@ export function verdictOf(review: Json, { uid, version, mutating }: Expected): V
     throw new DecodeError(`converting (${from}) to (${to}): unknown conversion`)
   }
   const response = member(review, 'response')
-  if (response === undefined) throw new InvalidAnswer('webhook response was absent')
+  if (response === undefined) throw new InvalidResponseError('webhook response was absent')
   if (!isObject(response)) throw wrongType(response, 'AdmissionReview.response', 'v1.AdmissionResponse')
   const read = decode(response)
   if (version === 'v1beta1') {
@@ -52,34 +52,34 @@ export function verdictOf(review: Json, { uid, version, mutating }: Expected): V
     return { ...read, patch, patchType: patch.length > 0 ? 'JSONPatch' : '' }
   }
   if (read.uid !== uid) {
-    throw new InvalidAnswer(`expected response.uid=${JSON.stringify(uid)}, got ${JSON.stringify(read.uid)}`)
+    throw new InvalidResponseError(`expected response.uid=${JSON.stringify(uid)}, got ${JSON.stringify(read.uid)}`)
   }
   const got = `${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${kind}`
   const want = 'admission.k8s.io/v1, Kind=AdmissionReview'
-  if (got !== want) throw new InvalidAnswer(`expected webhook response of ${want}, got ${got}`)
+  if (got !== want) throw new InvalidResponseError(`expected webhook response of ${want}, got ${got}`)
   checkPatch(read, mutating)
   return { ...read, patchType: read.patchType ?? '' }
 }
 
 /** It is well-formed and cannot be meant. */
-export class InvalidAnswer extends Error {}
+export class InvalidResponseError extends Error {}
 
 function checkPatch({ patch, patchType }: Read, mutating: boolean): void {
   if (!mutating) {
-    if (patch.length > 0) throw new InvalidAnswer('validating webhook may not return response.patch')
-    if (patchType !== undefined) throw new InvalidAnswer('validating webhook may not return response.patchType')
+    if (patch.length > 0) throw new InvalidResponseError('validating webhook may not return response.patch')
+    if (patchType !== undefined) throw new InvalidResponseError('validating webhook may not return response.patchType')
     return
   }
   if (patch.length > 0 && patchType === undefined) {
-    throw new InvalidAnswer('webhook returned response.patch but not response.patchType')
+    throw new InvalidResponseError('webhook returned response.patch but not response.patchType')
   }
   if (patch.length === 0 && patchType !== undefined) {
-    throw new InvalidAnswer('webhook returned response.patchType but not response.patch')
+    throw new InvalidResponseError('webhook returned response.patchType but not response.patch')
   }
-  if (patchType === '') throw new InvalidAnswer('webhook returned invalid response.patchType of ""')
+  if (patchType === '') throw new InvalidResponseError('webhook returned invalid response.patchType of ""')
 }
 
-interface Read extends Omit<Verdict, 'patchType'> {
+interface Read extends Omit<WebhookResponse, 'patchType'> {
   readonly uid: string
   readonly patchType: string | undefined
 }

@@ -1,28 +1,28 @@
 /** Calls one admission webhook and interprets its response. */
 import { DecodeError } from '../../../machinery/codec/error.ts'
 import type { ServedResource } from '../../contract.ts'
-import type { Dialler } from '../../dial/contract.ts'
+import type { Dialer } from '../../dial/contract.ts'
 import { postJson } from '../../dial/post.ts'
-import type { View } from '../match/view.ts'
-import { InvalidAnswer, verdictOf } from './answer.ts'
-import type { Verdict } from './answer.ts'
+import type { RequestView } from '../match/view.ts'
+import { InvalidResponseError, parseWebhookResponse } from './answer.ts'
+import type { WebhookResponse } from './answer.ts'
 import { StatusError } from '../../../machinery/status.ts'
-import { CallFailure, denial, dryRunUnsupported } from './failure.ts'
+import { WebhookCallError, denial, dryRunUnsupported } from './failure.ts'
 import type { Hook } from './hook.ts'
-import { reviewText } from './review.ts'
+import { encodeAdmissionReview } from './review.ts'
 
-export interface CallerOptions {
-  readonly dialler: Dialler
+export interface WebhookCallerOptions {
+  readonly dialler: Dialer
   readonly uuid: () => string
 }
 
 /** Maximum response size in bytes: a base64 patch as large as the largest object, plus the envelope. */
 const MAX_ANSWER = 5 * 1024 * 1024
 
-export class Caller {
-  readonly #options: CallerOptions
+export class WebhookCaller {
+  readonly #options: WebhookCallerOptions
 
-  constructor(options: CallerOptions) {
+  constructor(options: WebhookCallerOptions) {
     this.#options = options
   }
 
@@ -31,13 +31,13 @@ export class Caller {
    * @throws StatusError when the webhook denies the request or does not support dry runs; WebhookCallError; the
    * signal's reason
    */
-  async ask(hook: Hook, view: View, matched: ServedResource, mutating: boolean): Promise<Verdict> {
+  async ask(hook: Hook, view: RequestView, matched: ServedResource, mutating: boolean): Promise<WebhookResponse> {
     const { call } = view.request
     if (call.dryRun === true && !hook.dryRun) throw dryRunUnsupported(hook.name)
     const { version } = hook
     if (version === undefined) {
       const why = 'webhook does not accept known AdmissionReview versions (v1, v1beta1)'
-      throw new CallFailure(hook.name, `could not create admission objects: ${why}`, 400)
+      throw new WebhookCallError(hook.name, `could not create admission objects: ${why}`, 400)
     }
     const verdict = await this.#verdict(hook, view, matched, { uid: this.#options.uuid(), version, mutating })
     for (const [key, value] of verdict.annotations) call.audit?.annotate(`${hook.name}/${key}`, value)
@@ -50,17 +50,17 @@ export class Caller {
 
   async #verdict(
     hook: Hook,
-    view: View,
+    view: RequestView,
     matched: ServedResource,
-    expected: Parameters<typeof verdictOf>[1],
-  ): Promise<Verdict> {
+    expected: Parameters<typeof parseWebhookResponse>[1],
+  ): Promise<WebhookResponse> {
     const { signal } = view.request.call
     let review: Record<string, unknown>
     try {
       review = await postJson(this.#options.dialler, {
         destination: hook.destination,
         ...(hook.caBundle === undefined ? {} : { caBundle: hook.caBundle }),
-        body: reviewText(expected.version, expected.uid, view, matched),
+        body: encodeAdmissionReview(expected.version, expected.uid, view, matched),
         timeout: this.#timeout(hook, view),
         maxAnswer: MAX_ANSWER,
         ...(signal === undefined ? {} : { signal }),
@@ -68,21 +68,21 @@ export class Caller {
     } catch (error) {
       signal?.throwIfAborted()
       const code = error instanceof StatusError ? error.code : undefined
-      throw new CallFailure(hook.name, `failed to call webhook: ${(error as Error).message}`, code)
+      throw new WebhookCallError(hook.name, `failed to call webhook: ${(error as Error).message}`, code)
     }
     try {
-      return verdictOf(review, expected)
+      return parseWebhookResponse(review, expected)
     } catch (error) {
       if (error instanceof DecodeError) {
-        throw new CallFailure(hook.name, `failed to call webhook: ${error.message}`)
+        throw new WebhookCallError(hook.name, `failed to call webhook: ${error.message}`)
       }
-      if (!(error instanceof InvalidAnswer)) throw error
-      throw new CallFailure(hook.name, `received invalid webhook response: ${error.message}`)
+      if (!(error instanceof InvalidResponseError)) throw error
+      throw new WebhookCallError(hook.name, `received invalid webhook response: ${error.message}`)
     }
   }
 
   /** A webhook call may not outlast the request that it admits. */
-  #timeout(hook: Hook, { request }: View): number {
+  #timeout(hook: Hook, { request }: RequestView): number {
     const { deadline } = request.call
     return deadline === undefined ? hook.timeout : Math.max(1, Math.min(hook.timeout, deadline - performance.now()))
   }

@@ -4,11 +4,11 @@ import type { MatchCondition, Matched } from '../../../machinery/policy/conditio
 import type { Checked, Values } from '../../../machinery/policy/evaluate.ts'
 import type { Steps } from '../../../machinery/schema/steps.ts'
 import type { ServedResource } from '../../contract.ts'
-import type { View } from '../match/view.ts'
+import type { RequestView } from '../match/view.ts'
 import type { HookPass } from '../../metrics/admission.ts'
-import { activate } from '../policies/activation.ts'
-import { inSlices, type Pause } from '../policies/slices.ts'
-import { refusal } from '../refusal.ts'
+import { buildActivation } from '../policies/activation.ts'
+import { runInTimeSlices, type Pause } from '../policies/slices.ts'
+import { admissionDenied } from '../refusal.ts'
 import type { Hook } from './hook.ts'
 
 /** Characters of expressions that are kept compiled for all clusters together. */
@@ -48,12 +48,17 @@ function* ask(conditions: readonly MatchCondition[], values: Values, ignore: boo
 }
 
 /** Whether a webhook that is selected is to be called. @throws StatusError 403 when conditions fail under policy Fail */
-export function meets(hook: Hook, view: View, matched: ServedResource, type: HookPass): boolean | Promise<boolean> {
+export function evaluateMatchConditions(
+  hook: Hook,
+  view: RequestView,
+  matched: ServedResource,
+  type: HookPass,
+): boolean | Promise<boolean> {
   const { matchConditions, ignore } = hook
   if (matchConditions.length === 0) return true
   const since = performance.now()
-  const values = activate(view, matched, null, true)
-  const outcome = inSlices(ask(matchConditions, values, ignore), view.request.call)
+  const values = buildActivation(view, matched, null, true)
+  const outcome = runInTimeSlices(ask(matchConditions, values, ignore), view.request.call)
   const decide = (met: Awaited<typeof outcome>): boolean => {
     if (!met.matches) {
       const { state, operation } = view.request
@@ -61,7 +66,7 @@ export function meets(hook: Hook, view: View, matched: ServedResource, type: Hoo
       const seconds = (performance.now() - since) / 1000
       state.metrics.admission.conditions('webhook', hook.name, type, operation, outcome, seconds)
     }
-    if ('error' in met) throw refusal(view.request, met.error)
+    if ('error' in met) throw admissionDenied(view.request, met.error)
     return met.matches
   }
   return outcome instanceof Promise ? outcome.then(decide) : decide(outcome)

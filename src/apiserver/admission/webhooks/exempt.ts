@@ -1,6 +1,6 @@
 /** Admission configuration is exempt from webhooks, so that a misconfiguration can always be undone. */
 import type { ResourceInfo } from '../../../machinery/types/table.ts'
-import { GROUP } from '../match/configured.ts'
+import { ADMISSION_GROUP } from '../match/configured.ts'
 
 const KINDS: ReadonlySet<string> = new Set([
   'ValidatingWebhookConfiguration',
@@ -12,5 +12,5 @@ const KINDS: ReadonlySet<string> = new Set([
 ])
 
 export function isExempt({ group, kind }: ResourceInfo): boolean {
-  return group === GROUP && KINDS.has(kind)
+  return group === ADMISSION_GROUP && KINDS.has(kind)
 }

@@ -3,7 +3,7 @@ import type { Status } from '../../../machinery/status.ts'
 import { errors, StatusError } from '../../../machinery/status.ts'
 
 /** The webhook could not be called, or its response is invalid. The failure policy decides what happens. */
-export class CallFailure extends Error {
+export class WebhookCallError extends Error {
   /** The status code of the response, or a substitute if there is no valid response. */
   readonly code: number
 
@@ -15,7 +15,7 @@ export class CallFailure extends Error {
 }
 
 /** What a client hears of a webhook that failed under policy Fail. */
-export function failedClosed({ message }: CallFailure): StatusError {
+export function failedClosed({ message }: WebhookCallError): StatusError {
   return errors.internal(message)
 }
 

@@ -12,11 +12,11 @@ import type { MatchCondition } from '../../../machinery/policy/conditions.ts'
 import type { LabelSelectorObject } from '../../../machinery/selector/labels.ts'
 import type { ServedResource } from '../../contract.ts'
 import type { Destination } from '../../dial/contract.ts'
-import { Configured } from '../match/configured.ts'
+import { StoredConfigurations } from '../match/configured.ts'
 import type { Rule } from '../match/rules.ts'
 import { matchRules } from '../match/rules.ts'
 import { matchesNamespace, matchesObject } from '../match/selectors.ts'
-import type { View } from '../match/view.ts'
+import type { RequestView } from '../match/view.ts'
 
 /** One webhook of a configuration. */
 export interface Hook {
@@ -118,12 +118,12 @@ function destinationOf({ clientConfig: { url, service } }: HookSpec): Destinatio
 }
 
 /** The webhooks of one kind, in order of their configurations' names. `resource`: `mutatingwebhookconfigurations`. */
-export function webhooksOf(resource: string): Configured<Hook> {
-  return new Configured([resource], (configurations = []) => configurations.flatMap(hooksOf))
+export function getWebhooks(resource: string): StoredConfigurations<Hook> {
+  return new StoredConfigurations([resource], (configurations = []) => configurations.flatMap(hooksOf))
 }
 
 /** The resource version in which the webhook's rules match the request, ignoring its selectors. */
-export function ruledIn(hook: Hook, view: View): ServedResource | undefined {
+export function matchByRules(hook: Hook, view: RequestView): ServedResource | undefined {
   return matchRules(hook.rules, hook.exact, view)
 }
 
@@ -131,8 +131,8 @@ export function ruledIn(hook: Hook, view: View): ServedResource | undefined {
  * Like {@link matchByRules}, but also checks the selectors. Undefined means that the webhook is not called.
  * @throws StatusError 404 when the namespace whose labels are needed does not exist
  */
-export function selectedIn(hook: Hook, view: View): ServedResource | undefined {
-  const matched = ruledIn(hook, view)
+export function matchBySelectors(hook: Hook, view: RequestView): ServedResource | undefined {
+  const matched = matchByRules(hook, view)
   if (matched === undefined || !matchesObject(hook.objectSelector, view)) return undefined
   return matchesNamespace(hook.namespaceSelector, view) ? matched : undefined
 }

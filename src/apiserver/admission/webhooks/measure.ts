@@ -1,12 +1,12 @@
 /** Records metrics of webhook calls by outcome. */
 import { StatusError } from '../../../machinery/status.ts'
-import type { Called, HookPass } from '../../metrics/admission.ts'
+import type { WebhookCallResult, HookPass } from '../../metrics/admission.ts'
 import type { AdmissionRequest } from '../contract.ts'
-import { CallFailure } from './failure.ts'
+import { WebhookCallError } from './failure.ts'
 import type { Hook } from './hook.ts'
 
 /** Calls a webhook, and counts. What it throws is thrown on. */
-export async function measured<T>(
+export async function recordWebhookCall<T>(
   { state, operation, call }: AdmissionRequest,
   { name, ignore }: Pick<Hook, 'name' | 'ignore'>,
   type: HookPass,
@@ -14,10 +14,10 @@ export async function measured<T>(
 ): Promise<T> {
   const metrics = state.metrics.admission
   const since = performance.now()
-  const end = (code: number, rejected: boolean): Called => {
+  const end = (code: number, rejected: boolean): WebhookCallResult => {
     const milliseconds = performance.now() - since
     if (call.latency !== undefined) call.latency.elsewhere += milliseconds
-    const called: Called = { name, type, operation, code, rejected, seconds: milliseconds / 1000 }
+    const called: WebhookCallResult = { name, type, operation, code, rejected, seconds: milliseconds / 1000 }
     metrics.called(called)
     return called
   }
@@ -26,7 +26,7 @@ export async function measured<T>(
     end(200, false)
     return answer
   } catch (error) {
-    if (error instanceof CallFailure) {
+    if (error instanceof WebhookCallError) {
       const called = end(error.code, !ignore)
       if (ignore) metrics.failedOpen(name, type)
       else metrics.rejected(called, 'calling_webhook_error')

@@ -3,20 +3,20 @@ import { decodeManagers } from '../../../machinery/apply/index.ts'
 import { errors } from '../../../machinery/status.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { ServedResource } from '../../contract.ts'
-import { breathe } from '../../registry/core.ts'
+import { yieldIfLarge } from '../../registry/core.ts'
 import { copyJson } from '../../registry/json.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
-import { View } from '../match/view.ts'
-import { Reinvocation, Repeats } from '../reinvocation.ts'
-import type { Caller } from './call.ts'
-import { meets } from './conditions.ts'
+import { RequestView } from '../match/view.ts'
+import { Reinvocation, ReinvocationTracker } from '../reinvocation.ts'
+import type { WebhookCaller } from './call.ts'
+import { evaluateMatchConditions } from './conditions.ts'
 import { isExempt } from './exempt.ts'
-import { CallFailure, failedClosed } from './failure.ts'
+import { WebhookCallError, failedClosed } from './failure.ts'
 import type { Hook } from './hook.ts'
-import { ruledIn, selectedIn, webhooksOf } from './hook.ts'
-import { measured } from './measure.ts'
+import { matchByRules, matchBySelectors, getWebhooks } from './hook.ts'
+import { recordWebhookCall } from './measure.ts'
 import { applyOperations, operationsOf } from './patching.ts'
-import { isOver, TIMED_OUT } from './time.ts'
+import { isPastDeadline, TIMED_OUT } from './time.ts'
 
 const NAME = 'MutatingAdmissionWebhook'
 /** Bytes of a patch from which on its steps are long. */
@@ -39,39 +39,39 @@ function goJson(value: object): string {
 
 /** What is kept from the first run to the second. */
 interface Memory {
-  readonly repeats: Repeats
+  readonly repeats: ReinvocationTracker
   /** The object as the first run left it. */
   output?: unknown
 }
 
-export function mutatingWebhooks(caller: Caller): AdmissionPlugin {
-  const configured = webhooksOf('mutatingwebhookconfigurations')
+export function mutatingWebhooks(caller: WebhookCaller): AdmissionPlugin {
+  const configured = getWebhooks('mutatingwebhookconfigurations')
   return {
     name: NAME,
     handles: (_operation, info) => !isExempt(info),
     mutate(request) {
       const hooks = configured.read(request.state)
       if (hooks.length === 0) return
-      const view = new View(request)
-      if (!hooks.some((hook) => ruledIn(hook, view) !== undefined)) return
+      const view = new RequestView(request)
+      if (!hooks.some((hook) => matchByRules(hook, view) !== undefined)) return
       return new Run(caller, request, view).all(hooks)
     },
   }
 }
 
 class Run {
-  readonly #caller: Caller
+  readonly #caller: WebhookCaller
   readonly #request: AdmissionRequest
-  readonly #view: View
+  readonly #view: RequestView
   readonly #reinvocation: Reinvocation
   readonly #memory: Memory
 
-  constructor(caller: Caller, request: AdmissionRequest, view: View) {
+  constructor(caller: WebhookCaller, request: AdmissionRequest, view: RequestView) {
     this.#caller = caller
     this.#request = request
     this.#view = view
     this.#reinvocation = request.reinvocation ??= new Reinvocation()
-    this.#memory = this.#reinvocation.memory(NAME, (): Memory => ({ repeats: new Repeats() }))
+    this.#memory = this.#reinvocation.memory(NAME, (): Memory => ({ repeats: new ReinvocationTracker() }))
   }
 
   async all(hooks: readonly Hook[]): Promise<void> {
@@ -81,10 +81,10 @@ class Run {
     // Built-in plug-ins have changed it since.
     if (again && output !== undefined && !equalJson(output, this.#request.object)) repeats.changed()
     for (const [index, hook] of hooks.entries()) {
-      const matched = selectedIn(hook, this.#view)
+      const matched = matchBySelectors(hook, this.#view)
       if (matched === undefined) continue
       await this.#view.ready(matched)
-      if (!(await meets(hook, this.#view, matched, 'admit'))) continue
+      if (!(await evaluateMatchConditions(hook, this.#view, matched, 'admit'))) continue
       // A webhook that was not called in the first run is not called in the second.
       if (again && !repeats.isDue(hook.id)) continue
       await this.#one(hook, matched, `round_${again ? 1 : 0}_index_${index}`)
@@ -116,12 +116,12 @@ class Run {
     const { configuration, name: webhook } = hook
     let mutated = false
     try {
-      mutated = await measured(this.#request, hook, 'admit', () => this.#change(hook, matched, place))
+      mutated = await recordWebhookCall(this.#request, hook, 'admit', () => this.#change(hook, matched, place))
     } catch (error) {
-      if (!(error instanceof CallFailure)) throw error
+      if (!(error instanceof WebhookCallError)) throw error
       if (!hook.ignore) throw failedClosed(error)
       audit?.annotate(`failed-open.${MUTATION}${place}`, webhook)
-      if (isOver(this.#request.call)) throw errors.timeout(TIMED_OUT)
+      if (isPastDeadline(this.#request.call)) throw errors.timeout(TIMED_OUT)
     } finally {
       audit?.annotate(MUTATION + place, JSON.stringify({ configuration, webhook, mutated }))
     }
@@ -132,7 +132,7 @@ class Run {
     if (hook.reinvoked) repeats.invoked(hook.id)
   }
 
-  /** Whether the object is different. @throws CallFailure, StatusError */
+  /** Whether the object is different. @throws WebhookCallError, StatusError */
   async #change(hook: Hook, matched: ServedResource, place: string): Promise<boolean> {
     await this.#view.ready(matched)
     const ask = () => this.#caller.ask(hook, this.#view, matched, true)
@@ -140,7 +140,7 @@ class Run {
     const verdict = await (seat === undefined ? ask() : seat.without(ask))
     if (verdict.patch.length === 0) return false
     if (verdict.patch.length >= LARGE) this.#request.call.large = true
-    const pause = () => breathe(this.#request.call)
+    const pause = () => yieldIfLarge(this.#request.call)
     await pause()
     const operations = operationsOf(hook, verdict.patch)
     if (operations.length === 0) return false
@@ -150,7 +150,7 @@ class Run {
       throw errors.internal(`admission webhook ${who} ${what}`)
     }
     if (verdict.patchType !== 'JSONPatch') {
-      throw new CallFailure(hook.name, `unsupported patch type ${JSON.stringify(verdict.patchType)}`)
+      throw new WebhookCallError(hook.name, `unsupported patch type ${JSON.stringify(verdict.patchType)}`)
     }
     const changed = await applyOperations(this.#view, matched, operations, pause)
     const { configuration, name: webhook } = hook

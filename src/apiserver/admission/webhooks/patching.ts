@@ -15,20 +15,20 @@ import { convert, versionOf } from '../../registry/versions/convert.ts'
 import { outside } from '../../registry/core.ts'
 import { convertObject } from '../../registry/versions/custom-views.ts'
 import { copyJson } from '../../registry/json.ts'
-import { defaulted, reshape } from '../../registry/write/strategy.ts'
+import { applyDefaults, reshape } from '../../registry/write/strategy.ts'
 import { scale } from '../../subresources/scale.ts'
-import type { View } from '../match/view.ts'
+import type { RequestView } from '../match/view.ts'
 import { kindOf } from '../match/view.ts'
-import { CallFailure } from './failure.ts'
+import { WebhookCallError } from './failure.ts'
 import type { Hook } from './hook.ts'
 
 /** Bytes of a patch: as many as a request may have. */
 const MAX_PATCH = 3 * 1024 * 1024
 
-/** The operations. @throws CallFailure */
+/** The operations. @throws WebhookCallError */
 export function operationsOf(hook: Hook, patch: Buffer): readonly unknown[] {
   const undecodable = (why: string) =>
-    new CallFailure(hook.name, `received undecodable patch in webhook response: ${why}`)
+    new WebhookCallError(hook.name, `received undecodable patch in webhook response: ${why}`)
   if (patch.length > MAX_PATCH) throw undecodable(`it has more than ${MAX_PATCH} bytes`)
   let value: unknown
   try {
@@ -47,7 +47,7 @@ export function operationsOf(hook: Hook, patch: Buffer): readonly unknown[] {
  * @throws StatusError 500 when the patch does not apply or its result is not an object of the kind
  */
 export async function applyOperations(
-  view: View,
+  view: RequestView,
   matched: ServedResource,
   operations: readonly unknown[],
   /** Between two pieces of work of which each may be long. */
@@ -109,7 +109,7 @@ function typeOf(served: ServedResource, subresource: string): string | undefined
   return typeTable.kind(group, version, kind)?.name
 }
 
-async function takeOver(view: View, matched: ServedResource, after: KubeObject): Promise<void> {
+async function takeOver(view: RequestView, matched: ServedResource, after: KubeObject): Promise<void> {
   const { request, subresource, name, namespace } = view
   const { resource, object } = request
   if (subresource === 'scale') {
@@ -123,7 +123,7 @@ async function takeOver(view: View, matched: ServedResource, after: KubeObject):
   else if (resource.custom === undefined)
     replace(
       object,
-      defaulted(resource, after, () => request.state.now()),
+      applyDefaults(resource, after, () => request.state.now()),
     )
   else {
     const made = await back(view, after, versionOf(resource))
@@ -133,7 +133,7 @@ async function takeOver(view: View, matched: ServedResource, after: KubeObject):
 }
 
 /** What a webhook saw in a version of its own is again in that of the request. */
-function back({ request }: View, after: KubeObject, version: string): KubeObject | Promise<KubeObject> {
+function back({ request }: RequestView, after: KubeObject, version: string): KubeObject | Promise<KubeObject> {
   const { custom } = request.resource
   if (custom?.conversion === undefined || after.apiVersion === version) return convert(after, version)
   return outside(request.call, convertObject(after, custom, version))

@@ -1,12 +1,12 @@
 /** The AdmissionReview that a webhook is sent, as JSON. */
 import type { ServedResource } from '../../contract.ts'
-import { requestOf } from '../match/request.ts'
-import type { Versioned, View } from '../match/view.ts'
+import { buildAdmissionRequest } from '../match/request.ts'
+import type { VersionedObjects, RequestView } from '../match/view.ts'
 
 /** JSON of objects that several webhooks are sent: of one view, until it is changed. */
-const texts = new WeakMap<Versioned, string>()
+const texts = new WeakMap<VersionedObjects, string>()
 
-function objectsText(objects: Versioned): string {
+function objectsText(objects: VersionedObjects): string {
   let text = texts.get(objects)
   if (text === undefined) {
     const { object, old } = objects
@@ -17,9 +17,14 @@ function objectsText(objects: Versioned): string {
 }
 
 /** `matched`: the resource in whose version the webhook wants the objects. */
-export function reviewText(version: 'v1' | 'v1beta1', uid: string, view: View, matched: ServedResource): string {
+export function encodeAdmissionReview(
+  version: 'v1' | 'v1beta1',
+  uid: string,
+  view: RequestView,
+  matched: ServedResource,
+): string {
   // The objects are serialized once and spliced in.
-  const rest = JSON.stringify({ uid, ...requestOf(view, matched, matched) }).slice(1)
+  const rest = JSON.stringify({ uid, ...buildAdmissionRequest(view, matched, matched) }).slice(1)
   const request = `{${objectsText(view.in(matched))},${rest}`
   return `{"kind":"AdmissionReview","apiVersion":"admission.k8s.io/${version}","request":${request}}`
 }

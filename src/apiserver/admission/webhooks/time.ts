@@ -4,6 +4,6 @@ import type { Call } from '../../contract.ts'
 export const TIMED_OUT = 'Timeout: request did not complete within requested timeout'
 
 /** Whether the request has timed out or was aborted, so that webhook responses no longer matter. */
-export function isOver({ deadline, signal }: Call): boolean {
+export function isPastDeadline({ deadline, signal }: Call): boolean {
   return signal?.aborted === true || (deadline !== undefined && deadline <= performance.now())
 }

@@ -2,15 +2,15 @@
 import { errors } from '../../../machinery/status.ts'
 import type { ServedResource } from '../../contract.ts'
 import type { AdmissionPlugin } from '../contract.ts'
-import { View } from '../match/view.ts'
-import type { Caller } from './call.ts'
-import { meets } from './conditions.ts'
+import { RequestView } from '../match/view.ts'
+import type { WebhookCaller } from './call.ts'
+import { evaluateMatchConditions } from './conditions.ts'
 import { isExempt } from './exempt.ts'
-import { CallFailure, failedClosed } from './failure.ts'
+import { WebhookCallError, failedClosed } from './failure.ts'
 import type { Hook } from './hook.ts'
-import { ruledIn, selectedIn, webhooksOf } from './hook.ts'
-import { measured } from './measure.ts'
-import { isOver, TIMED_OUT } from './time.ts'
+import { matchByRules, matchBySelectors, getWebhooks } from './hook.ts'
+import { recordWebhookCall } from './measure.ts'
+import { isPastDeadline, TIMED_OUT } from './time.ts'
 
 const FAILED_OPEN = 'failed-open.validating.webhook.admission.k8s.io/'
 
@@ -19,33 +19,33 @@ interface Meant {
   readonly matched: ServedResource
 }
 
-export function validatingWebhooks(caller: Caller): AdmissionPlugin {
-  const configured = webhooksOf('validatingwebhookconfigurations')
+export function validatingWebhooks(caller: WebhookCaller): AdmissionPlugin {
+  const configured = getWebhooks('validatingwebhookconfigurations')
   return {
     name: 'ValidatingAdmissionWebhook',
     handles: (_operation, info) => !isExempt(info),
     validate(request) {
       const hooks = configured.read(request.state)
       if (hooks.length === 0) return
-      const view = new View(request)
-      if (!hooks.some((hook) => ruledIn(hook, view) !== undefined)) return
+      const view = new RequestView(request)
+      if (!hooks.some((hook) => matchByRules(hook, view) !== undefined)) return
       return validate(caller, hooks, view)
     },
   }
 }
 
 /** @throws StatusError the first failure to arrive, once all webhooks have responded */
-async function validate(caller: Caller, hooks: readonly Hook[], view: View): Promise<void> {
+async function validate(caller: WebhookCaller, hooks: readonly Hook[], view: RequestView): Promise<void> {
   const meant: Meant[] = []
   for (const hook of hooks) {
-    const matched = selectedIn(hook, view)
+    const matched = matchBySelectors(hook, view)
     if (matched === undefined) continue
     await view.ready(matched)
-    if (await meets(hook, view, matched, 'validating')) meant.push({ hook, matched })
+    if (await evaluateMatchConditions(hook, view, matched, 'validating')) meant.push({ hook, matched })
   }
   if (meant.length === 0) return
   const { call } = view.request
-  if (isOver(call)) throw errors.timeout(TIMED_OUT)
+  if (isPastDeadline(call)) throw errors.timeout(TIMED_OUT)
   const wrong: unknown[] = []
   const askAll = async () => {
     await Promise.all(
@@ -60,11 +60,11 @@ async function validate(caller: Caller, hooks: readonly Hook[], view: View): Pro
   if (wrong.length > 0) throw wrong[0]
 }
 
-async function ask(caller: Caller, { hook, matched }: Meant, view: View, index: number): Promise<void> {
+async function ask(caller: WebhookCaller, { hook, matched }: Meant, view: RequestView, index: number): Promise<void> {
   try {
-    await measured(view.request, hook, 'validating', () => caller.ask(hook, view, matched, false))
+    await recordWebhookCall(view.request, hook, 'validating', () => caller.ask(hook, view, matched, false))
   } catch (error) {
-    if (!(error instanceof CallFailure)) throw error
+    if (!(error instanceof WebhookCallError)) throw error
     if (!hook.ignore) throw failedClosed(error)
     view.request.call.audit?.annotate(`${FAILED_OPEN}round_0_index_${index}`, hook.name)
   }

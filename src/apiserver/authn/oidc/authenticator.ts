@@ -1,7 +1,7 @@
 /** Identity tokens of the issuers that a configuration names. Nothing is called before the first token of an issuer. */
 import { createHash } from 'node:crypto'
 import type { UserInfo } from '../../contract.ts'
-import type { Dialler } from '../../dial/contract.ts'
+import type { Dialer } from '../../dial/contract.ts'
 import type { PlainResult, PlainTokenSource } from '../bearer.ts'
 import { userOfClaims } from './claims.ts'
 import type { CheckedAuthentication, JwtAuthenticator } from './config.ts'
@@ -12,7 +12,7 @@ import { audienceProblem, issuerOf, timeProblem } from './token-claims.ts'
 
 export interface IdTokenOptions {
   readonly authentication: CheckedAuthentication
-  readonly dialler: Pick<Dialler, 'call'>
+  readonly dialler: Pick<Dialer, 'call'>
   /** Milliseconds since the epoch. */
   now(): number
   /** Milliseconds since some moment. */

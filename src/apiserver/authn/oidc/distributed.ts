@@ -2,7 +2,7 @@
  * A claim that stands with another server (OpenID Connect Core 1.0, section 5.6.2): who has too many groups for a token
  * names an endpoint, which answers a token of its own with them.
  */
-import type { Dialler } from '../../dial/contract.ts'
+import type { Dialer } from '../../dial/contract.ts'
 import { IssuerKeys } from './keys.ts'
 import { isKnownAlgorithm, parseIdToken } from './signature.ts'
 import { audienceProblem, issuerOf, timeProblem } from './token-claims.ts'
@@ -14,7 +14,7 @@ export interface DistributedOptions {
   readonly audiences: readonly string[]
   /** PEM. @default the system's authorities */
   readonly ca?: string
-  readonly dialler: Pick<Dialler, 'call'>
+  readonly dialler: Pick<Dialer, 'call'>
   /** Milliseconds since the epoch. */
   now(): number
   /** Milliseconds since some moment. */

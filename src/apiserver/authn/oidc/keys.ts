@@ -1,5 +1,5 @@
 /** The keys of one issuer: found by its discovery document when the first token comes, and again when keys change. */
-import type { Dialler } from '../../dial/contract.ts'
+import type { Dialer } from '../../dial/contract.ts'
 import { isSigned, readKeySet, type IdToken, type PublicKey } from './signature.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
 
@@ -18,14 +18,14 @@ const PAUSE = 10_000
 
 export class IssuerKeys {
   readonly #place: IssuerPlace
-  readonly #dialler: Pick<Dialler, 'call'>
+  readonly #dialler: Pick<Dialer, 'call'>
   readonly #steady: () => number
   #keys: readonly PublicKey[] | undefined
   #asked = -Infinity
   #asking: Promise<string | undefined> | undefined
   #problem: string | undefined
 
-  constructor(place: IssuerPlace, dialler: Pick<Dialler, 'call'>, steady: () => number) {
+  constructor(place: IssuerPlace, dialler: Pick<Dialer, 'call'>, steady: () => number) {
     this.#place = place
     this.#dialler = dialler
     this.#steady = steady

@@ -7,7 +7,7 @@ import { parseFieldSelector } from '../../../machinery/selector/fields.ts'
 import type { Range } from '../../../store/contract.ts'
 import { parseRule } from '../../bootstrap/notation.ts'
 import { objectOf, type Attributes, type Decision, type UserInfo } from '../../contract.ts'
-import { isView } from '../../home.ts'
+import { isMirroredNode } from '../../home.ts'
 import { NODES, nodeOf } from '../../authn/username.ts'
 import type { RbacAuthorizer } from '../rbac.ts'
 import { ruleAllows } from '../rule.ts'
@@ -42,7 +42,7 @@ function nodeAuthorizer(range: Range, mixed: boolean): NodeAuthorizer {
   let graph: NodeGraph | undefined
   const isTaken = (node: string): boolean => {
     const entry = range.get(`core/nodes//${node}`)
-    return entry !== undefined && isView(objectOf(entry))
+    return entry !== undefined && isMirroredNode(objectOf(entry))
   }
   return {
     authorize(attributes) {

@@ -7,7 +7,7 @@ import type { Reply } from '../reply.ts'
 const STARTED = Math.floor(Date.now() / 1000 - process.uptime())
 
 /** Answers; false when the path is another. */
-export function answerMetrics({ metrics, checks = [] }: HandlerOptions, path: string, reply: Reply): boolean {
+export function serveMetrics({ metrics, checks = [] }: HandlerOptions, path: string, reply: Reply): boolean {
   const { method, headers } = reply.exchange
   if (path === '/metrics' && metrics !== undefined) {
     if (method === 'DELETE') {

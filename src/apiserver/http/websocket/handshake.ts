@@ -1,5 +1,5 @@
 /** The server's side of how a WebSocket begins (RFC 6455). */
-import { acceptOf } from '../../../client/streams/websocket-frames.ts'
+import { computeAcceptKey } from '../../../client/streams/websocket-frames.ts'
 import { errors } from '../../../machinery/status.ts'
 import type { Exchange } from '../../exchange.ts'
 
@@ -14,7 +14,7 @@ export function handshake({ headers }: Exchange, extra: Readonly<Record<string, 
   if (headers['sec-websocket-version'] !== '13' || !/^[A-Za-z0-9+/]{22}==$/.test(key))
     throw errors.badRequest('not a WebSocket handshake of version 13')
   const lines = ['HTTP/1.1 101 Switching Protocols', 'Upgrade: websocket', 'Connection: Upgrade']
-  lines.push(`Sec-WebSocket-Accept: ${acceptOf(key)}`)
+  lines.push(`Sec-WebSocket-Accept: ${computeAcceptKey(key)}`)
   for (const [name, value] of Object.entries(extra)) lines.push(`${name}: ${value}`)
   return `${lines.join('\r\n')}\r\n\r\n`
 }

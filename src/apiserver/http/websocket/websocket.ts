@@ -1,7 +1,7 @@
 /** Watches and logs over WebSocket, for browsers. Only what a one-way stream needs. */
 import type { Duplex } from 'node:stream'
 import { BINARY, closeFrame, frameHead, Frames, TEXT } from '../../../client/streams/websocket-frames.ts'
-import type { AnswerStream } from '../../exchange.ts'
+import type { ResponseStream } from '../../exchange.ts'
 
 const NEWLINE = 10
 
@@ -32,7 +32,7 @@ export const byteFramings: ReadonlyMap<string, Framing> = new Map([
 ])
 
 /** What the client sends is read for its end alone. */
-export class WebSocketStream implements AnswerStream {
+export class WebSocketStream implements ResponseStream {
   readonly #socket: Duplex
   readonly #framing: Framing
   #over = false

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { call, pod, refusalOf, testCluster } from '../fixture.ts'
+import { call, pod, captureStatusError, testCluster } from '../fixture.ts'
 import type { TestCluster } from '../fixture.ts'
 import type { DeleteOptions } from '../../contract.ts'
 import { objectOf } from '../../contract.ts'
@@ -26,7 +26,10 @@ test('an object that nothing keeps is gone; the event has its last state at the 
   assert.equal(event!.type, 'delete')
   assert.equal(objectOf(event!.entry).metadata.resourceVersion, String(event!.revision))
   assert.equal(objectOf(event!.entry).metadata.deletionTimestamp, undefined)
-  assert.equal(await refusalOf(remove(cluster, 'v1/configmaps', 'a')), '404 NotFound: configmaps "a" not found')
+  assert.equal(
+    await captureStatusError(remove(cluster, 'v1/configmaps', 'a')),
+    '404 NotFound: configmaps "a" not found',
+  )
 })
 
 test('finalizers keep it until the last is taken off', async () => {
@@ -39,28 +42,31 @@ test('finalizers keep it until the last is taken off', async () => {
   assert.equal(pending!.object.metadata.deletionGracePeriodSeconds, 0)
   assert.equal((await remove(cluster, 'v1/configmaps', 'a')).pending!.entry.revision, pending!.entry.revision)
   const again = cluster.create('v1/configmaps', { metadata: { name: 'a', namespace: 'default' } })
-  assert.equal(await refusalOf(again), '409 AlreadyExists: object is being deleted: configmaps "a" already exists')
+  assert.equal(
+    await captureStatusError(again),
+    '409 AlreadyExists: object is being deleted: configmaps "a" already exists',
+  )
   const target = cluster.target('v1/configmaps', 'default', 'a')
   const added = { metadata: { finalizers: ['example.com/x', 'example.com/z'] } }
   assert.match(
-    await refusalOf(cluster.api.patch(call, target, 'merge', added)),
+    await captureStatusError(cluster.api.patch(call, target, 'merge', added)),
     /no new finalizers can be added if the object is being deleted/,
   )
   await cluster.api.patch(call, target, 'merge', { metadata: { finalizers: ['example.com/y'] } })
   const last = await cluster.api.patch(call, target, 'merge', { metadata: { finalizers: null } })
   assert.equal(last.object.metadata.uid, made.metadata.uid)
-  assert.match(await refusalOf(cluster.api.get(call, target)), /^404/)
+  assert.match(await captureStatusError(cluster.api.get(call, target)), /^404/)
 })
 
 test('preconditions', async () => {
   const cluster = await testCluster()
   const made = await cluster.create('v1/configmaps', { metadata: { name: 'a', namespace: 'default' } })
   assert.match(
-    await refusalOf(remove(cluster, 'v1/configmaps', 'a', { preconditions: { uid: 'x' } })),
+    await captureStatusError(remove(cluster, 'v1/configmaps', 'a', { preconditions: { uid: 'x' } })),
     /^409 Conflict: .*the UID in the precondition \(x\) does not match the UID in record/,
   )
   assert.match(
-    await refusalOf(remove(cluster, 'v1/configmaps', 'a', { preconditions: { resourceVersion: '1' } })),
+    await captureStatusError(remove(cluster, 'v1/configmaps', 'a', { preconditions: { resourceVersion: '1' } })),
     /^409 Conflict: .*the ResourceVersion in the precondition \(1\)/,
   )
   const { uid, resourceVersion } = made.metadata
@@ -81,7 +87,7 @@ test('propagation policies are finalizers', async () => {
     assert.ok(deleted)
   }
   assert.match(
-    await refusalOf(remove(cluster, 'v1/configmaps', 'a', { propagationPolicy: 'Wrong' as 'Orphan' })),
+    await captureStatusError(remove(cluster, 'v1/configmaps', 'a', { propagationPolicy: 'Wrong' as 'Orphan' })),
     /^422 Invalid: .*propagationPolicy: Unsupported value: "Wrong"/,
   )
 })
@@ -120,9 +126,9 @@ test('namespaces end by finalize; three stay', async () => {
   assert.deepEqual(pending!.object['spec'].finalizers, ['kubernetes'])
   const target = cluster.target('v1/namespaces', '', 'n', 'finalize')
   await cluster.api.update(call, target, { ...structuredClone(pending!.object), spec: {} })
-  assert.match(await refusalOf(cluster.api.get(call, cluster.target('v1/namespaces', '', 'n'))), /^404/)
+  assert.match(await captureStatusError(cluster.api.get(call, cluster.target('v1/namespaces', '', 'n'))), /^404/)
   assert.equal(
-    await refusalOf(remove(cluster, 'v1/namespaces', 'default', {}, '')),
+    await captureStatusError(remove(cluster, 'v1/namespaces', 'default', {}, '')),
     '403 Forbidden: namespaces "default" is forbidden: this namespace may not be deleted',
   )
 })
@@ -135,11 +141,11 @@ test('a uid precondition mismatch is rejected with the message of the kind', asy
   const uid = '00000000-0000-0000-0000-000000000009'
   // Responses of a real kube-apiserver 1.37.
   assert.match(
-    await refusalOf(remove(cluster, 'v1/namespaces', 'n', { preconditions: { uid } }, '')),
+    await captureStatusError(remove(cluster, 'v1/namespaces', 'n', { preconditions: { uid } }, '')),
     /^409 Conflict: Operation cannot be fulfilled on namespaces "n": Precondition failed: UID in precondition: 0{8}-.*9, UID in object meta: /,
   )
   assert.match(
-    await refusalOf(remove(cluster, 'events.k8s.io/v1/events', 'e', { preconditions: { uid } })),
+    await captureStatusError(remove(cluster, 'events.k8s.io/v1/events', 'e', { preconditions: { uid } })),
     /^409 Conflict: Operation cannot be fulfilled on Event "e": the UID in the precondition \(0{8}-.*9\) does not match the UID in record/,
   )
 })

@@ -1,18 +1,18 @@
 /** delete: marks an object for deletion, or removes it if no finalizer or grace period applies. */
-import type { Call, DeleteOptions, Stored, Target } from '../../contract.ts'
+import type { Call, DeleteOptions, StoredObject, Target } from '../../contract.ts'
 import { objectOf } from '../../contract.ts'
 import type { Entry } from '../../../store/contract.ts'
-import { RevisionMismatch } from '../../../store/contract.ts'
+import { RevisionMismatchError } from '../../../store/contract.ts'
 import { errors } from '../../../machinery/status.ts'
 import { stateOf } from '../cluster-state.ts'
 import { shown, stored, viewed, workingVersion } from '../versions/convert.ts'
 import type { Core } from '../core.ts'
 import { committed, groupResource, outside, warn } from '../core.ts'
 import { checkDeleteOptions, checkPreconditions, decideDeletion } from './deletion.ts'
-import { answersDeleted } from '../facts.ts'
-import { holdsMany, loaded } from '../../large/many.ts'
+import { returnsDeletedObject } from '../facts.ts'
+import { entryHasManyMembers, loadLarge } from '../../large/many.ts'
 import { keyOf } from '../key.ts'
-import { makeTexts, encoder, ordered, orderedMeta, reencoder, synthetic } from '../stored.ts'
+import { prepareJson, createEncoder, orderFields, orderedMeta, createReencoder, synthetic } from '../stored.ts'
 
 /** A delete without a resourceVersion is retried after a concurrent write. */
 const ATTEMPTS = 5
@@ -21,9 +21,9 @@ const ORPHANS =
 
 export interface Deleted {
   /** Still there. */
-  readonly pending?: Stored
+  readonly pending?: StoredObject
   /** The object was removed. `last` is its last state, for kinds that return it. */
-  readonly deleted?: { name: string; uid: string; last?: Stored }
+  readonly deleted?: { name: string; uid: string; last?: StoredObject }
 }
 
 /** @throws StatusError 403, 404, 409, 422 */
@@ -43,7 +43,7 @@ export async function deleteObject(
     try {
       return await attemptDelete(core, call, target, options, entry, admission)
     } catch (error) {
-      if (!(error instanceof RevisionMismatch)) throw error
+      if (!(error instanceof RevisionMismatchError)) throw error
       if (attempt >= ATTEMPTS) throw errors.conflict(groupResource(target.resource), target.name)
     }
   }
@@ -58,8 +58,8 @@ async function attemptDelete(
   admission: 'of the object' | 'of a collection' | 'done',
 ): Promise<Deleted> {
   const { resource } = target
-  const many = holdsMany(entry)
-  if (many) await loaded(entry, call.seat)
+  const many = entryHasManyMembers(entry)
+  if (many) await loadLarge(entry, call.seat)
   const object = objectOf(entry)
   checkPreconditions(resource, object.metadata, entry.revision, options)
   const working = workingVersion(core, resource)
@@ -91,7 +91,7 @@ async function attemptDelete(
   const uid = object.metadata.uid ?? ''
   const gone = async (last: Entry): Promise<Deleted> => {
     const deleted = { name: target.name, uid }
-    if (!answersDeleted(resource)) return { deleted }
+    if (!returnsDeletedObject(resource)) return { deleted }
     return { deleted: { ...deleted, last: stored(await viewed(call, last, resource)) } }
   }
   if (decision.type === 'keep') {
@@ -99,20 +99,20 @@ async function attemptDelete(
     return { pending: stored(await viewed(call, entry, resource)) }
   }
   if (decision.type === 'remove') {
-    if (many) await makeTexts(decision.object, call.seat)
+    if (many) await prepareJson(decision.object, call.seat)
     if (call.dryRun === true) return gone(synthetic(decision.object, key, revision, entry.created).entry)
     const [last] = await core.range.write([
-      { type: 'delete', key, expect: revision, encode: reencoder(decision.object) },
+      { type: 'delete', key, expect: revision, encode: createReencoder(decision.object) },
     ])
     if (key.startsWith('core/services/')) core.services.deleted(object)
     return gone(last!)
   }
-  const marked = ordered(decision.object, object.kind ?? '', object.apiVersion ?? '')
+  const marked = orderFields(decision.object, object.kind ?? '', object.apiVersion ?? '')
   marked.metadata = orderedMeta(marked.metadata)
-  if (many) await makeTexts(marked, call.seat)
+  if (many) await prepareJson(marked, call.seat)
   if (call.dryRun === true) {
     return { pending: stored(await viewed(call, synthetic(marked, key, revision, entry.created).entry, resource)) }
   }
-  const [after] = await core.range.write([{ type: 'put', key, expect: revision, encode: encoder(marked) }])
+  const [after] = await core.range.write([{ type: 'put', key, expect: revision, encode: createEncoder(marked) }])
   return { pending: stored(await viewed(call, after!, resource)) }
 }

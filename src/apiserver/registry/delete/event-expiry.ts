@@ -3,8 +3,8 @@
  * expired ones.
  */
 import { objectOf } from '../../contract.ts'
-import { RevisionMismatch, type Range, type Write } from '../../../store/contract.ts'
-import { reencoder } from '../stored.ts'
+import { RevisionMismatchError, type Range, type Write } from '../../../store/contract.ts'
+import { createReencoder } from '../stored.ts'
 
 /** Milliseconds. */
 const LIFE = 3_600_000
@@ -51,7 +51,7 @@ export class EventExpiry {
       const end = lastSeen(event) + LIFE
       if (end > now) next = Math.min(next, end)
       else if (writes.length < LIMIT)
-        writes.push({ type: 'delete', key: entry.key, expect: entry.revision, encode: reencoder(event) })
+        writes.push({ type: 'delete', key: entry.key, expect: entry.revision, encode: createReencoder(event) })
       else next = now
     }
     this.#due = Math.max(writes.length > 0 ? now : next, now + PAUSE)
@@ -60,7 +60,7 @@ export class EventExpiry {
       await this.#range.write(writes)
     } catch (error) {
       // One of them was written concurrently, so all wait for the next sweep.
-      if (!(error instanceof RevisionMismatch)) throw error
+      if (!(error instanceof RevisionMismatchError)) throw error
     }
   }
 }

@@ -4,7 +4,7 @@ import type { Call } from '../../contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { StatusError } from '../../../machinery/status.ts'
 import type { TestCluster } from '../fixture.ts'
-import { call, pod, refusalOf, testCluster } from '../fixture.ts'
+import { call, pod, captureStatusError, testCluster } from '../fixture.ts'
 
 /** Writes as named managers. */
 function writer(cluster: TestCluster, path: string, name: string) {
@@ -209,12 +209,12 @@ test('scale takes ownership of replicas from the previous manager', async () => 
   assert.equal(object['spec'].replicas, 3)
   assert.deepEqual(managersOf(object).slice(1), ['kubectl/scale Update apps/v1 - {"f:spec":{"f:replicas":{}}}'])
   assert.equal(
-    await refusalOf(d.apply('me', deployment)),
+    await captureStatusError(d.apply('me', deployment)),
     '409 Conflict: Apply failed with 1 conflict: conflict with "kubectl" with subresource "scale" using apps/v1: .spec.replicas',
   )
   const scale = { apiVersion: 'autoscaling/v1', kind: 'Scale', metadata: { name: 'd' }, spec: { replicas: 5 } }
   assert.equal(
-    await refusalOf(d.apply('hpa', scale, false, 'scale')),
+    await captureStatusError(d.apply('hpa', scale, false, 'scale')),
     '409 Conflict: Apply failed with 1 conflict: conflict with "kubectl" with subresource "scale" using autoscaling/v1: .spec.replicas',
   )
   const applied = await d.apply('hpa', scale, true, 'scale')
@@ -231,7 +231,7 @@ test('what cannot be applied', async () => {
   const cluster = await testCluster()
   const map = writer(cluster, 'v1/configmaps', 'c')
   const apply = (body: object, subresource?: string): Promise<string> =>
-    refusalOf(map.apply('a', body, false, subresource))
+    captureStatusError(map.apply('a', body, false, subresource))
   assert.equal(await apply({ ...config({}), kind: 'Secret' }), '400 BadRequest: invalid object type: /v1, Kind=Secret')
   const versions: readonly (readonly [apiVersion: unknown, kind: unknown, told: string])[] = [
     [1.5, 'ConfigMap', '/, Kind=ConfigMap'],
@@ -257,7 +257,7 @@ test('what cannot be applied', async () => {
   assert.match(await apply(config({}, { uid: 'u' })), /^409 Conflict: .*uid mismatch/)
   const p = writer(cluster, 'v1/pods', 'p')
   const status = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, status: { phase: 'Running' } }
-  assert.equal(await refusalOf(p.apply('a', status, false, 'status')), '404 NotFound: pods "p" not found')
+  assert.equal(await captureStatusError(p.apply('a', status, false, 'status')), '404 NotFound: pods "p" not found')
   await map.apply('a', config({ k: 'v' }))
   assert.match(
     await apply(config({ k: 'w' }, { resourceVersion: '1' })),

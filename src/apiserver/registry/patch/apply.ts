@@ -1,5 +1,5 @@
 /** Server-side apply: merges the applied configuration into the object, or creates the object. */
-import type { Call, Target, Written } from '../../contract.ts'
+import type { Call, Target, WriteResult } from '../../contract.ts'
 import type { Managers, ReplicasPaths, Typed } from '../../../machinery/apply/index.ts'
 import {
   NO_MANAGERS,
@@ -19,8 +19,16 @@ import { authorize } from '../authorize.ts'
 import type { Change } from '../write/change.ts'
 import { changeObject } from '../write/change.ts'
 import { versionOf } from '../versions/convert.ts'
-import { copied, holdsMany, noteShaped, parsed, placeOf, textOf, wasShaped } from '../../large/many.ts'
-import { onThread } from '../../large/thread.ts'
+import {
+  copyLarge,
+  entryHasManyMembers,
+  markNormalized,
+  parseLarge,
+  toJobTarget,
+  stringifyLarge,
+  isNormalized,
+} from '../../large/many.ts'
+import { runOnWorker } from '../../large/thread.ts'
 import type { Core, Versioned } from '../core.ts'
 import { warn } from '../core.ts'
 import { createObject } from '../write/create.ts'
@@ -39,13 +47,13 @@ export async function applyObject(
   config: KubeObject,
   force: boolean,
   part: Subresource | undefined,
-): Promise<Written> {
+): Promise<WriteResult> {
   const own = new Applier(core, call, target, config, force)
   let list: readonly unknown[] | undefined
   let emptied: readonly Emptied[] | undefined
   const change: Change = {
     ...changeOf(target, part, async (old, entry) => {
-      const many = call.many !== true && holdsMany(entry)
+      const many = call.many !== true && entryHasManyMembers(entry)
       const applier = many ? new Applier(core, { ...call, many }, target, config, force) : own
       const before = part?.view === undefined ? old : part.view(old, target)
       const made = await (part?.view === undefined ? applier.toObject(old) : applier.toScale(before, old))
@@ -54,8 +62,12 @@ export async function applyObject(
       // A configuration that does not name a state fits any: it was applied to the newest one.
       if (object.metadata.resourceVersion === before.metadata.resourceVersion) delete object.metadata.resourceVersion
       if (part?.merge === undefined) return object
-      const merged = part.merge(holdsMany(entry) ? await copied(old, call.seat) : copyJson(old), object, target)
-      if (wasShaped(object)) noteShaped(target, merged)
+      const merged = part.merge(
+        entryHasManyMembers(entry) ? await copyLarge(old, call.seat) : copyJson(old),
+        object,
+        target,
+      )
+      if (isNormalized(object)) markNormalized(target, merged)
       return merged
     }),
     fresh: true,
@@ -69,7 +81,7 @@ export async function applyObject(
   return viewed(part, target, written)
 }
 
-async function create(core: Core, call: Call, target: Target, applier: Applier): Promise<Written> {
+async function create(core: Core, call: Call, target: Target, applier: Applier): Promise<WriteResult> {
   const { object, list, emptied } = await applier.toObject(undefined)
   authorize(core.authorizer, call, 'create', target)
   const { metadata } = object
@@ -112,7 +124,7 @@ function shape(target: Target, object: KubeObject): void {
   if (custom === undefined) return
   custom.prune(object)
   custom.defaults(object, true)
-  noteShaped(target, object)
+  markNormalized(target, object)
 }
 
 interface Made {
@@ -171,18 +183,18 @@ class Applier {
   /** As {@link toObject}, on the helper thread. */
   async #many(old: KubeObject | undefined): Promise<Made> {
     const call = this.#call
-    const { text, list, warnings } = await onThread(call.seat, 'apply', {
-      place: placeOf(this.#target),
-      before: old === undefined ? undefined : await textOf(old, call.seat),
-      config: await textOf(this.#config, call.seat),
+    const { text, list, warnings } = await runOnWorker(call.seat, 'apply', {
+      place: toJobTarget(this.#target),
+      before: old === undefined ? undefined : await stringifyLarge(old, call.seat),
+      config: await stringifyLarge(this.#config, call.seat),
       force: this.#force,
       manager: call.fieldManager ?? '',
       now: this.#core.now(),
       validation: call.fieldValidation,
     })
     for (const warning of warnings) warn(call, warning)
-    const object = await parsed<KubeObject>(text, call.seat)
-    noteShaped(this.#target, object)
+    const object = await parseLarge<KubeObject>(text, call.seat)
+    markNormalized(this.#target, object)
     return { object, list: list === undefined ? undefined : await managersOfText(list, call.seat) }
   }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { call, pod, refusalOf, testCluster } from '../fixture.ts'
-import { Unreadable } from '../../contract.ts'
+import { call, pod, captureStatusError, testCluster } from '../fixture.ts'
+import { UnreadablePatch } from '../../contract.ts'
 import type { PatchType } from '../../contract.ts'
 import { errors } from '../../../machinery/status.ts'
 
@@ -33,22 +33,22 @@ test('the three patch types', async () => {
 test('a patch that fails, or does not fit the kind', async () => {
   const { patch } = await withPod()
   assert.equal(
-    await refusalOf(patch('json', [{ op: 'test', path: '/metadata/name', value: 'b' }])),
+    await captureStatusError(patch('json', [{ op: 'test', path: '/metadata/name', value: 'b' }])),
     '422 Invalid: the server rejected our request due to an error in our request',
   )
   assert.match(
-    await refusalOf(patch('merge', { spec: { containers: 'many' } })),
+    await captureStatusError(patch('merge', { spec: { containers: 'many' } })),
     /^422 Invalid: .*cannot unmarshal string/,
   )
   const strict = { ...call, fieldValidation: 'Strict' as const }
   assert.equal(
-    await refusalOf(patch('merge', { spec: { wrong: 1 } }, strict)),
+    await captureStatusError(patch('merge', { spec: { wrong: 1 } }, strict)),
     '400 BadRequest: strict decoding error: unknown field "spec.wrong"',
   )
   const warnings: string[] = []
   await patch('merge', { spec: { wrong: 1 } }, { ...call, warnings })
   assert.deepEqual(warnings, ['unknown field "spec.wrong"'])
-  assert.equal(await refusalOf(patch('apply', {})), '400 BadRequest: invalid object type: /, Kind=')
+  assert.equal(await captureStatusError(patch('apply', {})), '400 BadRequest: invalid object type: /, Kind=')
 })
 
 test('an error shows an empty list only if the patch sent it', async () => {
@@ -58,7 +58,7 @@ test('an error shows an empty list only if the patch sent it', async () => {
   const target = cluster.target('v1/resourcequotas', 'default', 'q')
   const said = (type: PatchType, scopes: readonly [] | null) => {
     const body = { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'q' }, spec: { ...spec, scopes } }
-    return refusalOf(cluster.api.patch({ ...call, fieldManager: 'm' }, target, type, body, true))
+    return captureStatusError(cluster.api.patch({ ...call, fieldManager: 'm' }, target, type, body, true))
   }
   const refused = (shown: string) =>
     `422 Invalid: ResourceQuota "q" is invalid: spec.scopes: Invalid value: ${shown}: field is immutable`
@@ -73,7 +73,7 @@ test('patches in the same tick all apply, and one with a stale resourceVersion f
   const all = await patch('merge', { metadata: { annotations: { d: 'x' } } })
   assert.deepEqual(Object.keys(all.metadata.annotations!).toSorted(), ['a', 'b', 'c', 'd'])
   assert.match(
-    await refusalOf(
+    await captureStatusError(
       patch('merge', { metadata: { resourceVersion: made.metadata.resourceVersion, labels: { x: 'y' } } }),
     ),
     /^409 Conflict: Operation cannot be fulfilled on pods "a": the object has been modified/,
@@ -91,7 +91,7 @@ test('a patch of status leaves the rest alone', async () => {
 test('__proto__ in a patch is data', async () => {
   const { patch } = await withPod()
   const body = JSON.parse('{"metadata":{"annotations":{"__proto__":"x"}}}') as unknown
-  await refusalOf(patch('merge', body))
+  await captureStatusError(patch('merge', body))
   assert.equal(({} as { x?: string }).x, undefined)
 })
 
@@ -104,15 +104,18 @@ test('integers that a patch makes too large are cut to 32 bits, except by merge 
   // Responses of a real kube-apiserver 1.37.
   const negative = 'spec.replicas: Invalid value: -2147483648: must be greater than or equal to 0'
   assert.equal(
-    await refusalOf(cluster.api.patch(call, target, 'strategic', huge)),
+    await captureStatusError(cluster.api.patch(call, target, 'strategic', huge)),
     `422 Invalid: ReplicationController "a" is invalid: ${negative}`,
   )
   const apply = { apiVersion: 'v1', kind: 'ReplicationController', metadata: { name: 'a' }, ...huge }
   assert.equal(
-    await refusalOf(cluster.api.patch({ ...call, fieldManager: 'm' }, target, 'apply', apply, true)),
+    await captureStatusError(cluster.api.patch({ ...call, fieldManager: 'm' }, target, 'apply', apply, true)),
     `422 Invalid: ReplicationController "a" is invalid: ${negative}`,
   )
-  assert.match(await refusalOf(cluster.api.patch(call, target, 'merge', huge)), /cannot unmarshal number 2147483648/)
+  assert.match(
+    await captureStatusError(cluster.api.patch(call, target, 'merge', huge)),
+    /cannot unmarshal number 2147483648/,
+  )
 })
 
 test('a strategic patch has its own message for invalid base64', async () => {
@@ -123,10 +126,10 @@ test('a strategic patch has its own message for invalid base64', async () => {
   const why = 'illegal base64 data at input byte 3'
   // Responses of a real kube-apiserver 1.37.
   assert.match(
-    await refusalOf(cluster.api.patch(call, target, 'strategic', body)),
+    await captureStatusError(cluster.api.patch(call, target, 'strategic', body)),
     new RegExp(`error decoding from json: ${why}$`),
   )
-  assert.match(await refusalOf(cluster.api.patch(call, target, 'merge', body)), new RegExp(`": ${why}$`))
+  assert.match(await captureStatusError(cluster.api.patch(call, target, 'merge', body)), new RegExp(`": ${why}$`))
 })
 
 test('a patch that removes the resourceVersion is rejected where an update needs one', async () => {
@@ -136,13 +139,13 @@ test('a patch that removes the resourceVersion is rejected where an update needs
   const lease = cluster.target('coordination.k8s.io/v1/leases', 'default', 'a')
   // Responses of a real kube-apiserver 1.37.
   assert.equal(
-    await refusalOf(cluster.api.patch(call, lease, 'strategic', strip)),
+    await captureStatusError(cluster.api.patch(call, lease, 'strategic', strip)),
     '422 Invalid: leases.coordination.k8s.io "a" is invalid: metadata.resourceVersion: Invalid value: 0: must be specified for an update',
   )
   const parentRef = { resource: 'services', name: 's', namespace: 'default' }
   await cluster.create('networking.k8s.io/v1/ipaddresses', { metadata: { name: '10.0.0.1' }, spec: { parentRef } })
   const ip = cluster.target('networking.k8s.io/v1/ipaddresses', '', '10.0.0.1')
-  assert.equal(await refusalOf(cluster.api.patch(call, ip, 'strategic', strip)), 'no error')
+  assert.equal(await captureStatusError(cluster.api.patch(call, ip, 'strategic', strip)), 'no error')
   await cluster.create('v1/configmaps', { metadata: { name: 'a', namespace: 'default' } })
   const map = cluster.target('v1/configmaps', 'default', 'a')
   assert.deepEqual((await cluster.api.patch(call, map, 'strategic', strip)).object.metadata.labels, { a: 'b' })
@@ -150,11 +153,11 @@ test('a patch that removes the resourceVersion is rejected where an update needs
 
 test('a patch that cannot be read is rejected after the object was found', async () => {
   const { cluster, target } = await withPod()
-  const unreadable = new Unreadable(errors.badRequest('no'))
-  assert.equal(await refusalOf(cluster.api.patch(call, target, 'merge', unreadable)), '400 BadRequest: no')
+  const unreadable = new UnreadablePatch(errors.badRequest('no'))
+  assert.equal(await captureStatusError(cluster.api.patch(call, target, 'merge', unreadable)), '400 BadRequest: no')
   const absent = { ...target, name: 'absent' }
   assert.equal(
-    await refusalOf(cluster.api.patch(call, absent, 'merge', unreadable)),
+    await captureStatusError(cluster.api.patch(call, absent, 'merge', unreadable)),
     '404 NotFound: pods "absent" not found',
   )
 })

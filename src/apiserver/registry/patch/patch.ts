@@ -1,6 +1,6 @@
 /** patch: applies a patch to the newest state and writes the result as an update. */
-import { Unreadable } from '../../contract.ts'
-import type { Call, PatchType, Target, Written } from '../../contract.ts'
+import { UnreadablePatch } from '../../contract.ts'
+import type { Call, PatchType, Target, WriteResult } from '../../contract.ts'
 import type { Emptied } from '../../../machinery/codec/normalize.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { PatchError, patchStatus } from '../../../machinery/patch/error.ts'
@@ -12,8 +12,16 @@ import { typeTable } from '../../../machinery/types/index.ts'
 import { applyObject } from './apply.ts'
 import { changeObject } from '../write/change.ts'
 import { versionOf } from '../versions/convert.ts'
-import { copied, hasMany, holdsMany, noteShaped, parsed, placeOf, textOf } from '../../large/many.ts'
-import { onThread } from '../../large/thread.ts'
+import {
+  copyLarge,
+  hasManyMembers,
+  entryHasManyMembers,
+  markNormalized,
+  parseLarge,
+  toJobTarget,
+  stringifyLarge,
+} from '../../large/many.ts'
+import { runOnWorker } from '../../large/thread.ts'
 import { type Core, type Versioned, warn } from '../core.ts'
 import { copyJson } from '../json.ts'
 import { decodePatched } from './patched.ts'
@@ -35,7 +43,7 @@ export async function patchObject(
   body: unknown,
   part: Subresource | undefined,
   force = false,
-): Promise<Written> {
+): Promise<WriteResult> {
   if (type === 'apply') return applyObject(core, call, target, body as KubeObject, force, part)
   const typeName = typeNameOf(target)
   if (type === 'strategic' && typeName === undefined) throw errors.unsupportedMediaType(CUSTOM_MEDIA_TYPES)
@@ -45,7 +53,7 @@ export async function patchObject(
   const written = await changeObject(core, call, target, {
     ...changeOf(target, part, (old, entry) => {
       const before = part?.view === undefined ? old : part.view(old, target)
-      const many = call.many === true || holdsMany(entry) || (type === 'json' && copiesMuch(body))
+      const many = call.many === true || entryHasManyMembers(entry) || (type === 'json' && copiesMuch(body))
       const built = ({
         object: own,
         emptied: empty,
@@ -60,7 +68,7 @@ export async function patchObject(
         if (resourceVersion === before.metadata.resourceVersion) delete own.metadata.resourceVersion
         if (part?.merge === undefined) return own
         const { merge } = part
-        if (many) return copied(old, call.seat).then((copy) => merge(copy, own, target))
+        if (many) return copyLarge(old, call.seat).then((copy) => merge(copy, own, target))
         return merge(copyJson(old), own, target)
       }
       if (many) return patchMany(core, call, target, type, before, body).then(built)
@@ -116,19 +124,19 @@ async function patchMany(
   before: KubeObject,
   body: unknown,
 ): Promise<Patched> {
-  if (body instanceof Unreadable) throw body.why
-  const { text, emptied, warnings } = await onThread(call.seat, 'patch', {
-    place: placeOf(target),
+  if (body instanceof UnreadablePatch) throw body.why
+  const { text, emptied, warnings } = await runOnWorker(call.seat, 'patch', {
+    place: toJobTarget(target),
     now: core.now(),
     type,
-    before: await textOf(before, call.seat),
-    body: await textOf(body, call.seat),
+    before: await stringifyLarge(before, call.seat),
+    body: await stringifyLarge(body, call.seat),
     validation: call.fieldValidation,
   })
   for (const warning of warnings) warn(call, warning)
-  const object = await parsed<KubeObject>(text, call.seat)
-  noteShaped(target, object)
-  return { object, emptied, many: hasMany(text) }
+  const object = await parseLarge<KubeObject>(text, call.seat)
+  markNormalized(target, object)
+  return { object, emptied, many: hasManyMembers(text) }
 }
 
 function typeNameOf({ resource, subresource }: Target): string | undefined {
@@ -143,7 +151,7 @@ function apply(
   body: unknown,
   typeName: string | undefined,
 ): unknown {
-  if (body instanceof Unreadable) throw body.why
+  if (body instanceof UnreadablePatch) throw body.why
   try {
     if (type === 'json') return applyJsonPatch(before, body)
     if (type === 'merge') return applyMergePatch(before, body)

@@ -1,5 +1,5 @@
 /** get: the newest committed state of one object. */
-import type { Call, Stored, Target } from '../../contract.ts'
+import type { Call, StoredObject, Target } from '../../contract.ts'
 import { errors } from '../../../machinery/status.ts'
 import { shown, stored } from '../versions/convert.ts'
 import type { Core } from '../core.ts'
@@ -7,7 +7,7 @@ import { groupResource, outside } from '../core.ts'
 import { keyOf } from '../key.ts'
 
 /** @throws StatusError 404; 500 (rejects) when a webhook does not convert */
-export function getObject(core: Core, call: Call, target: Target): Stored | Promise<Stored> {
+export function getObject(core: Core, call: Call, target: Target): StoredObject | Promise<StoredObject> {
   const entry = core.range.get(keyOf(target.resource, target.namespace, target.name))
   if (entry === undefined) throw errors.notFound(groupResource(target.resource), target.name)
   const view = shown(entry, target.resource)

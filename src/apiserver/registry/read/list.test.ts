@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { call, pod, refusalOf, testCluster } from '../fixture.ts'
+import { call, pod, captureStatusError, testCluster } from '../fixture.ts'
 import type { TestCluster } from '../fixture.ts'
 import { decodeContinue, encodeContinue } from './continue-token.ts'
 import type { ListCall, Listed } from '../../contract.ts'
@@ -84,7 +84,7 @@ test('a page of a compacted revision returns 410 with a token to continue', asyn
   assert.deepEqual(names(next), ['default/m004', 'default/m005', 'default/zz'])
   const exact = { resourceVersion: first.resourceVersion, resourceVersionMatch: 'Exact' }
   assert.match(
-    await refusalOf(list(cluster, exact)),
+    await captureStatusError(list(cluster, exact)),
     /^410 Expired: The resourceVersion for the provided list is too old/,
   )
 })
@@ -114,7 +114,7 @@ test('a revision that does not come: 504 with the cause that reflectors know', a
 
 test('invalid list parameters are rejected', async () => {
   const cluster = await withMaps(1)
-  const said = (query: ListCall) => refusalOf(list(cluster, query))
+  const said = (query: ListCall) => captureStatusError(list(cluster, query))
   assert.match(
     await said({ resourceVersionMatch: 'Exact' }),
     /^422 .*resourceVersionMatch is forbidden unless resourceVersion is provided/,
@@ -152,11 +152,11 @@ test('field selectors', async () => {
       'field label not supported for resource.k8s.io/v1, Kind=ResourceSlice: metadata.namespace',
     ],
   ] as const) {
-    const refusal = await refusalOf(list(cluster, { fieldSelector: 'metadata.namespace=a' }, '', path))
+    const refusal = await captureStatusError(list(cluster, { fieldSelector: 'metadata.namespace=a' }, '', path))
     assert.equal(refusal, `400 BadRequest: ${message}`)
   }
   assert.equal(
-    await refusalOf(list(cluster, { fieldSelector: 'status.replicas=1' }, 'default', 'apps/v1/replicasets')),
+    await captureStatusError(list(cluster, { fieldSelector: 'status.replicas=1' }, 'default', 'apps/v1/replicasets')),
     '400 BadRequest: "status.replicas" is not a known field selector: only "metadata.name", "metadata.namespace"',
   )
   await cluster.create('v1/pods', pod('p'))

@@ -1,14 +1,14 @@
 /** list: consistent pages of a resource, at the latest or a requested revision. */
 import type { Call, ListCall, Listed, ServedResource, Target } from '../../contract.ts'
 import type { Entry, ListResult, Range } from '../../../store/contract.ts'
-import { Compacted } from '../../../store/contract.ts'
+import { CompactedError } from '../../../store/contract.ts'
 import { errors } from '../../../machinery/status.ts'
 import { decodeContinue, encodeContinue } from './continue-token.ts'
 import { viewEntry, viewed } from '../versions/convert.ts'
 import { converted } from '../versions/custom-views.ts'
 import type { Core } from '../core.ts'
 import { outside } from '../core.ts'
-import { holdsMany, loaded } from '../../large/many.ts'
+import { entryHasManyMembers, loadLarge } from '../../large/many.ts'
 import { listPrefix } from '../key.ts'
 import { checkListOptions, parseResourceVersion } from './list-options.ts'
 import type { Selection } from './select.ts'
@@ -93,7 +93,7 @@ async function listed(page: Page): Promise<Listed> {
     }
     return selection.empty ? await whole(page) : await selected(page)
   } catch (error) {
-    if (!(error instanceof Compacted)) throw error
+    if (!(error instanceof CompactedError)) throw error
     throw start === undefined
       ? errors.expired(EXPIRED)
       : errors.expired(EXPIRED_PAGE, encodeContinue({ revision: -1, start }))
@@ -148,7 +148,7 @@ async function selected(page: Page): Promise<Listed> {
     for (const [i, entry] of result.entries.entries()) {
       const turn = i % BETWEEN === BETWEEN - 1 ? call.seat?.turn() : undefined
       if (turn !== undefined) await turn
-      if (holdsMany(entry)) await loaded(entry, call.seat)
+      if (entryHasManyMembers(entry)) await loadLarge(entry, call.seat)
       const view = viewEntry(entry, resource)
       if (!selection.matches(view)) continue
       entries.push(view)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { mock, test } from 'node:test'
-import { call, eventText, refusalOf, testCluster } from '../fixture.ts'
+import { call, eventText, captureStatusError, testCluster } from '../fixture.ts'
 import type { TestCluster } from '../fixture.ts'
 import { createBookmarkTicker } from './bookmarks.ts'
 import type { ApiWatchEvent, WatchCall } from '../../contract.ts'
@@ -94,11 +94,11 @@ test('WatchList: state, the bookmark that ends it, then changes', async () => {
   w.stop()
   const future = { ...query, resourceVersion: '99999' }
   assert.match(
-    await refusalOf(() => watching(cluster, future)),
+    await captureStatusError(() => watching(cluster, future)),
     /^504 Timeout: Timeout: Too large resource version: 99999/,
   )
   assert.match(
-    await refusalOf(() => watching(cluster, { sendInitialEvents: true })),
+    await captureStatusError(() => watching(cluster, { sendInitialEvents: true })),
     /^422 .*sendInitialEvents requires setting resourceVersionMatch to NotOlderThan/,
   )
 })
@@ -110,7 +110,7 @@ test('a forgotten revision is a 410 before anything is sent', async () => {
   cluster.api.range.compact(cluster.api.range.revision)
   const { compacted } = cluster.api.range
   assert.equal(
-    await refusalOf(() => watching(cluster, { resourceVersion: old })),
+    await captureStatusError(() => watching(cluster, { resourceVersion: old })),
     `410 Expired: too old resource version: ${old} (${compacted})`,
   )
 })

@@ -2,16 +2,16 @@
 import type { ApiWatchEvent, ServedResource, Target, WatchCall } from '../../contract.ts'
 import { objectOf } from '../../contract.ts'
 import type { Entry, StoreEvent } from '../../../store/contract.ts'
-import { Compacted } from '../../../store/contract.ts'
+import { CompactedError } from '../../../store/contract.ts'
 import { StatusError, errors } from '../../../machinery/status.ts'
-import { ConversionLine } from '../versions/conversion-line.ts'
+import { ConversionQueue } from '../versions/conversion-line.ts'
 import { viewEntry } from '../versions/convert.ts'
 import type { Core } from '../core.ts'
 import { listPrefix } from '../key.ts'
 import { checkWatchOptions, parseResourceVersion } from './list-options.ts'
 import type { Selection } from './select.ts'
 import { compileSelection } from './select.ts'
-import { reencoder } from '../stored.ts'
+import { createReencoder } from '../stored.ts'
 
 /**
  * The current state, if requested, and past events are delivered before this returns.
@@ -44,7 +44,7 @@ export function watchObjects(
     stopped = true
     for (const end of stops.splice(0)) end()
   }
-  const line = resource.custom?.conversion === undefined ? undefined : new ConversionLine(resource, failed)
+  const line = resource.custom?.conversion === undefined ? undefined : new ConversionQueue(resource, failed)
   function failed(error: unknown): void {
     if (stopped) return
     stop()
@@ -91,7 +91,7 @@ export function watchObjects(
       }),
     )
   } catch (error) {
-    if (error instanceof Compacted) throw tooOld(from, error.compacted)
+    if (error instanceof CompactedError) throw tooOld(from, error.compacted)
     throw error
   }
   if (query.allowWatchBookmarks === true) {
@@ -156,7 +156,7 @@ const lefts = new WeakMap<Entry, Entry>()
 function left(previous: Entry, revision: number): Entry {
   let entry = lefts.get(previous)
   if (entry === undefined) {
-    entry = { ...previous, revision, ...reencoder(objectOf(previous))(revision) }
+    entry = { ...previous, revision, ...createReencoder(objectOf(previous))(revision) }
     lefts.set(previous, entry)
   }
   return entry

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SYNCER_USER } from '../../authn/engine.ts'
-import { call, refusalOf, testCluster } from '../fixture.ts'
+import { call, captureStatusError, testCluster } from '../fixture.ts'
 import type { TestCluster } from '../fixture.ts'
 import { ipPool, portPool } from './ip-pool.ts'
 import { createApi } from '../api.ts'
@@ -37,7 +37,7 @@ test('addresses are never allocated twice, even in the same tick, until the rang
   assert.equal(new Set(made.map((s) => s['spec'].clusterIP)).size, 29)
   await make(cluster, 'kubernetes')
   assert.equal(
-    await refusalOf(make(cluster, 'more')),
+    await captureStatusError(make(cluster, 'more')),
     '500 InternalError: Internal error occurred: failed to allocate a serviceIP for Service "more": range is full',
   )
   await remove(cluster, 's7')
@@ -52,15 +52,15 @@ test('chosen addresses and ports', async () => {
     ports: [{ port: 80, protocol: 'TCP', nodePort: 30_100 }],
   })
   assert.match(
-    await refusalOf(make(cluster, 'b', { clusterIP: '10.96.3.4' })),
+    await captureStatusError(make(cluster, 'b', { clusterIP: '10.96.3.4' })),
     /^422 Invalid: Service "b" is invalid: spec.clusterIPs: Invalid value: \["10.96.3.4"\]: failed to allocate IP 10.96.3.4: provided IP is already allocated$/,
   )
   assert.match(
-    await refusalOf(make(cluster, 'b', { clusterIP: '10.1.3.4' })),
+    await captureStatusError(make(cluster, 'b', { clusterIP: '10.1.3.4' })),
     /failed to allocate IP 10.1.3.4: the provided network does not match the current range$/,
   )
   const port = (nodePort: number) =>
-    refusalOf(make(cluster, 'b', { type: 'NodePort', ports: [{ port: 80, protocol: 'TCP', nodePort }] }))
+    captureStatusError(make(cluster, 'b', { type: 'NodePort', ports: [{ port: 80, protocol: 'TCP', nodePort }] }))
   assert.match(
     await port(30_100),
     /spec.ports\[0\].nodePort: Invalid value: 30100: provided port is already allocated$/,
@@ -69,11 +69,11 @@ test('chosen addresses and ports', async () => {
   // The allocations of the rejected writes were released.
   assert.equal(await port(30_101), 'no error')
   assert.match(
-    await refusalOf(make(cluster, 'd', { ipFamilyPolicy: 'RequireDualStack' })),
+    await captureStatusError(make(cluster, 'd', { ipFamilyPolicy: 'RequireDualStack' })),
     /spec.ipFamilyPolicy: Invalid value: "RequireDualStack": this cluster is not configured for dual-stack services/,
   )
   assert.match(
-    await refusalOf(make(cluster, 'd', { ipFamilies: ['IPv6'] })),
+    await captureStatusError(make(cluster, 'd', { ipFamilies: ['IPv6'] })),
     /spec.ipFamilies\[0\]: Invalid value: "IPv6": not configured on this cluster/,
   )
 })
@@ -96,7 +96,7 @@ test('a dry run requires a specified port to be free and invents an unspecified 
   assert.deepEqual(await numbers(ports(undefined)), [32_769])
   // Upstream looks for the greatest from 0 on.
   assert.deepEqual(await numbers(ports(-1, undefined)), [-1, 1])
-  assert.match(await refusalOf(draft(ports(30_100))), /provided port is already allocated$/)
+  assert.match(await captureStatusError(draft(ports(30_100))), /provided port is already allocated$/)
 })
 
 test('the health check of a load balancer gets a node port, too', async () => {
@@ -104,7 +104,7 @@ test('the health check of a load balancer gets a node port, too', async () => {
   const spec = { type: 'LoadBalancer', externalTrafficPolicy: 'Local', healthCheckNodePort: 30_200 }
   await make(cluster, 'a', spec)
   assert.equal(
-    await refusalOf(make(cluster, 'b', spec)),
+    await captureStatusError(make(cluster, 'b', spec)),
     '500 InternalError: Internal error occurred: failed to allocate requested HealthCheck NodePort 30200: provided port is already allocated',
   )
 })
@@ -137,13 +137,13 @@ test('only the one who brings the host’s address may change it', async () => {
   const cluster = await testCluster()
   const { clusterIP } = (await make(cluster, 'a'))['spec']
   const wanted = { clusterIP: '10.96.200.7', clusterIPs: ['10.96.200.7'] }
-  assert.match(await refusalOf(patch(cluster, 'a', wanted)), /^422 Invalid: .*clusterIP/)
+  assert.match(await captureStatusError(patch(cluster, 'a', wanted)), /^422 Invalid: .*clusterIP/)
   const namesake = { user: { ...SYNCER_USER } }
-  assert.match(await refusalOf(patch(cluster, 'a', wanted, namesake)), /^422 Invalid: .*clusterIP/)
+  assert.match(await captureStatusError(patch(cluster, 'a', wanted, namesake)), /^422 Invalid: .*clusterIP/)
   const syncer = { user: SYNCER_USER }
   assert.equal((await patch(cluster, 'a', wanted, syncer))['spec'].clusterIP, '10.96.200.7')
   assert.equal((await make(cluster, 'b', { clusterIP }))['spec'].clusterIP, clusterIP)
-  assert.match(await refusalOf(make(cluster, 'c', { clusterIP: '10.96.200.7' })), /already allocated/)
+  assert.match(await captureStatusError(make(cluster, 'c', { clusterIP: '10.96.200.7' })), /already allocated/)
 })
 
 test('the pools come from what is stored', async () => {
@@ -156,7 +156,7 @@ test('the pools come from what is stored', async () => {
     create: async (path: string, object: Parameters<TestCluster['create']>[1]) =>
       (await api.create(call, first.target(path, object.metadata.namespace), structuredClone(object))).object,
   }
-  assert.match(await refusalOf(make(again, 'b', { clusterIP: '10.96.3.4' })), /already allocated/)
+  assert.match(await captureStatusError(make(again, 'b', { clusterIP: '10.96.3.4' })), /already allocated/)
 })
 
 test('pools: every member once, then none', () => {

@@ -7,7 +7,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { objectOf } from '../../contract.ts'
 import type { Range } from '../../../store/contract.ts'
 import type { Pools, Reservation } from './draft.ts'
-import { Draft } from './draft.ts'
+import { AllocationDraft } from './draft.ts'
 import { setFamilies } from './families.ts'
 import type { ServiceSpec } from './spec.ts'
 import { hasIps, ipsOf, nodePortsOf, specOf, usesHealthPort, usesPorts } from './spec.ts'
@@ -35,9 +35,13 @@ export function createServiceAllocator(range: Range, makePools: () => Pools): Se
     return (pools = fresh)
   }
   /** Runs the steps; what was taken before a failure is given back. */
-  const draft = (service: KubeObject, dryRun: boolean, fill: (d: Draft, pools: Pools) => void): Reservation => {
+  const draft = (
+    service: KubeObject,
+    dryRun: boolean,
+    fill: (d: AllocationDraft, pools: Pools) => void,
+  ): Reservation => {
     const used = opened()
-    const d = new Draft(used, service.metadata.name ?? '', dryRun)
+    const d = new AllocationDraft(used, service.metadata.name ?? '', dryRun)
     try {
       fill(d, used)
     } catch (error) {
@@ -77,14 +81,14 @@ export function createServiceAllocator(range: Range, makePools: () => Pools): Se
   }
 }
 
-function takeIps(d: Draft, spec: ServiceSpec): void {
+function takeIps(d: AllocationDraft, spec: ServiceSpec): void {
   const wanted = spec.clusterIPs?.[0] ?? spec.clusterIP ?? ''
   const ip = d.ip(wanted, spec.clusterIPs ?? [wanted])
   spec.clusterIP = ip
   spec.clusterIPs = [ip]
 }
 
-function updateIps(d: Draft, spec: ServiceSpec, before: ServiceSpec, trusted: boolean): void {
+function updateIps(d: AllocationDraft, spec: ServiceSpec, before: ServiceSpec, trusted: boolean): void {
   if (hasIps(before) && spec.type === 'ExternalName') {
     d.free(ipsOf(before), [])
     return
@@ -106,7 +110,7 @@ function updateIps(d: Draft, spec: ServiceSpec, before: ServiceSpec, trusted: bo
   }
 }
 
-function takePorts(d: Draft, spec: ServiceSpec, kept: ReadonlySet<number>): void {
+function takePorts(d: AllocationDraft, spec: ServiceSpec, kept: ReadonlySet<number>): void {
   const byPort = new Map<number, number>()
   for (const { port, nodePort } of spec.ports ?? []) {
     if (nodePort !== undefined && nodePort !== 0 && !byPort.has(port)) byPort.set(port, nodePort)
@@ -129,7 +133,7 @@ function takePorts(d: Draft, spec: ServiceSpec, kept: ReadonlySet<number>): void
   }
 }
 
-function updatePorts(d: Draft, spec: ServiceSpec, before: ServiceSpec): void {
+function updatePorts(d: AllocationDraft, spec: ServiceSpec, before: ServiceSpec): void {
   const old = nodePortsOf(before)
   if (usesPorts(spec) && usesPorts(before)) keepPorts(spec, before)
   if (usesPorts(spec)) takePorts(d, spec, old)

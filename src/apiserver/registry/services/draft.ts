@@ -28,7 +28,7 @@ function dummyPort(named: ReadonlySet<number>): number {
 }
 
 /** Takes from the pools and remembers what it took. */
-export class Draft implements Reservation {
+export class AllocationDraft implements Reservation {
   readonly #pools: Pools
   readonly #name: string
   readonly #dryRun: boolean

@@ -3,12 +3,12 @@ import type { FieldError } from '../../../machinery/field.ts'
 import { index, invalid } from '../../../machinery/field.ts'
 import { clusterIps } from '../../../machinery/kinds/core/service-ips.ts'
 import { parseAddress } from '../../../machinery/ip.ts'
-import type { Draft } from './draft.ts'
+import type { AllocationDraft } from './draft.ts'
 import type { ServiceSpec } from './spec.ts'
 import { isHeadless } from './spec.ts'
 
 /** Fills in the IP families and their policy. @throws StatusError 422 for what an IPv4 cluster cannot do */
-export function setFamilies(d: Draft, spec: ServiceSpec, before: ServiceSpec | undefined): void {
+export function setFamilies(d: AllocationDraft, spec: ServiceSpec, before: ServiceSpec | undefined): void {
   if (spec.type === 'ExternalName') return
   const selectorless = isHeadless(spec) && Object.keys(spec.selector ?? {}).length === 0
   spec.ipFamilyPolicy ??= before?.ipFamilyPolicy ?? (selectorless ? 'RequireDualStack' : 'SingleStack')

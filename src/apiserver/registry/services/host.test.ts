@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import { SYNCER_USER } from '../../authn/engine.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Call } from '../../contract.ts'
-import { call, refusalOf, testCluster, type TestCluster } from '../fixture.ts'
+import { call, captureStatusError, testCluster, type TestCluster } from '../fixture.ts'
 import type { AskedService, ServiceHost } from './host.ts'
 
 interface Fixture {
@@ -67,9 +67,9 @@ test('the response to a create contains what the host allocated', async () => {
 
 test('the host is not called for an invalid write, and a later failure is rolled back', async () => {
   const { cluster, asked, ends, make } = await fixture()
-  assert.match(await refusalOf(make('wrong', { type: 'Odd' })), /^422/)
+  assert.match(await captureStatusError(make('wrong', { type: 'Odd' })), /^422/)
   await make('a')
-  assert.equal(await refusalOf(make('a')), '409 AlreadyExists: services "a" already exists')
+  assert.equal(await captureStatusError(make('a')), '409 AlreadyExists: services "a" already exists')
   assert.equal(asked.length, 1)
   const both = await Promise.allSettled([
     make('b'),
@@ -106,7 +106,7 @@ test('an update requests only the allocations that the Service lacks', async () 
   const back = await patch('a', { type: 'ClusterIP', externalName: null })
   assert.match(back['spec'].clusterIP, /^172\.30\./)
   assert.ok(spec.clusterIP !== undefined)
-  assert.match(await refusalOf(patch('a', { clusterIP: '172.30.3.3' })), /may not change once set/)
+  assert.match(await captureStatusError(patch('a', { clusterIP: '172.30.3.3' })), /may not change once set/)
 })
 
 test('the syncer writes host allocations without calling the host', async () => {

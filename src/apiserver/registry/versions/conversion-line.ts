@@ -16,7 +16,7 @@ interface Waiting {
 const sizeOf = (entries: readonly (Entry | undefined)[]): number =>
   entries.reduce((sum, entry) => sum + (entry?.bytes.length ?? 0), 0)
 
-export class ConversionLine {
+export class ConversionQueue {
   readonly #resource: ServedResource
   readonly #failed: (error: unknown) => void
   #waiting: Waiting[] = []

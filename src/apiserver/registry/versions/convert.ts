@@ -6,7 +6,7 @@
  * managers see what the client sent. The last step before the store is the conversion to the storage version; the first
  * of a read is the way back.
  */
-import type { Call, ServedResource, Stored } from '../../contract.ts'
+import type { Call, ServedResource, StoredObject } from '../../contract.ts'
 import { objectOf } from '../../contract.ts'
 import type { Entry } from '../../../store/contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -15,9 +15,9 @@ import { autoscalerV1Of, autoscalerV2Of } from '../../../machinery/kinds/autosca
 import type { LiveCatalog } from '../catalog.ts'
 import { outside } from '../core.ts'
 import { coreEventOf, newEventOf } from './convert-events.ts'
-import { converted, customView, storedForm, viewAtHand } from './custom-views.ts'
+import { converted, customView, storedForm, getCachedCustomView } from './custom-views.ts'
 import { deriveEntry } from './derived-entry.ts'
-import { ordered } from '../stored.ts'
+import { orderFields } from '../stored.ts'
 
 type Conversion = (object: KubeObject) => KubeObject
 
@@ -43,7 +43,7 @@ export function convert(object: KubeObject, to: string): KubeObject {
   if (from === to) return object
   const kind = object.kind ?? ''
   const conversion = conversions.get(`${from} ${to} ${kind}`)
-  return ordered(conversion === undefined ? object : conversion(object), kind, to)
+  return orderFields(conversion === undefined ? object : conversion(object), kind, to)
 }
 
 const heads = new WeakMap<ServedResource, Buffer>()
@@ -71,8 +71,8 @@ export function viewEntry(entry: Entry, served: ServedResource): Entry {
 }
 
 /** As {@link viewEntry}; what a webhook would have to convert first is shown as it is stored. */
-export function entryAtHand(entry: Entry, served: ServedResource): Entry {
-  return served.custom === undefined ? versionEntry(entry, served) : viewAtHand(entry, served, served.custom)
+export function getCachedView(entry: Entry, served: ServedResource): Entry {
+  return served.custom === undefined ? versionEntry(entry, served) : getCachedCustomView(entry, served, served.custom)
 }
 
 /** As {@link viewEntry}, waiting for a webhook where one converts. @throws StatusError 500 (rejects) */
@@ -111,14 +111,14 @@ function versionEntry(entry: Entry, served: ServedResource): Entry {
   if (byVersion === undefined) views.set(entry, (byVersion = new Map<string, Entry>()))
   let view = byVersion.get(version)
   if (view === undefined) {
-    view = deriveEntry(entry, () => ordered(convert(objectOf(entry), version), served.info.kind, version))
+    view = deriveEntry(entry, () => orderFields(convert(objectOf(entry), version), served.info.kind, version))
     byVersion.set(version, view)
   }
   return view
 }
 
 /** An entry with its object. */
-export function stored(entry: Entry): Stored {
+export function stored(entry: Entry): StoredObject {
   return {
     entry,
     get object() {

@@ -19,7 +19,7 @@ import type { Entry } from '../../../store/contract.ts'
 import { keepDecoded } from '../../../store/decoded.ts'
 import { memoryPressure } from '../../../store/pressure.ts'
 import { copyJson } from '../json.ts'
-import { ordered } from '../stored.ts'
+import { orderFields } from '../stored.ts'
 import { deriveEntry, encodeContent } from './derived-entry.ts'
 
 const views = new WeakMap<CustomResource, WeakMap<Entry, Entry>>()
@@ -70,7 +70,7 @@ export function customView(entry: Entry, served: ServedResource, custom: CustomR
 }
 
 /** As {@link customView}, but what would have to be waited for is shown as it is stored. For readers of metadata. */
-export function viewAtHand(entry: Entry, served: ServedResource, custom: CustomResource): Entry {
+export function getCachedCustomView(entry: Entry, served: ServedResource, custom: CustomResource): Entry {
   return needsWebhook(entry, served, custom) ? entry : customView(entry, served, custom)
 }
 
@@ -102,7 +102,7 @@ function renamed(
   const alike = from === undefined || custom.sameSchema(from)
   return deriveEntry(source, () => {
     const before = alike ? objectOf(source) : (decodeJsonBytes(source.bytes).value as KubeObject)
-    const object = ordered(before, info.kind, apiVersionOf(info))
+    const object = orderFields(before, info.kind, apiVersionOf(info))
     if (!alike) custom.prune(object)
     return object
   })
@@ -177,7 +177,7 @@ async function convertPiece(entries: readonly Entry[], served: ServedResource, c
   const objects = await custom.conversion!.convert(inputs, apiVersionOf(info))
   const known = viewsOf(custom)
   for (const [i, entry] of entries.entries()) {
-    const object = ordered(objects[i]!, info.kind, apiVersionOf(info))
+    const object = orderFields(objects[i]!, info.kind, apiVersionOf(info))
     custom.prune(object)
     const view: Entry = { ...entry, ...encodeContent(object) }
     keepDecoded(view)
@@ -204,8 +204,8 @@ export function storedForm(
     return convertObject(object, custom, apiVersion).then((form) => finished(form, storage))
   }
   const alike = storage === undefined || custom.sameSchema(storage)
-  if (alike) return ordered(object, info.kind, apiVersion)
-  return finished(ordered(copyJson(object), info.kind, apiVersion), storage)
+  if (alike) return orderFields(object, info.kind, apiVersion)
+  return finished(orderFields(copyJson(object), info.kind, apiVersion), storage)
 }
 
 /** What is stored holds nothing that its version does not know, and the defaults that readers would see. */
@@ -223,5 +223,5 @@ export async function convertObject(
 ): Promise<KubeObject> {
   const bytes = Buffer.from(JSON.stringify(object), 'utf8')
   const [out] = await custom.conversion!.convert([{ bytes, object }], apiVersion)
-  return ordered(out!, object.kind ?? '', apiVersion)
+  return orderFields(out!, object.kind ?? '', apiVersion)
 }

@@ -2,10 +2,10 @@
  * A change of a stored object: what update, patch and the subresources have in common. The new object is made from
  * the newest state, checked, and written only if that state is still the newest.
  */
-import type { Call, ServedResource, Target, Written } from '../../contract.ts'
+import type { Call, ServedResource, Target, WriteResult } from '../../contract.ts'
 import { objectOf } from '../../contract.ts'
 import type { Entry } from '../../../store/contract.ts'
-import { RevisionMismatch } from '../../../store/contract.ts'
+import { RevisionMismatchError } from '../../../store/contract.ts'
 import { type Emptied, withEmptied } from '../../../machinery/codec/normalize.ts'
 import { validateMetadata, validateMetadataUpdate } from '../../../machinery/kinds/index.ts'
 import type { FieldError } from '../../../machinery/field.ts'
@@ -23,26 +23,26 @@ import { checkNamespace } from './create.ts'
 import { committed, groupResource, outside, rulesOf, writtenRules } from '../core.ts'
 import { allowsUnconditionalUpdate, hasGeneration } from '../facts.ts'
 import { keyOf } from '../key.ts'
-import { holdsMany, loaded } from '../../large/many.ts'
+import { entryHasManyMembers, loadLarge } from '../../large/many.ts'
 import { sameManagers, setManagers, trackWrite } from './managers.ts'
 import { isFinished } from '../delete/deletion.ts'
-import { problemsOfMany } from './problems.ts'
-import { driveFor } from '../steps.ts'
+import { validateOnWorker } from './problems.ts'
+import { runStepsForTenant } from '../steps.ts'
 import {
   addWarnings,
   bumpsGeneration,
-  bumpsInSteps,
+  bumpsGenerationInSteps,
   contentErrors,
   customErrors,
   dedupeOwners,
   isUnchanged,
   isUnchangedInSteps,
   metadataRules,
-  prepared,
-  refuse,
+  prepareObject,
+  throwIfInvalid,
   reshape,
 } from './strategy.ts'
-import { encoder, ordered, orderedMeta, reencoder, sideWrites, synthetic } from '../stored.ts'
+import { createEncoder, orderFields, orderedMeta, createReencoder, sideWrites, synthetic } from '../stored.ts'
 import { ObjectWrite, type Wait } from './way.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
@@ -65,7 +65,7 @@ export interface Change {
   /** How often a conflict is tried again when the new object carries no resourceVersion. @default 5 */
   readonly attempts?: number
   /** Makes the object when there is none. */
-  create?(): Promise<Written>
+  create?(): Promise<WriteResult>
   /** The new object is made from the newest state, so that it needs no resourceVersion. @default false */
   readonly fresh?: boolean
   /** Whether what `build` made has lost the version that it was made from, asked for after it: then it needs one. */
@@ -93,7 +93,7 @@ function decidesAddresses({ user }: Call, { metadata }: KubeObject): boolean {
 }
 
 /** @throws StatusError 400, 403, 404, 409, 422 */
-export async function changeObject(core: Core, call: Call, target: Target, change: Change): Promise<Written> {
+export async function changeObject(core: Core, call: Call, target: Target, change: Change): Promise<WriteResult> {
   const key = keyOf(target.resource, target.namespace, target.name)
   const attempts = change.attempts ?? 5
   for (let attempt = 1; ; attempt++) {
@@ -106,7 +106,7 @@ export async function changeObject(core: Core, call: Call, target: Target, chang
     try {
       return await write.run()
     } catch (error) {
-      if (!(error instanceof RevisionMismatch)) throw error
+      if (!(error instanceof RevisionMismatchError)) throw error
       // Somebody else wrote. Who did not say which state the new object is made from may make it again.
       if (write.pinned || attempt >= attempts) throw errors.conflict(groupResource(target.resource), target.name)
     }
@@ -127,7 +127,7 @@ class Changing extends ObjectWrite {
   readonly #now = (): string => timestamp(this.core.now())
 
   constructor(core: Core, asked: Call, target: Target, change: Change, entry: Entry) {
-    const call = asked.many !== true && holdsMany(entry) ? { ...asked, many: true } : asked
+    const call = asked.many !== true && entryHasManyMembers(entry) ? { ...asked, many: true } : asked
     super(core, call, target, NOTHING, entry)
     this.#change = change
     this.#stored = entry
@@ -137,7 +137,7 @@ class Changing extends ObjectWrite {
   protected read(): Wait {
     const { resource } = this.target
     const entry = this.#stored
-    if (holdsMany(entry)) return this.#readMany()
+    if (entryHasManyMembers(entry)) return this.#readMany()
     const wait = converted([entry], resource)
     if (wait !== undefined) return outside(this.call, wait).then(() => this.#built(this.#build()))
     const built = this.#build()
@@ -152,7 +152,7 @@ class Changing extends ObjectWrite {
   }
 
   async #readMany(): Promise<void> {
-    await loaded(this.#stored, this.call.seat)
+    await loadLarge(this.#stored, this.call.seat)
     const wait = converted([this.#stored], this.target.resource)
     if (wait !== undefined) await outside(this.call, wait)
     await this.#built(this.#build())
@@ -163,7 +163,7 @@ class Changing extends ObjectWrite {
     const [change, entry] = [this.#change, this.#stored]
     this.object = await built
     // Its object may be forgotten meanwhile.
-    if (holdsMany(entry)) await loaded(entry, call.seat)
+    if (entryHasManyMembers(entry)) await loadLarge(entry, call.seat)
     if (change.many?.() === true && call.many !== true) this.call = { ...call, large: true, many: true }
   }
 
@@ -178,8 +178,8 @@ class Changing extends ObjectWrite {
     // The server's own changes are in storage version and defaulted, and may share parts with the old object.
     this.object =
       internal === true
-        ? ordered(object, storage.info.kind, versionOf(storage))
-        : prepared(core, target.resource, object, this.#old)
+        ? orderFields(object, storage.info.kind, versionOf(storage))
+        : prepareObject(core, target.resource, object, this.#old)
   }
 
   protected track(): Wait {
@@ -247,7 +247,9 @@ class Changing extends ObjectWrite {
     const counts = !UNCOUNTED.has(subresource) && hasGeneration(storage)
     if (!counts || call.many !== true)
       return this.#number(counts && bumpsGeneration(storage, object, old), managedFields)
-    return driveFor(call.seat, bumpsInSteps(storage, object, old)).then((bumps) => this.#number(bumps, managedFields))
+    return runStepsForTenant(call.seat, bumpsGenerationInSteps(storage, object, old)).then((bumps) =>
+      this.#number(bumps, managedFields),
+    )
   }
 
   /** @param bumps whether it is a new generation */
@@ -268,7 +270,7 @@ class Changing extends ObjectWrite {
     const { call, target, storage, object } = this
     if (this.#change.internal === true) return
     const refuseAll = (wrong: readonly FieldError[]): void =>
-      refuse(storage, object.metadata.name ?? target.name, wrong)
+      throwIfInvalid(storage, object.metadata.name ?? target.name, wrong)
     const found = problems(call, target, storage, this.#change, object, this.#old, this.#trusted, this.#now)
     return found instanceof Promise ? found.then(refuseAll) : refuseAll(found)
   }
@@ -282,7 +284,7 @@ class Changing extends ObjectWrite {
     return this.lastWord(this.#request)
   }
 
-  protected async write(): Promise<Written> {
+  protected async write(): Promise<WriteResult> {
     const { core, call, reservation } = this
     const { resource } = this.target
     const [entry, request] = [this.#stored, this.#request]
@@ -290,13 +292,13 @@ class Changing extends ObjectWrite {
     const form = this.finished()
     const object = form instanceof Promise ? await form : form
     const ends = isFinished(object, this.#old)
-    if (holdsMany(entry)) await loaded(entry, call.seat)
+    if (entryHasManyMembers(entry)) await loadLarge(entry, call.seat)
     // An object that is shown otherwise than it is stored is stored anew, whatever else changes.
     const before = objectOf(entry)
     if (
       !ends &&
       (call.many === true
-        ? await driveFor(call.seat, isSameInSteps(object, before))
+        ? await runStepsForTenant(call.seat, isSameInSteps(object, before))
         : isUnchanged(object, before) && finish(managersAreSame(object, before)))
     ) {
       reservation?.revert()
@@ -310,7 +312,7 @@ class Changing extends ObjectWrite {
       if (!ends) this.limitDryRun(result)
       return written(await viewed(call, result.entry, resource))
     }
-    const encode = ends ? reencoder(object) : this.limit(key, encoder(object))
+    const encode = ends ? createReencoder(object) : this.limit(key, createEncoder(object))
     const type = ends ? 'delete' : 'put'
     const [after] = await core.range.write([{ type, key, expect: entry.revision, encode }, ...sideWrites(others)])
     reservation?.commit(after!.revision)
@@ -333,7 +335,7 @@ function* isSameInSteps(object: KubeObject, before: KubeObject): Steps<boolean> 
 const managersAreSame = (object: KubeObject, before: KubeObject): Steps<boolean> =>
   sameManagers(object.metadata.managedFields, before.metadata.managedFields)
 
-function written(entry: Entry): Written {
+function written(entry: Entry): WriteResult {
   return { entry, object: objectOf(entry), created: false }
 }
 
@@ -383,7 +385,11 @@ async function manyProblems(
   const content = custom !== undefined || change.validate === undefined
   const { part } = change
   const warns = change.subresource === ''
-  const wrong = await problemsOfMany(call, target, object, old, { content, warns, ...(part !== undefined && { part }) })
+  const wrong = await validateOnWorker(call, target, object, old, {
+    content,
+    warns,
+    ...(part !== undefined && { part }),
+  })
   return content ? wrong : wrong.concat(change.validate!(object, old, now))
 }
 

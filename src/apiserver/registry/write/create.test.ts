@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { call, pod, refusalOf, testCluster } from '../fixture.ts'
+import { call, pod, captureStatusError, testCluster } from '../fixture.ts'
 import { normalize } from '../../../machinery/codec/normalize.ts'
 import { typeTable } from '../../../machinery/types/index.ts'
-import { RevisionMismatch } from '../../../store/contract.ts'
+import { RevisionMismatchError } from '../../../store/contract.ts'
 import { objectOf } from '../../contract.ts'
 
 test('a new object gets what only the server sets', async () => {
@@ -33,7 +33,7 @@ test('rejections have upstream messages', async () => {
   const map = (metadata: object) => ({ metadata, data: {} })
   await cluster.create('v1/configmaps', map({ name: 'a', namespace: 'default' }))
   const said = async (metadata: object, namespace = 'default') =>
-    refusalOf(cluster.api.create(call, cluster.target('v1/configmaps', namespace), map(metadata)))
+    captureStatusError(cluster.api.create(call, cluster.target('v1/configmaps', namespace), map(metadata)))
   assert.equal(await said({ name: 'a' }), '409 AlreadyExists: configmaps "a" already exists')
   assert.equal(await said({ name: 'b' }, 'gone'), '404 NotFound: namespaces "gone" not found')
   assert.equal(
@@ -62,12 +62,12 @@ test('an error shows empty lists and maps as they were sent', async () => {
   const target = cluster.target('v1/replicationcontrollers', 'default')
   // As a real kube-apiserver 1.37 tells them apart.
   assert.match(
-    await refusalOf(cluster.api.create({ ...call, emptied }, target, object as never)),
+    await captureStatusError(cluster.api.create({ ...call, emptied }, target, object as never)),
     /spec.template.metadata.labels: Invalid value: \{\}: `selector` does not match template `labels`/,
   )
   const without = normalize({ ...sent, spec: { ...sent.spec, template: { ...template, metadata: {} } } }, type)
   assert.match(
-    await refusalOf(cluster.api.create(call, target, without.object as never)),
+    await captureStatusError(cluster.api.create(call, target, without.object as never)),
     /spec.template.metadata.labels: Invalid value: null/,
   )
 })
@@ -81,7 +81,7 @@ test('AlreadyExists uses the requested name', async () => {
   const made = { ...event, eventTime: '2026-01-01T00:00:00.000000Z', reportingController: 'c', reportingInstance: 'i' }
   const create = () => cluster.create('events.k8s.io/v1/events', { ...made, action: 'a', reason: 'r', type: 'Normal' })
   await create()
-  assert.equal(await refusalOf(create()), '409 AlreadyExists: events.events.k8s.io "e" already exists')
+  assert.equal(await captureStatusError(create()), '409 AlreadyExists: events.events.k8s.io "e" already exists')
 })
 
 test('generated names: eight tries, then 409', async () => {
@@ -90,7 +90,7 @@ test('generated names: eight tries, then 409', async () => {
   const first = await make()
   assert.match(first.metadata.name!, /^x-[a-z0-9]{5}$/)
   assert.equal(
-    await refusalOf(make()),
+    await captureStatusError(make()),
     `409 AlreadyExists: configmaps "${first.metadata.name}" already exists, the server was not able to generate a unique name for the object`,
   )
 })
@@ -98,7 +98,9 @@ test('generated names: eight tries, then 409', async () => {
 test('of two creates of one name in the same tick, one wins', async () => {
   const cluster = await testCluster()
   const results = await Promise.all(
-    [1, 2].map(() => refusalOf(cluster.create('v1/configmaps', { metadata: { name: 'a', namespace: 'default' } }))),
+    [1, 2].map(() =>
+      captureStatusError(cluster.create('v1/configmaps', { metadata: { name: 'a', namespace: 'default' } })),
+    ),
   )
   assert.deepEqual(results, ['no error', '409 AlreadyExists: configmaps "a" already exists'])
 })
@@ -125,7 +127,7 @@ test('nothing is created in a terminating namespace', async () => {
   await cluster.api.delete(call, cluster.target('v1/namespaces', '', 'n'), {})
   const made = cluster.create('v1/configmaps', { metadata: { name: 'a', namespace: 'n' } })
   assert.equal(
-    await refusalOf(made),
+    await captureStatusError(made),
     '403 Forbidden: configmaps "a" is forbidden: unable to create new content in namespace n because it is being terminated',
   )
   await made.catch((error: { status: { details: { causes: unknown } } }) =>
@@ -138,13 +140,13 @@ test('nothing is created in a terminating namespace', async () => {
 test('a name never leaves its resource', async () => {
   const cluster = await testCluster()
   const role = { metadata: { name: '../../core/secrets/default/x' }, rules: [] }
-  assert.match(await refusalOf(cluster.create('rbac.authorization.k8s.io/v1/clusterroles', role)), /^4(00|22)/)
+  assert.match(await captureStatusError(cluster.create('rbac.authorization.k8s.io/v1/clusterroles', role)), /^4(00|22)/)
   assert.match(
-    await refusalOf(cluster.api.get(call, cluster.target('v1/configmaps', 'default/x', 'y'))),
+    await captureStatusError(cluster.api.get(call, cluster.target('v1/configmaps', 'default/x', 'y'))),
     /^400 BadRequest: Namespace parameter invalid/,
   )
   assert.match(
-    await refusalOf(cluster.api.get(call, cluster.target('v1/configmaps', 'default', 'x/y'))),
+    await captureStatusError(cluster.api.get(call, cluster.target('v1/configmaps', 'default', 'x/y'))),
     /^400 BadRequest: Name parameter invalid/,
   )
 })
@@ -154,7 +156,7 @@ test('a store that is overtaken is a 409', async () => {
   const { range } = cluster.api
   const late = await testCluster({
     range: Object.create(range, {
-      write: { value: () => Promise.reject(new RevisionMismatch('k', 0, 3)) },
+      write: { value: () => Promise.reject(new RevisionMismatchError('k', 0, 3)) },
       latest: { value: (key: string) => range.latest(key) },
       count: { value: (prefix: string) => range.count(prefix) },
       changed: { value: (prefix: string) => range.changed(prefix) },

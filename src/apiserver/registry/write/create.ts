@@ -1,7 +1,7 @@
 /** create: what the steps of a write are for a new object. */
-import type { Call, ServedResource, Target, Written } from '../../contract.ts'
+import type { Call, ServedResource, Target, WriteResult } from '../../contract.ts'
 import { objectOf } from '../../contract.ts'
-import { RevisionMismatch } from '../../../store/contract.ts'
+import { RevisionMismatchError } from '../../../store/contract.ts'
 import { withEmptied } from '../../../machinery/codec/normalize.ts'
 import type { FieldError } from '../../../machinery/field.ts'
 import { validateMetadata } from '../../../machinery/kinds/index.ts'
@@ -23,12 +23,12 @@ import {
   customErrors,
   dedupeOwners,
   metadataRules,
-  prepared,
-  refuse,
+  prepareObject,
+  throwIfInvalid,
   reshape,
 } from './strategy.ts'
-import { problemsOfMany } from './problems.ts'
-import { encoder, orderedMeta, sideWrites, synthetic } from '../stored.ts'
+import { validateOnWorker } from './problems.ts'
+import { createEncoder, orderedMeta, sideWrites, synthetic } from '../stored.ts'
 import { ObjectWrite, type Wait } from './way.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
@@ -45,7 +45,7 @@ export function createObject(
   target: Target,
   input: KubeObject,
   managed?: readonly unknown[],
-): Promise<Written> {
+): Promise<WriteResult> {
   return new Creation(core, call, target, input, managed).run()
 }
 
@@ -72,7 +72,7 @@ class Creation extends ObjectWrite {
   }
 
   protected default(): void {
-    this.object = prepared(this.core, this.target.resource, this.object)
+    this.object = prepareObject(this.core, this.target.resource, this.object)
   }
 
   protected track(): Wait {
@@ -133,7 +133,7 @@ class Creation extends ObjectWrite {
 
   protected check(): Wait {
     const { storage, object } = this
-    const refuseAll = (wrong: readonly FieldError[]): void => refuse(storage, object.metadata.name ?? '', wrong)
+    const refuseAll = (wrong: readonly FieldError[]): void => throwIfInvalid(storage, object.metadata.name ?? '', wrong)
     const found = problems(this.call, this.target, storage, object)
     return found instanceof Promise ? found.then(refuseAll) : refuseAll(found)
   }
@@ -158,7 +158,7 @@ class Creation extends ObjectWrite {
     return asks === undefined ? approved() : asks.then(approved)
   }
 
-  protected async write(): Promise<Written> {
+  protected async write(): Promise<WriteResult> {
     const { core, call, storage, reservation } = this
     const { resource } = this.target
     const form = this.finished()
@@ -182,7 +182,7 @@ class Creation extends ObjectWrite {
     }
     try {
       const [entry] = await core.range.write([
-        { type: 'put', key, expect: 0, encode: this.limit(key, encoder(object)) },
+        { type: 'put', key, expect: 0, encode: this.limit(key, createEncoder(object)) },
         ...sideWrites(others),
       ])
       reservation?.commit(entry!.revision)
@@ -190,7 +190,7 @@ class Creation extends ObjectWrite {
       const view = viewed(call, entry!, resource)
       return created(view instanceof Promise ? await view : view)
     } catch (error) {
-      if (error instanceof RevisionMismatch) throw taken(resource, undefined, given)
+      if (error instanceof RevisionMismatchError) throw taken(resource, undefined, given)
       throw error
     }
   }
@@ -220,7 +220,7 @@ function problems(
   storage: ServedResource,
   made: KubeObject,
 ): FieldError[] | Promise<FieldError[]> {
-  if (call.many === true) return problemsOfMany(call, target, made, undefined, { content: true, warns: true })
+  if (call.many === true) return validateOnWorker(call, target, made, undefined, { content: true, warns: true })
   const rules = writtenRules(target.resource, storage)
   const object = withEmptied(made, call.emptied, 'all')
   const wrong = validateMetadata(object.metadata, metadataRules(storage, rules, object))
@@ -246,7 +246,7 @@ export async function prepareReview(core: Core, call: Call, target: Target, obje
   object.metadata = orderedMeta(object.metadata)
 }
 
-function created(entry: Parameters<typeof stored>[0]): Written {
+function created(entry: Parameters<typeof stored>[0]): WriteResult {
   return { entry, object: objectOf(entry), created: true }
 }
 

@@ -20,8 +20,8 @@ import { typeTable } from '../../../machinery/types/index.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import { convert, versionOf } from '../versions/convert.ts'
 import { convertObject } from '../versions/custom-views.ts'
-import { parsed, placeOf, textOf } from '../../large/many.ts'
-import { onThread } from '../../large/thread.ts'
+import { parseLarge, toJobTarget, stringifyLarge } from '../../large/many.ts'
+import { runOnWorker } from '../../large/thread.ts'
 import type { Versioned } from '../core.ts'
 import { equalInSteps } from '../json.ts'
 import { trackedFilter } from './tracked-fields.ts'
@@ -196,13 +196,13 @@ async function trackMany(
   { written, stored, emptied }: Named,
 ): Promise<readonly unknown[] | undefined> {
   const text = (value: unknown): string | undefined | Promise<string> =>
-    value === undefined ? value : textOf(value, call.seat)
+    value === undefined ? value : stringifyLarge(value, call.seat)
   const before = await text(stored)
-  const list = await onThread(call.seat, 'track', {
-    place: placeOf(target),
+  const list = await runOnWorker(call.seat, 'track', {
+    place: toJobTarget(target),
     manager: call.fieldManager ?? '',
     now: core.now(),
-    text: await textOf(object, call.seat),
+    text: await stringifyLarge(object, call.seat),
     old: await text(old),
     written: await text(written),
     stored: before,
@@ -213,7 +213,7 @@ async function trackMany(
 
 /** A list that the worker thread built. */
 export async function managersOfText(text: string, seat: Seat | undefined): Promise<readonly unknown[]> {
-  const list = await parsed<unknown[]>(text, seat)
+  const list = await parseLarge<unknown[]>(text, seat)
   rememberText(list, text)
   return list
 }

@@ -3,19 +3,19 @@ import type { FieldError } from '../../../machinery/field.ts'
 import { validateMetadata, validateMetadataUpdate } from '../../../machinery/kinds/index.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Call, Target } from '../../contract.ts'
-import { placeOf, textOf } from '../../large/many.ts'
-import { onThread } from '../../large/thread.ts'
+import { toJobTarget, stringifyLarge } from '../../large/many.ts'
+import { runOnWorker } from '../../large/thread.ts'
 import { workingVersion } from '../versions/convert.ts'
 import type { Core } from '../core.ts'
 import { warn, writtenRules } from '../core.ts'
-import { makeTexts } from '../stored.ts'
+import { prepareJson } from '../stored.ts'
 import { addWarnings, contentErrors, customErrors, metadataRules } from './strategy.ts'
 
 /** Maximum reported errors, as for custom resources: a body of a few megabytes can have a million errors. */
 const MAX_ERRORS = 1000
 
 /** The parts of an object to validate. */
-export interface Looked {
+export interface ValidationScope {
   /** Whether more than the metadata. */
   readonly content: boolean
   /** Whether an object with which nothing is wrong is warned of. */
@@ -25,13 +25,13 @@ export interface Looked {
 }
 
 /** Everything wrong with an object in its working version; with `old` it is an update. */
-export async function problemsOf(
+export async function validateObject(
   core: Pick<Core, 'catalog'>,
   call: Call,
   { resource }: Target,
   object: KubeObject,
   old: KubeObject | undefined,
-  { content, warns, part }: Looked,
+  { content, warns, part }: ValidationScope,
 ): Promise<FieldError[]> {
   const storage = workingVersion(core, resource)
   const rules = writtenRules(resource, storage)
@@ -50,17 +50,17 @@ export async function problemsOf(
   return all.slice(0, MAX_ERRORS)
 }
 
-/** {@link problemsOf}, on the helper thread. Nothing but metadata may be changed from then on. */
-export async function problemsOfMany(
+/** {@link validateObject}, on the helper thread. Nothing but metadata may be changed from then on. */
+export async function validateOnWorker(
   call: Call,
   target: Target,
   object: KubeObject,
   old: KubeObject | undefined,
-  looked: Looked,
+  looked: ValidationScope,
 ): Promise<FieldError[]> {
-  const text = await makeTexts(object, call.seat)
-  const before = old === undefined ? undefined : await textOf(old, call.seat)
-  const found = await onThread(call.seat, 'check', { place: placeOf(target), text, old: before, ...looked })
+  const text = await prepareJson(object, call.seat)
+  const before = old === undefined ? undefined : await stringifyLarge(old, call.seat)
+  const found = await runOnWorker(call.seat, 'check', { place: toJobTarget(target), text, old: before, ...looked })
   for (const warning of found.warnings) warn(call, warning)
   return found.errors
 }

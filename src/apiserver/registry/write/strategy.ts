@@ -13,9 +13,9 @@ import { convert, versionOf } from '../versions/convert.ts'
 import type { Core } from '../core.ts'
 import { groupKind, rulesOf, warn } from '../core.ts'
 import { equalInSteps } from '../json.ts'
-import { wasShaped } from '../../large/many.ts'
-import { drive } from '../steps.ts'
-import { ordered } from '../stored.ts'
+import { isNormalized } from '../../large/many.ts'
+import { runSteps } from '../steps.ts'
+import { orderFields } from '../stored.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
 /**
@@ -24,16 +24,16 @@ import { timestamp } from '../../../machinery/codec/times.ts'
  *
  * @param old what is stored, in the working version
  */
-export function prepared(core: Core, served: ServedResource, object: KubeObject, old?: KubeObject): KubeObject {
+export function prepareObject(core: Core, served: ServedResource, object: KubeObject, old?: KubeObject): KubeObject {
   const { custom } = served
   if (custom !== undefined) {
     object.apiVersion = versionOf(served)
     object.kind = served.info.kind
-    if (!wasShaped(object)) {
+    if (!isNormalized(object)) {
       custom.prune(object)
       custom.defaults(object)
     }
-    return ordered(object, served.info.kind, object.apiVersion)
+    return orderFields(object, served.info.kind, object.apiVersion)
   }
   const storage = core.catalog.storage(served)
   object.apiVersion ??= versionOf(served)
@@ -41,9 +41,9 @@ export function prepared(core: Core, served: ServedResource, object: KubeObject,
   const { defaultStatus } = rulesOf(storage)
   if (defaultStatus !== undefined && old !== undefined && isOfSpec(object, old)) {
     defaultStatus(object)
-    return ordered(object, storage.info.kind, object.apiVersion)
+    return orderFields(object, storage.info.kind, object.apiVersion)
   }
-  return defaulted(storage, object, () => timestamp(core.now()))
+  return applyDefaults(storage, object, () => timestamp(core.now()))
 }
 
 /** Whether the spec is the very one of a stored object, which has its defaults. */
@@ -54,12 +54,12 @@ function isOfSpec(object: KubeObject, old: KubeObject): boolean {
 const NO_RULES: KindRules = {}
 
 /** Converts a built-in object to the version of `storage` and defaults it: by the version that it was written in. */
-export function defaulted(storage: ServedResource, object: KubeObject, now: () => string): KubeObject {
+export function applyDefaults(storage: ServedResource, object: KubeObject, now: () => string): KubeObject {
   const version = versionOf(storage)
-  const { defaults, defaultStatus } = wasShaped(object) ? NO_RULES : rulesOf(storage)
+  const { defaults, defaultStatus } = isNormalized(object) ? NO_RULES : rulesOf(storage)
   const foreign = object.apiVersion !== version
   if (foreign) defaults?.(object, now)
-  const converted = ordered(convert(object, version), storage.info.kind, version)
+  const converted = orderFields(convert(object, version), storage.info.kind, version)
   if (foreign || defaults === undefined) return converted
   if (defaultStatus === undefined) defaults(converted, now)
   else
@@ -105,7 +105,7 @@ export function contentErrors(
   object: KubeObject,
   old?: KubeObject,
 ): FieldError[] | Promise<FieldError[]> {
-  if (rules.validateInSteps !== undefined) return drive(rules.validateInSteps(object, old), call.seat)
+  if (rules.validateInSteps !== undefined) return runSteps(rules.validateInSteps(object, old), call.seat)
   if (rules.validate !== undefined) return rules.validate(object, old)
   return served.info.type === undefined ? [] : validateByTable(object, served.info.type)
 }
@@ -127,7 +127,7 @@ export function customErrors(
 const VERBOSE = 'apiextensions.k8s.io'
 
 /** @throws StatusError 422 if there are errors. An error that several checks found is reported once. */
-export function refuse(served: ServedResource, name: string, list: readonly FieldError[]): void {
+export function throwIfInvalid(served: ServedResource, name: string, list: readonly FieldError[]): void {
   if (list.length === 0) return
   if (served.info.group === VERBOSE) throw errors.invalid(groupKind(served), name, list)
   const told = new Set<string>()
@@ -181,7 +181,7 @@ export function* isUnchangedInSteps(object: KubeObject, old: KubeObject): Steps<
 }
 
 /** As {@link bumpsGeneration}, of many members. */
-export function* bumpsInSteps(served: ServedResource, object: KubeObject, old: KubeObject): Steps<boolean> {
+export function* bumpsGenerationInSteps(served: ServedResource, object: KubeObject, old: KubeObject): Steps<boolean> {
   const { generation } = rulesOf(served)
   if (served.custom === undefined && generation !== undefined) return bumpsGeneration(served, object, old)
   return !(yield* equalInSteps(object, old, served.custom?.hasStatus === false ? TYPE : IDENTITY))

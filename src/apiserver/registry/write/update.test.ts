@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { call, pod, refusalOf, testCluster } from '../fixture.ts'
+import { call, pod, captureStatusError, testCluster } from '../fixture.ts'
 import type { TestCluster } from '../fixture.ts'
 import type { Call } from '../../contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -28,7 +28,7 @@ test('compare and swap by resourceVersion', async () => {
   const next = await put({ ...map, data: { k: '2' } })
   assert.notEqual(next.metadata.resourceVersion, map.metadata.resourceVersion)
   assert.equal(
-    await refusalOf(put({ ...map, data: { k: '3' } })),
+    await captureStatusError(put({ ...map, data: { k: '3' } })),
     `409 Conflict: Operation cannot be fulfilled on configmaps "a": ${MODIFIED}`,
   )
   const { resourceVersion: _any, ...metadata } = map.metadata
@@ -37,13 +37,13 @@ test('compare and swap by resourceVersion', async () => {
 
 test('of two updates of one resourceVersion in the same tick, one wins; unconditional updates both succeed', async () => {
   const { map, put } = await withMap()
-  const results = await Promise.all(['2', '3'].map((k) => refusalOf(put({ ...map, data: { k } }))))
+  const results = await Promise.all(['2', '3'].map((k) => captureStatusError(put({ ...map, data: { k } }))))
   assert.deepEqual(results, ['no error', `409 Conflict: Operation cannot be fulfilled on configmaps "a": ${MODIFIED}`])
   const { resourceVersion: _any, ...metadata } = map.metadata
-  assert.deepEqual(await Promise.all(['4', '5'].map((k) => refusalOf(put({ ...map, metadata, data: { k } })))), [
-    'no error',
-    'no error',
-  ])
+  assert.deepEqual(
+    await Promise.all(['4', '5'].map((k) => captureStatusError(put({ ...map, metadata, data: { k } })))),
+    ['no error', 'no error'],
+  )
 })
 
 test('an update that changes nothing has no revision and no event', async () => {
@@ -82,12 +82,12 @@ test('metadata that the server owns stays', async () => {
   assert.equal(next.metadata.creationTimestamp, map.metadata.creationTimestamp)
   assert.equal(next.metadata.generation, map.metadata.generation)
   assert.match(
-    await refusalOf(put({ ...next, metadata: { ...next.metadata, uid: 'other' } })),
+    await captureStatusError(put({ ...next, metadata: { ...next.metadata, uid: 'other' } })),
     // As a real kube-apiserver 1.37 words it.
     /^409 Conflict: Operation cannot be fulfilled on configmaps "a": StorageError: invalid object, Code: 4, Key: \/configmaps\/default\/a, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: other, UID in object meta: /,
   )
   assert.match(
-    await refusalOf(put({ ...next, metadata: { ...next.metadata, name: 'b' } })),
+    await captureStatusError(put({ ...next, metadata: { ...next.metadata, name: 'b' } })),
     /^400 BadRequest: the name of the object \(b\)/,
   )
 })
@@ -123,7 +123,7 @@ test('PUT of a missing object returns 404, or creates it if the kind allows that
   const cluster = await testCluster()
   const map = { metadata: { name: 'z', namespace: 'default' } }
   assert.equal(
-    await refusalOf(cluster.api.update(call, cluster.target('v1/configmaps', 'default', 'z'), map)),
+    await captureStatusError(cluster.api.update(call, cluster.target('v1/configmaps', 'default', 'z'), map)),
     '404 NotFound: configmaps "z" not found',
   )
   const lease = { metadata: { name: 'l', namespace: 'default' }, spec: {} }
@@ -175,7 +175,7 @@ test('an update with a uid requires an existing object, even for create-on-updat
   const role = { metadata: { name: 'gone', uid: 'x' }, rules: [] }
   const target = cluster.target('rbac.authorization.k8s.io/v1/clusterroles', '', 'gone')
   assert.equal(
-    await refusalOf(cluster.api.update(call, target, structuredClone(role))),
+    await captureStatusError(cluster.api.update(call, target, structuredClone(role))),
     // As a real kube-apiserver 1.37 words it.
     '409 Conflict: Operation cannot be fulfilled on clusterroles.rbac.authorization.k8s.io "gone": StorageError: invalid object, Code: 4, Key: /clusterroles/gone, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: x, UID in object meta: ',
   )

@@ -1,5 +1,5 @@
 /** update: replaces an object, or one of its subresources. */
-import type { Call, Target, Written } from '../../contract.ts'
+import type { Call, Target, WriteResult } from '../../contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { authorize } from '../authorize.ts'
 import { checkIdentity, otherUid } from './change-metadata.ts'
@@ -7,9 +7,9 @@ import type { Change } from './change.ts'
 import { changeObject } from './change.ts'
 import { createObject } from './create.ts'
 import type { Core } from '../core.ts'
-import { prepared } from './strategy.ts'
+import { prepareObject } from './strategy.ts'
 import { createsOnUpdate } from '../facts.ts'
-import { copied, holdsMany } from '../../large/many.ts'
+import { copyLarge, entryHasManyMembers } from '../../large/many.ts'
 import type { Entry } from '../../../store/contract.ts'
 import { copyJson } from '../json.ts'
 import type { Subresource } from '../subresource.ts'
@@ -22,22 +22,22 @@ export async function updateObject(
   target: Target,
   object: KubeObject,
   part: Subresource | undefined,
-): Promise<Written> {
+): Promise<WriteResult> {
   // What was sent, without what the URL adds to it.
   if (call.audit !== undefined && part === undefined)
-    call.audit.requestObject(prepared(core, target.resource, copyJson(object)))
+    call.audit.requestObject(prepareObject(core, target.resource, copyJson(object)))
   if (part?.merge === undefined) checkIdentity(target, object)
   // An object that names its state is tried once; another one may be tried again and must survive that.
   const once = (object.metadata?.resourceVersion ?? '') !== ''
   const build: Change['build'] = (old, entry) => {
-    if (call.many === true || holdsMany(entry)) return buildMany(old, entry)
+    if (call.many === true || entryHasManyMembers(entry)) return buildMany(old, entry)
     const own = once ? object : copyJson(object)
     return part?.merge === undefined ? own : part.merge(copyJson(old), own, target)
   }
   const buildMany = async (old: KubeObject, entry: Entry): Promise<KubeObject> => {
-    const own = once ? object : call.many === true ? await copied(object, call.seat) : copyJson(object)
+    const own = once ? object : call.many === true ? await copyLarge(object, call.seat) : copyJson(object)
     if (part?.merge === undefined) return own
-    return part.merge(holdsMany(entry) ? await copied(old, call.seat) : copyJson(old), own, target)
+    return part.merge(entryHasManyMembers(entry) ? await copyLarge(old, call.seat) : copyJson(old), own, target)
   }
   const change = changeOf(target, part, build)
   const createsMissing = part === undefined && createsOnUpdate(core.catalog.storage(target.resource))
@@ -49,7 +49,7 @@ export async function updateObject(
   return viewed(part, target, written)
 }
 
-async function createMissing(core: Core, call: Call, target: Target, object: KubeObject): Promise<Written> {
+async function createMissing(core: Core, call: Call, target: Target, object: KubeObject): Promise<WriteResult> {
   // Who names a uid means an object that was there.
   const { uid = '' } = object.metadata
   if (uid !== '') throw otherUid(target, uid, '')
@@ -75,7 +75,7 @@ export function changeOf(target: Target, part: Subresource | undefined, build: C
 }
 
 /** The result of a write in the subresource's representation. */
-export function viewed(part: Subresource | undefined, target: Target, written: Written): Written {
+export function viewed(part: Subresource | undefined, target: Target, written: WriteResult): WriteResult {
   if (part?.view === undefined) return written
   const { key, revision, created } = written.entry
   return { ...synthetic(part.view(written.object, target), key, revision, created), created: written.created }

@@ -1,12 +1,12 @@
 /** The way of every write: its steps, their order, and that others have their turn between them. */
-import type { Call, ServedResource, Stored, Target, Written } from '../../contract.ts'
+import type { Call, ServedResource, StoredObject, Target, WriteResult } from '../../contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Encoded, Entry } from '../../../store/contract.ts'
 import type { AdmissionRequest } from '../../admission/contract.ts'
 import type { Core } from '../core.ts'
-import { breathe, outside } from '../core.ts'
+import { yieldIfLarge, outside } from '../core.ts'
 import type { Reservation } from '../services/draft.ts'
-import { makeTexts } from '../stored.ts'
+import { prepareJson } from '../stored.ts'
 import { formOf, workingVersion } from '../versions/convert.ts'
 
 /** The steps before the write itself, in their order. */
@@ -57,15 +57,15 @@ export abstract class ObjectWrite {
   /** Warnings; then who has the last word: validating admission, and for Services the host. */
   protected abstract approve(): Wait
   /** One write to the range, together with what admission writes along. */
-  protected abstract write(): Promise<Written>
+  protected abstract write(): Promise<WriteResult>
 
   /** @throws StatusError, RevisionMismatch */
-  async run(): Promise<Written> {
+  async run(): Promise<WriteResult> {
     try {
       for (const step of STEPS) {
         const wait = this[step]()
         if (wait !== undefined) await wait
-        const turn = breathe(this.call, this.entry)
+        const turn = yieldIfLarge(this.call, this.entry)
         if (turn !== undefined) await turn
       }
       return await this.write()
@@ -87,7 +87,7 @@ export abstract class ObjectWrite {
   }
 
   /** Rejects a dry run whose write would exceed the store limit. @throws StatusError 403 */
-  protected limitDryRun({ entry, object }: Stored): void {
+  protected limitDryRun({ entry, object }: StoredObject): void {
     this.limit(entry.key, () => ({ bytes: entry.bytes, object }))(entry.revision)
   }
 
@@ -100,7 +100,7 @@ export abstract class ObjectWrite {
   }
 
   async #withTexts(object: KubeObject): Promise<KubeObject> {
-    if (this.call.many === true) await makeTexts(object, this.call.seat)
+    if (this.call.many === true) await prepareJson(object, this.call.seat)
     return object
   }
 }

@@ -1,16 +1,16 @@
 /** One HTTP/2 stream: a request and its response. */
 import { Readable } from 'node:stream'
 import { errors, type StatusError } from '../../../machinery/status.ts'
-import type { AnswerStream } from '../../exchange.ts'
+import type { ResponseStream } from '../../exchange.ts'
 import { tooLarge, type BodyRead } from '../body.ts'
 import type { Limits } from '../limits.ts'
 import { OpenExchange, bodiless, type Peer, type RequestHead } from '../request.ts'
 import { CODE } from './error.ts'
-import type { Outbox, Sending } from './outbox.ts'
+import type { SendQueue, SendingStream } from './outbox.ts'
 
 /** What an exchange needs of its connection. */
-export interface Line {
-  readonly outbox: Outbox
+export interface StreamConnection {
+  readonly outbox: SendQueue
   /** Bytes of a body were read: the client may send as many again. */
   read(exchange: Http2Exchange, size: number): void
   /** Ends the stream at once. */
@@ -38,9 +38,9 @@ const GATHERED = 4096
 const BROKEN = /[^\t\u0020-\u007e\u0080-\u00ff]/
 const ALL_BROKEN = new RegExp(BROKEN, 'g')
 
-export class Http2Exchange extends OpenExchange implements Sending {
+export class Http2Exchange extends OpenExchange implements SendingStream {
   readonly id: number
-  readonly #line: Line
+  readonly #line: StreamConnection
   readonly #empty: boolean
   /** The received part of the body that has not been read. */
   #received: Buffer[] = []
@@ -71,7 +71,15 @@ export class Http2Exchange extends OpenExchange implements Sending {
   #over = false
   #drained: (() => void)[] = []
 
-  constructor(line: Line, id: number, head: RequestHead, whole: boolean, window: number, peer: Peer, limits: Limits) {
+  constructor(
+    line: StreamConnection,
+    id: number,
+    head: RequestHead,
+    whole: boolean,
+    window: number,
+    peer: Peer,
+    limits: Limits,
+  ) {
     super(peer, head, limits)
     this.id = id
     this.#line = line
@@ -95,7 +103,7 @@ export class Http2Exchange extends OpenExchange implements Sending {
     this.#line.outbox.send(this)
   }
 
-  stream(status: number, headers: Record<string, string>): AnswerStream {
+  stream(status: number, headers: Record<string, string>): ResponseStream {
     if (this.#begin(true)) {
       const silent = this.method === 'HEAD'
       this.#line.outbox.head(this.id, status, listOf(headers), silent)
@@ -296,7 +304,7 @@ function dateNow(): string {
   return date
 }
 
-class Http2Answer implements AnswerStream {
+class Http2Answer implements ResponseStream {
   readonly #exchange: Http2Exchange
 
   constructor(exchange: Http2Exchange) {

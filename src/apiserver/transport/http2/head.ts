@@ -35,7 +35,7 @@ const FOREIGN: ReadonlySet<string> = new Set([
  * Builds a request from alternating names and values; undefined if they are malformed. The requested host becomes
  * `host`, as in HTTP/1.
  */
-export function requestOf(list: readonly string[]): RequestHead | undefined {
+export function parseRequestHeaders(list: readonly string[]): RequestHead | undefined {
   const headers = Object.create(null) as Record<string, string>
   let method = ''
   let target = ''

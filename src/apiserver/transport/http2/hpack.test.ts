@@ -2,13 +2,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { ConnectionError } from './error.ts'
-import { HeadReader, headSize, writeFields, writeHead } from './hpack.ts'
+import { HpackDecoder, headerBlockSize, writeFields, writeHeaderBlock } from './hpack.ts'
 
 const limits = { headerBytes: 4096, headerCount: 8 }
-const read = (reader: HeadReader, hex: string) => reader.read(Buffer.from(hex, 'hex'))
+const read = (reader: HpackDecoder, hex: string) => reader.read(Buffer.from(hex, 'hex'))
 
 test('the requests of RFC 7541, appendix C.4', () => {
-  const reader = new HeadReader(limits)
+  const reader = new HpackDecoder(limits)
   const common = [':method', 'GET', ':scheme', 'http', ':path', '/', ':authority', 'www.example.com']
   assert.deepEqual(read(reader, '828684418cf1e3c2e5f23a6ba0ab90f4ff'), common)
   assert.deepEqual(read(reader, '828684be5886a8eb10649cbf'), [...common, 'cache-control', 'no-cache'])
@@ -27,7 +27,7 @@ test('the requests of RFC 7541, appendix C.4', () => {
 })
 
 test('the responses of appendix C.6, with table eviction', () => {
-  const reader = new HeadReader(limits)
+  const reader = new HpackDecoder(limits)
   // A table of 256 bytes.
   const first =
     '3fe101488264025885aec3771a4b6196d07abe941054d444a8200595040b8166e082a62d1bff6e919d29ad171863c78f0b97c8e9ae82ae43d3'
@@ -52,11 +52,11 @@ test('what is broken', () => {
     ['padding of zeros', '0001618118'],
     ['the end of a text within it', '00016184ffffffff'],
   ] as const)
-    assert.throws(() => read(new HeadReader(limits), hex), ConnectionError, what)
+    assert.throws(() => read(new HpackDecoder(limits), hex), ConnectionError, what)
 })
 
 test('too many headers are none, and the next head is read all the same', () => {
-  const reader = new HeadReader(limits)
+  const reader = new HpackDecoder(limits)
   const many = '4001610162' + 'be'.repeat(8)
   assert.equal(read(reader, many), undefined)
   assert.deepEqual(read(reader, 'be'), ['a', 'b'])
@@ -67,9 +67,9 @@ test('too many headers are none, and the next head is read all the same', () => 
 test('a head that is written is read', () => {
   const list = ['content-type', 'application/json', 'warning', 'é'.repeat(300), 'empty', '']
   for (const status of [200, 409]) {
-    const bytes = Buffer.alloc(headSize(list))
-    const end = writeHead(bytes, 0, status, list)
-    assert.deepEqual(new HeadReader(limits).read(bytes.subarray(0, end)), [':status', String(status), ...list])
+    const bytes = Buffer.alloc(headerBlockSize(list))
+    const end = writeHeaderBlock(bytes, 0, status, list)
+    assert.deepEqual(new HpackDecoder(limits).read(bytes.subarray(0, end)), [':status', String(status), ...list])
   }
 })
 
@@ -80,7 +80,7 @@ test('any bytes are a head or an error, and what is written is read', () => {
   })
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), fc.array(text, { maxLength: 8 }), (bytes, values) => {
-      const reader = new HeadReader(limits)
+      const reader = new HpackDecoder(limits)
       try {
         const list = reader.read(bytes)
         assert.ok(list === undefined || list.length <= 2 * limits.headerCount)
@@ -88,9 +88,9 @@ test('any bytes are a head or an error, and what is written is read', () => {
         assert.ok(error instanceof ConnectionError)
       }
       const fields = values.flatMap((value, i) => [`x-${i}`, value])
-      const written = Buffer.alloc(headSize(fields))
+      const written = Buffer.alloc(headerBlockSize(fields))
       const end = writeFields(written, 0, fields)
-      assert.deepEqual(new HeadReader(limits).read(written.subarray(0, end)), fields)
+      assert.deepEqual(new HpackDecoder(limits).read(written.subarray(0, end)), fields)
     }),
     { seed: 20_260_101, numRuns: 2000 },
   )

@@ -34,7 +34,7 @@ const CAPITAL = /[A-Z]/
 const BROKEN = /[\0\r\n]/
 
 /** Reads the heads of one connection, which stand on each other. */
-export class HeadReader {
+export class HpackDecoder {
   /** The newest last. */
   readonly #table: Field[] = []
   #size = 0
@@ -150,7 +150,7 @@ export class HeadReader {
 const NOTHING = new Uint8Array()
 
 /** Bytes that a head takes at most. */
-export function headSize(list: readonly string[]): number {
+export function headerBlockSize(list: readonly string[]): number {
   let size = 8
   for (const text of list) size += text.length + 5
   return size
@@ -160,7 +160,7 @@ export function headSize(list: readonly string[]): number {
  * Writes response headers, given as alternating names and values, and returns the end offset. The encoding does not use
  * the dynamic table.
  */
-export function writeHead(bytes: Buffer, at: number, status: number, list: readonly string[]): number {
+export function writeHeaderBlock(bytes: Buffer, at: number, status: number, list: readonly string[]): number {
   const known = STATUS.indexOf(status)
   if (known >= 0) bytes[at++] = 0x88 + known
   else {

@@ -3,7 +3,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { Writable } from 'node:stream'
 import { test } from 'node:test'
 import { TYPE } from './frame.ts'
-import { Outbox } from './outbox.ts'
+import { SendQueue } from './outbox.ts'
 
 test('frames after the goodbye do not discard in-flight data', async () => {
   const sent: number[] = []
@@ -13,7 +13,7 @@ test('frames after the goodbye do not discard in-flight data', async () => {
       setImmediate(done)
     },
   })
-  const outbox = new Outbox(socket, () => assert.fail('the client reads'))
+  const outbox = new SendQueue(socket, () => assert.fail('the client reads'))
   for (let i = 0; i < 3; i++) {
     outbox.frame(TYPE.ping, 0, 0, new Uint8Array(8))
     outbox.flush()

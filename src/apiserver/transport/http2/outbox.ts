@@ -4,8 +4,8 @@
  */
 import type { Writable } from 'node:stream'
 import { FLAG, FRAME, HEADER, TYPE, WINDOW, writeFrame, writeNumber } from './frame.ts'
-import { headSize, writeHead } from './hpack.ts'
-import { isTooMuch, resumeLater } from '../pace.ts'
+import { headerBlockSize, writeHeaderBlock } from './hpack.ts'
+import { exceedsTickBudget, resumeLater } from '../pace.ts'
 
 /** Bytes that go to TLS in one step. */
 const CHUNK = 64 * 1024
@@ -20,7 +20,7 @@ const free: Buffer[] = []
 const giveBack = (chunk: Buffer): void => void (free.length < KEPT && free.push(chunk))
 
 /** A stream that has bytes or its end to send. */
-export interface Sending {
+export interface SendingStream {
   readonly id: number
   /** Bytes that the client takes. */
   window: number
@@ -34,7 +34,7 @@ export interface Sending {
   ended(): void
 }
 
-export class Outbox {
+export class SendQueue {
   readonly #socket: Writable
   readonly #fail: () => void
   #chunk: Buffer | undefined
@@ -43,9 +43,9 @@ export class Outbox {
   #ahead = 0
   #scheduled = false
   /** In round-robin order. */
-  readonly #sending = new Set<Sending>()
+  readonly #sending = new Set<SendingStream>()
   /** Those that wait until the client takes more of any. */
-  readonly #blocked = new Set<Sending>()
+  readonly #blocked = new Set<SendingStream>()
   /** Bytes that the client takes, of all streams. */
   window = WINDOW
   /** Whether the client must still be notified that its HPACK dynamic table is unused. */
@@ -59,7 +59,7 @@ export class Outbox {
 
   /** Sends the headers of a response. */
   head(stream: number, status: number, list: readonly string[], end: boolean): void {
-    const most = headSize(list) + 1
+    const most = headerBlockSize(list) + 1
     const flags = end ? FLAG.endStream : 0
     if (most > FRAME) return this.#longHead(stream, status, list, flags, most)
     const bytes = this.#room(HEADER + most)
@@ -72,7 +72,7 @@ export class Outbox {
   #writeHead(bytes: Buffer, at: number, status: number, list: readonly string[]): number {
     if (this.tableless) bytes[at++] = 0x20
     this.tableless = false
-    return writeHead(bytes, at, status, list)
+    return writeHeaderBlock(bytes, at, status, list)
   }
 
   #longHead(stream: number, status: number, list: readonly string[], flags: number, most: number): void {
@@ -101,13 +101,13 @@ export class Outbox {
   }
 
   /** The stream has something to send, or may send again. */
-  send(stream: Sending): void {
+  send(stream: SendingStream): void {
     this.#sending.add(stream)
     this.#schedule()
   }
 
   /** The stream is over. */
-  drop(stream: Sending): void {
+  drop(stream: SendingStream): void {
     this.#sending.delete(stream)
     this.#blocked.delete(stream)
   }
@@ -188,7 +188,8 @@ export class Outbox {
       if (this.#ahead > 0) return
       // The kernel may take more of many connections at the same time.
       const [next] = this.#sending
-      if (next !== undefined && next.waiting > FRAME && isTooMuch(Math.min(next.waiting, CHUNK))) resumeLater(this)
+      if (next !== undefined && next.waiting > FRAME && exceedsTickBudget(Math.min(next.waiting, CHUNK)))
+        resumeLater(this)
       else this.resume()
     })
   }

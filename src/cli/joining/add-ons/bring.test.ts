@@ -8,7 +8,7 @@ import { resources } from '../../../client/resources.ts'
 import type { Resource } from '../../../client/contract.ts'
 import { loopCluster, type LoopCluster } from '../../../controllers/fixture.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import { ADD_ONS, bringAddOns, type Bringing } from './bring.ts'
+import { ADD_ONS, installAddOns, type InstallAddOnsOptions } from './bring.ts'
 
 const facts = {
   server: 'https://team-a.example.com',
@@ -25,9 +25,13 @@ async function cluster(): Promise<LoopCluster> {
 }
 
 /** @returns the messages that were reported */
-async function bring({ client }: LoopCluster, how: Partial<Bringing>, version = facts.version): Promise<string[]> {
+async function bring(
+  { client }: LoopCluster,
+  how: Partial<InstallAddOnsOptions>,
+  version = facts.version,
+): Promise<string[]> {
   const told: string[] = []
-  await bringAddOns(client, { ...facts, version }, { isNew: false, ...how, tell: (text) => told.push(text) })
+  await installAddOns(client, { ...facts, version }, { isNew: false, ...how, report: (text) => told.push(text) })
   return told
 }
 

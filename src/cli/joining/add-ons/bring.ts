@@ -1,9 +1,9 @@
 /** Installs add-ons in a virtual cluster, or updates them to its version. The tenant's changes are preserved. */
 import type { Client } from '../../../client/contract.ts'
-import { ifThere } from '../../../client/errors.ts'
+import { ignoreNotFound } from '../../../client/errors.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
-import type { Named } from '../objects.ts'
+import type { ResourceObject } from '../objects.ts'
 import type { AddOn, AddOnFacts } from './contract.ts'
 import { dns } from './dns.ts'
 import { kubeProxy } from './kube-proxy.ts'
@@ -12,16 +12,20 @@ import { network } from './network.ts'
 export const ADD_ONS: readonly AddOn[] = [network, kubeProxy, dns]
 const MANAGED_BY = 'app.kubernetes.io/managed-by'
 
-export interface Bringing {
+export interface InstallAddOnsOptions {
   /** The add-ons to install, overwriting changes to their workloads. @default the add-ons that are already installed */
   readonly asked?: readonly string[]
   /** Whether this is the first token. All add-ons are then installed, unless `asked` is set. */
   readonly isNew: boolean
   /** Reports an add-on that was not updated. */
-  tell(text: string): void
+  report(text: string): void
 }
 
-export async function bringAddOns(tenant: Client, facts: AddOnFacts, { asked, isNew, tell }: Bringing): Promise<void> {
+export async function installAddOns(
+  tenant: Client,
+  facts: AddOnFacts,
+  { asked, isNew, report: tell }: InstallAddOnsOptions,
+): Promise<void> {
   for (const addOn of ADD_ONS) {
     const objects = addOn.objects(facts)
     const program = objects.at(-1)!
@@ -37,16 +41,16 @@ export async function bringAddOns(tenant: Client, facts: AddOnFacts, { asked, is
   }
 }
 
-const placeOf = ({ object }: Named) =>
+const getNamespaceQuery = ({ object }: ResourceObject) =>
   object.metadata.namespace === undefined ? {} : { namespace: object.metadata.namespace }
 
-const find = (tenant: Client, one: Named): Promise<KubeObject | undefined> =>
-  ifThere(tenant.get(one.resource, one.object.metadata.name!, placeOf(one)))
+const find = (tenant: Client, one: ResourceObject): Promise<KubeObject | undefined> =>
+  ignoreNotFound(tenant.get(one.resource, one.object.metadata.name!, getNamespaceQuery(one)))
 
 /** @returns the conflict message if another field manager owns a field; the object is then unchanged */
 async function apply(
   tenant: Client,
-  one: Named,
+  one: ResourceObject,
   program: KubeObject | undefined,
   force: boolean,
 ): Promise<string | undefined> {
@@ -59,7 +63,7 @@ async function apply(
   if (object['spec']?.replicas !== undefined && replicas !== undefined) body['spec'] = { ...body['spec'], replicas }
   try {
     const patch = { type: 'apply', body, force: force && !isConfiguration } as const
-    await tenant.patch(resource, object.metadata.name!, patch, { ...placeOf(one), fieldManager: 'tenantry' })
+    await tenant.patch(resource, object.metadata.name!, patch, { ...getNamespaceQuery(one), fieldManager: 'tenantry' })
   } catch (error) {
     if (!isReason(error, 'Conflict')) throw error
     return isConfiguration ? undefined : error.message

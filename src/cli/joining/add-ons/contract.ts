@@ -2,8 +2,8 @@
  * The add-ons that a tenant's own nodes need in addition to a kubelet, named as kubeadm names them. Their configuration
  * is in ConfigMaps, which belong to the tenant once the tenant has changed them.
  */
-import { NODES, OWN } from '../../../apiserver/home.ts'
-import type { Named } from '../objects.ts'
+import { NODES_LABEL, OWN_NODES } from '../../../apiserver/home.ts'
+import type { ResourceObject } from '../objects.ts'
 
 /** The properties of the virtual cluster that add-ons depend on. */
 export interface AddOnFacts {
@@ -23,14 +23,15 @@ export interface AddOnFacts {
 export interface AddOn {
   readonly name: string
   /** The last object is the workload. The add-on counts as installed if that object exists. */
-  objects(facts: AddOnFacts): readonly [...Named[], Named]
+  objects(facts: AddOnFacts): readonly [...ResourceObject[], ResourceObject]
 }
 
 /** Returns the node selector for the tenant's own nodes in a mixed cluster. Those nodes also have a taint. */
-export const joined = ({ mixed }: Pick<AddOnFacts, 'mixed'>): object => (mixed === true ? { [NODES]: OWN } : {})
+export const buildOwnNodeSelector = ({ mixed }: Pick<AddOnFacts, 'mixed'>): object =>
+  mixed === true ? { [NODES_LABEL]: OWN_NODES } : {}
 
 /** Returns environment variables for containers that must reach the API server before Services are routed. */
-export function serverAddress({ server }: AddOnFacts): object[] {
+export function buildServerEnv({ server }: AddOnFacts): object[] {
   const { hostname, port } = new URL(server)
   return [
     { name: 'KUBERNETES_SERVICE_HOST', value: hostname.replaceAll(/[[\]]/g, '') },

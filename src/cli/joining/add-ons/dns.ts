@@ -1,10 +1,10 @@
 /** The cluster DNS add-on: CoreDNS. */
 import { isIP } from 'node:net'
-import { NODES } from '../../../apiserver/home.ts'
+import { NODES_LABEL } from '../../../apiserver/home.ts'
 import { resources } from '../../../client/resources.ts'
 import { hostOf } from '../../../client/url-host.ts'
-import { joined, serverAddress, type AddOn, type AddOnFacts } from './contract.ts'
-import { account, configuration, NAMESPACE, watcher } from './objects.ts'
+import { buildOwnNodeSelector, buildServerEnv, type AddOn, type AddOnFacts } from './contract.ts'
+import { buildServiceAccount, buildConfigMap, NAMESPACE, buildReaderRole } from './objects.ts'
 
 const NAME = 'coredns'
 /** The image that kubeadm uses for the Kubernetes version of virtual clusters. */
@@ -63,12 +63,12 @@ export const dns: AddOn = {
       template: { metadata: { labels }, spec: podSpec(labels, facts) },
     }
     return [
-      account(NAME),
-      ...watcher(NAME, `system:${NAME}`, {
+      buildServiceAccount(NAME),
+      ...buildReaderRole(NAME, `system:${NAME}`, {
         '': ['endpoints', 'services', 'pods', 'namespaces'],
         'discovery.k8s.io': ['endpointslices'],
       }),
-      configuration(NAME, { Corefile: COREFILE }),
+      buildConfigMap(NAME, { Corefile: COREFILE }),
       { resource: resources.services, object: service },
       { resource: resources.deployments, object: { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec } },
     ]
@@ -85,10 +85,10 @@ function podSpec(labels: object, facts: AddOnFacts): object {
     priorityClassName: 'system-cluster-critical',
     // CoreDNS forwards all other names to the node's resolvers.
     dnsPolicy: 'Default',
-    nodeSelector: { 'kubernetes.io/os': 'linux', ...joined(facts) },
+    nodeSelector: { 'kubernetes.io/os': 'linux', ...buildOwnNodeSelector(facts) },
     tolerations: [
       { key: 'CriticalAddonsOnly', operator: 'Exists' },
-      ...(facts.mixed === true ? [{ key: NODES, operator: 'Exists' }] : []),
+      ...(facts.mixed === true ? [{ key: NODES_LABEL, operator: 'Exists' }] : []),
       { key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' },
     ],
     affinity: {
@@ -106,7 +106,7 @@ function podSpec(labels: object, facts: AddOnFacts): object {
         name: NAME,
         image: IMAGE,
         args: ['-conf', '/etc/coredns/Corefile'],
-        ...(hasExternalName && { env: serverAddress(facts) }),
+        ...(hasExternalName && { env: buildServerEnv(facts) }),
         ports: Object.entries(ports).map(([name, containerPort]) => ({
           name,
           containerPort,

@@ -1,7 +1,7 @@
 /** The add-on that routes Service traffic: kube-proxy. */
 import { dump } from 'js-yaml'
-import { serverAddress, type AddOn } from './contract.ts'
-import { account, bound, configuration, kernel, onEachNode } from './objects.ts'
+import { buildServerEnv, type AddOn } from './contract.ts'
+import { buildServiceAccount, bindServiceAccount, buildConfigMap, kernel, buildDaemonSet } from './objects.ts'
 
 const NAME = 'kube-proxy'
 
@@ -13,7 +13,7 @@ export const kubeProxy: AddOn = {
       kind: 'KubeProxyConfiguration',
       clusterCIDR: facts.pods,
     }
-    const map = configuration(NAME, { 'config.conf': dump(config) })
+    const map = buildConfigMap(NAME, { 'config.conf': dump(config) })
     const pod = {
       containers: [
         {
@@ -27,7 +27,7 @@ export const kubeProxy: AddOn = {
           ],
           env: [
             { name: 'NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } },
-            ...serverAddress(facts),
+            ...buildServerEnv(facts),
           ],
           resources: { requests: { cpu: '50m', memory: '64Mi' } },
           // kube-proxy writes packet filter rules and sysctls.
@@ -38,10 +38,10 @@ export const kubeProxy: AddOn = {
       volumes: [{ name: 'config', configMap: { name: NAME } }, ...kernel.volumes],
     }
     return [
-      account(NAME),
-      bound('kubeadm:node-proxier', 'system:node-proxier', NAME),
+      buildServiceAccount(NAME),
+      bindServiceAccount('kubeadm:node-proxier', 'system:node-proxier', NAME),
       map,
-      onEachNode(NAME, map, pod, facts),
+      buildDaemonSet(NAME, map, pod, facts),
     ]
   },
 }

@@ -2,8 +2,8 @@
  * The add-on for the pod network and NetworkPolicies: kube-router. It routes traffic between nodes of the same subnet,
  * and tunnels it between subnets.
  */
-import { serverAddress, type AddOn } from './contract.ts'
-import { account, configuration, kernel, onEachNode, watcher } from './objects.ts'
+import { buildServerEnv, type AddOn } from './contract.ts'
+import { buildServiceAccount, buildConfigMap, kernel, buildDaemonSet, buildReaderRole } from './objects.ts'
 
 const NAME = 'kube-router'
 const IMAGE = 'docker.io/cloudnativelabs/kube-router:v2.1.0'
@@ -41,7 +41,7 @@ mv /etc/cni/net.d/.kube-router /etc/cni/net.d/${FILE}
 export const network: AddOn = {
   name: 'network',
   objects(facts) {
-    const map = configuration(NAME, { [FILE]: `${JSON.stringify(PLUGINS, undefined, 2)}\n` })
+    const map = buildConfigMap(NAME, { [FILE]: `${JSON.stringify(PLUGINS, undefined, 2)}\n` })
     const settings = { name: 'settings', mountPath: '/etc/cni/net.d' }
     const directory = (name: string, path: string, type: string) => ({ name, hostPath: { path, type } })
     const pod = {
@@ -75,7 +75,7 @@ export const network: AddOn = {
           env: [
             { name: 'NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } },
             { name: 'KUBE_ROUTER_CNI_CONF_FILE', value: `/etc/cni/net.d/${FILE}` },
-            ...serverAddress(facts),
+            ...buildServerEnv(facts),
           ],
           resources: { requests: { cpu: '100m', memory: '128Mi' } },
           livenessProbe: {
@@ -97,14 +97,14 @@ export const network: AddOn = {
       ],
     }
     return [
-      account(NAME),
-      ...watcher(NAME, `tenantry:${NAME}`, {
+      buildServiceAccount(NAME),
+      ...buildReaderRole(NAME, `tenantry:${NAME}`, {
         '': ['namespaces', 'pods', 'services', 'nodes', 'endpoints'],
         'networking.k8s.io': ['networkpolicies'],
         'discovery.k8s.io': ['endpointslices'],
       }),
       map,
-      onEachNode(NAME, map, pod, facts),
+      buildDaemonSet(NAME, map, pod, facts),
     ]
   },
 }

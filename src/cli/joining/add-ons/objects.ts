@@ -2,19 +2,19 @@
 import { createHash } from 'node:crypto'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import { allowed, type Named } from '../objects.ts'
-import { joined, type AddOnFacts } from './contract.ts'
+import { buildClusterRoleBinding, type ResourceObject } from '../objects.ts'
+import { buildOwnNodeSelector, type AddOnFacts } from './contract.ts'
 
 export const NAMESPACE = 'kube-system'
 const RBAC = 'rbac.authorization.k8s.io'
-const CONFIG = 'checksum/config'
+const CHECKSUM_ANNOTATION = 'checksum/config'
 
-export const account = (name: string): Named => ({
+export const buildServiceAccount = (name: string): ResourceObject => ({
   resource: resources.serviceaccounts,
   object: { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name, namespace: NAMESPACE } },
 })
 
-export function configuration(name: string, data: Readonly<Record<string, string>>): Named {
+export function buildConfigMap(name: string, data: Readonly<Record<string, string>>): ResourceObject {
   const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: NAMESPACE }, data }
   return { resource: resources.configmaps, object }
 }
@@ -26,16 +26,20 @@ export interface Rule {
 }
 
 /** Grants a service account cluster-wide read access to these resources. */
-export function watcher(account: string, role: string, kinds: Readonly<Record<string, readonly string[]>>): Named[] {
+export function buildReaderRole(
+  account: string,
+  role: string,
+  kinds: Readonly<Record<string, readonly string[]>>,
+): ResourceObject[] {
   const rules = Object.entries(kinds).map(([group, names]): Rule => {
     return { apiGroups: [group], resources: names, verbs: ['get', 'list', 'watch'] }
   })
   const object: KubeObject = { apiVersion: `${RBAC}/v1`, kind: 'ClusterRole', metadata: { name: role }, rules }
-  return [{ resource: resources.clusterroles, object }, bound(role, role, account)]
+  return [{ resource: resources.clusterroles, object }, bindServiceAccount(role, role, account)]
 }
 
-export const bound = (name: string, role: string, account: string): Named =>
-  allowed(name, role, { kind: 'ServiceAccount', name: account, namespace: NAMESPACE })
+export const bindServiceAccount = (name: string, role: string, account: string): ResourceObject =>
+  buildClusterRoleBinding(name, role, { kind: 'ServiceAccount', name: account, namespace: NAMESPACE })
 
 /** The host paths that a container needs to write packet filter rules. */
 export const kernel = {
@@ -50,13 +54,18 @@ export const kernel = {
 }
 
 /** Builds a host-network DaemonSet for the tenant's own nodes. `pod` has its containers and volumes. */
-export function onEachNode(name: string, configuration: Named, pod: object, facts: AddOnFacts): Named {
+export function buildDaemonSet(
+  name: string,
+  configuration: ResourceObject,
+  pod: object,
+  facts: AddOnFacts,
+): ResourceObject {
   const labels = { 'k8s-app': name }
   const spec = {
     serviceAccountName: name,
     priorityClassName: 'system-node-critical',
     hostNetwork: true,
-    nodeSelector: { 'kubernetes.io/os': 'linux', ...joined(facts) },
+    nodeSelector: { 'kubernetes.io/os': 'linux', ...buildOwnNodeSelector(facts) },
     tolerations: [{ operator: 'Exists' }],
     ...pod,
   }
@@ -67,14 +76,14 @@ export function onEachNode(name: string, configuration: Named, pod: object, fact
     spec: {
       selector: { matchLabels: labels },
       updateStrategy: { type: 'RollingUpdate' },
-      template: { metadata: { labels, annotations: follows(configuration) }, spec },
+      template: { metadata: { labels, annotations: buildChecksumAnnotation(configuration) }, spec },
     },
   }
   return { resource: resources.daemonsets, object }
 }
 
 /** Returns a checksum annotation for a pod template, which restarts the pods when their configuration changes. */
-function follows(configuration: Named): Record<string, string> {
+function buildChecksumAnnotation(configuration: ResourceObject): Record<string, string> {
   const text = JSON.stringify([configuration.object['data']])
-  return { [CONFIG]: createHash('sha256').update(text).digest('hex').slice(0, 16) }
+  return { [CHECKSUM_ANNOTATION]: createHash('sha256').update(text).digest('hex').slice(0, 16) }
 }

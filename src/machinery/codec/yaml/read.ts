@@ -9,7 +9,7 @@ import { type MappingNode, type Node, type ScalarNode, readDocument, readDocumen
 import { DecodeError } from '../error.ts'
 import { setOwn } from '../exact.ts'
 import type { Decoded } from '../json.ts'
-import { textOf } from '../text.ts'
+import { decodeText } from '../text.ts'
 import { resolvePlain } from './scalar.ts'
 
 /** Deeper documents are refused. */
@@ -20,9 +20,9 @@ const MAX_ALIAS_RATIO = 0.99
 /** However many values a document makes of its anchors, more than this is too much. */
 const MAX_ALIAS_VALUES = 400_000
 
-/** Decodes one YAML document to JSON; bytes may be in any encoding that {@link textOf} knows. @throws DecodeError */
+/** Decodes one YAML document to JSON; bytes may be in any encoding that {@link decodeText} knows. @throws DecodeError */
 export function decodeYaml(source: string | Uint8Array): Decoded {
-  const { root, more } = parse(readDocument, typeof source === 'string' ? source : textOf(source))
+  const { root, more } = parse(readDocument, typeof source === 'string' ? source : decodeText(source))
   if (more) throw new DecodeError('yaml: the body holds more than one document')
   return compose(root)
 }

@@ -10,7 +10,7 @@ import type { Json } from '../json.ts'
 import { isEmptySelector, isUsableSelector, selects, validateLabelSelector } from '../labels.ts'
 import { defaultTemplate, fill } from '../pod/defaults.ts'
 import { prepareTemplate } from '../pod/prepare.ts'
-import { shownSelector } from '../pod/shown.ts'
+import { toInternalSelector } from '../pod/shown.ts'
 import { templateWarnings } from '../pod/warnings.ts'
 import { validateTemplate } from '../pod/validate.ts'
 import { atMost100Percent, counts, intOrPercent, notDecremented, numberOf } from './workload.ts'
@@ -51,7 +51,7 @@ function validate(set: Json, old?: Json): FieldError[] {
     out.push(invalid('spec.template.metadata.labels', sortedMap(labels), detail))
   }
   if (isSet(spec.selector) && isEmptySelector(spec.selector)) {
-    out.push(invalid(path, shownSelector(spec.selector), 'empty selector is invalid for daemonset'))
+    out.push(invalid(path, toInternalSelector(spec.selector), 'empty selector is invalid for daemonset'))
   }
   validateTemplate(spec.template ?? {}, 'spec.template', out, old?.spec?.template)
   const restart: string = spec.template?.spec?.restartPolicy ?? ''
@@ -119,7 +119,7 @@ export const daemonSetRules: KindRules = {
   validateUpdate: (set, old) => {
     const out: Errors = []
     const now: Json = (set['spec'] as Json)?.selector
-    immutable(now, (old['spec'] as Json)?.selector, 'spec.selector', out, shownSelector(now))
+    immutable(now, (old['spec'] as Json)?.selector, 'spec.selector', out, toInternalSelector(now))
     return out
   },
   validateStatus: (set, old) => {

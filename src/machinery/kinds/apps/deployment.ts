@@ -8,7 +8,7 @@ import { isSet } from '../json.ts'
 import type { Json } from '../json.ts'
 import { defaultTemplate, fill } from '../pod/defaults.ts'
 import { prepareTemplate } from '../pod/prepare.ts'
-import { shownSelector } from '../pod/shown.ts'
+import { toInternalSelector } from '../pod/shown.ts'
 import { nameWarning, templateWarnings } from '../pod/warnings.ts'
 import {
   atMost100Percent,
@@ -112,7 +112,7 @@ export const deploymentRules: KindRules = {
   validateUpdate: (deployment, old) => {
     const out: Errors = []
     const now: Json = (deployment['spec'] as Json)?.selector
-    immutable(now, (old['spec'] as Json)?.selector, 'spec.selector', out, shownSelector(now))
+    immutable(now, (old['spec'] as Json)?.selector, 'spec.selector', out, toInternalSelector(now))
     return out
   },
   validateStatus: (deployment, old) => {

@@ -6,7 +6,7 @@ import type { KindRules } from '../contract.ts'
 import type { Json } from '../json.ts'
 import { defaultTemplate, fill } from '../pod/defaults.ts'
 import { prepareTemplate } from '../pod/prepare.ts'
-import { shownSelector } from '../pod/shown.ts'
+import { toInternalSelector } from '../pod/shown.ts'
 import { nameWarning, templateWarnings } from '../pod/warnings.ts'
 import { counts, selectorAndTemplate, withinReplicas } from './workload.ts'
 
@@ -43,7 +43,7 @@ export const replicaSetRules: KindRules = {
   validateUpdate: (set, old) => {
     const out: Errors = []
     const now: Json = (set['spec'] as Json)?.selector
-    immutable(now, (old['spec'] as Json)?.selector, 'spec.selector', out, shownSelector(now))
+    immutable(now, (old['spec'] as Json)?.selector, 'spec.selector', out, toInternalSelector(now))
     return out
   },
   validateStatus: (set) => {

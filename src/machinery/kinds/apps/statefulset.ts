@@ -4,13 +4,13 @@ import type { FieldError } from '../../field.ts'
 import { dnsLabel, immutable, nonNegative } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import type { KindRules } from '../contract.ts'
-import { shownListAs } from '../internal.ts'
+import { toInternalList } from '../internal.ts'
 import { isSet, listOf, sortedMap } from '../json.ts'
 import type { Json } from '../json.ts'
 import { isEmptySelector, isUsableSelector, selects, validateLabelSelector } from '../labels.ts'
 import { defaultTemplate, fill } from '../pod/defaults.ts'
 import { prepareTemplate } from '../pod/prepare.ts'
-import { shownSelector } from '../pod/shown.ts'
+import { toInternalSelector } from '../pod/shown.ts'
 import { templateWarnings } from '../pod/warnings.ts'
 import { validateTemplate } from '../pod/validate.ts'
 import { validateClaimSpec } from '../storage/claim.ts'
@@ -106,11 +106,11 @@ function selector(spec: Json, old: Json, out: Errors): void {
   else {
     out.push(...validateLabelSelector(spec.selector, path))
     if (isEmptySelector(spec.selector)) {
-      out.push(invalid(path, shownSelector(spec.selector), 'empty selector is invalid for statefulset'))
+      out.push(invalid(path, toInternalSelector(spec.selector), 'empty selector is invalid for statefulset'))
     }
   }
   if (!isUsableSelector(spec.selector)) {
-    out.push(invalid(path, shownSelector(spec.selector), ''))
+    out.push(invalid(path, toInternalSelector(spec.selector), ''))
     return
   }
   const labels: Json = spec.template?.metadata?.labels
@@ -158,8 +158,8 @@ export const statefulSetRules: KindRules = {
   validateUpdate: (set, old) => {
     const out: Errors = []
     const [spec, before]: [Json, Json] = [set['spec'] ?? {}, old['spec'] ?? {}]
-    immutable(spec.selector, before.selector, 'spec.selector', out, shownSelector(spec.selector))
-    const claims: Json = shownListAs('io.k8s.api.core.v1.PersistentVolumeClaim', spec.volumeClaimTemplates)
+    immutable(spec.selector, before.selector, 'spec.selector', out, toInternalSelector(spec.selector))
+    const claims: Json = toInternalList('io.k8s.api.core.v1.PersistentVolumeClaim', spec.volumeClaimTemplates)
     immutable(spec.volumeClaimTemplates, before.volumeClaimTemplates, 'spec.volumeClaimTemplates', out, claims)
     for (const field of ['serviceName', 'podManagementPolicy']) {
       immutable(spec[field], before[field], child('spec', field), out)

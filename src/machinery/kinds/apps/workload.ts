@@ -6,7 +6,7 @@ import type { Errors } from '../checks.ts'
 import { isSet, sortedMap } from '../json.ts'
 import type { Json } from '../json.ts'
 import { isEmptySelector, isUsableSelector, selects, validateLabelSelector } from '../labels.ts'
-import { shownSelector } from '../pod/shown.ts'
+import { toInternalSelector } from '../pod/shown.ts'
 import { validateTemplate } from '../pod/validate.ts'
 
 /** A number that is not negative, or a percentage. */
@@ -48,11 +48,11 @@ export function selectorAndTemplate(spec: Json, old: Json, rules: WorkloadRules,
   else {
     out.push(...validateLabelSelector(selector, at))
     if (isEmptySelector(selector)) {
-      out.push(invalid(at, shownSelector(selector), `empty selector is invalid for ${rules.empty}`))
+      out.push(invalid(at, toInternalSelector(selector), `empty selector is invalid for ${rules.empty}`))
     }
   }
   if (!isUsableSelector(selector)) {
-    out.push(invalid(at, shownSelector(selector), 'invalid label selector'))
+    out.push(invalid(at, toInternalSelector(selector), 'invalid label selector'))
     return
   }
   const template: Json = spec.template ?? {}

@@ -10,7 +10,7 @@ import { isSet } from '../json.ts'
 import type { Json } from '../json.ts'
 import { defaultTemplate, fill } from '../pod/defaults.ts'
 import { dropDisabled } from '../pod/prepare.ts'
-import { shownSelector } from '../pod/shown.ts'
+import { toInternalSelector } from '../pod/shown.ts'
 import { nameWarning, templateWarnings } from '../pod/warnings.ts'
 import { defaultFailureConditions } from './job.ts'
 import { jobSpec } from './job-spec.ts'
@@ -44,7 +44,7 @@ function validate(cron: Json, old?: Json): FieldError[] {
   const path = 'spec.jobTemplate.spec'
   jobSpec(job, old?.spec?.jobTemplate?.spec, path, out)
   if (isSet(job.selector)) {
-    out.push(invalid(child(path, 'selector'), shownSelector(job.selector), '`selector` will be auto-generated'))
+    out.push(invalid(child(path, 'selector'), toInternalSelector(job.selector), '`selector` will be auto-generated'))
   }
   if (job.manualSelector === true) out.push(notSupported(child(path, 'manualSelector'), true, ['nil', 'false']))
   nonNegative(spec.successfulJobsHistoryLimit, 'spec.successfulJobsHistoryLimit', out)

@@ -6,13 +6,13 @@ import { immutable } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import type { KindRules } from '../contract.ts'
 import { sameAs } from '../equal.ts'
-import { shownAs } from '../internal.ts'
+import { toInternalValue } from '../internal.ts'
 import { entriesOf, entry, isSet, listOf, setEntry, sortedMap } from '../json.ts'
 import type { Json } from '../json.ts'
 import { isUsableSelector, selects, validateLabelSelector } from '../labels.ts'
 import { defaultTemplate, fill } from '../pod/defaults.ts'
 import { prepareTemplate } from '../pod/prepare.ts'
-import { shownSelector } from '../pod/shown.ts'
+import { toInternalSelector } from '../pod/shown.ts'
 import { nameWarning, templateWarnings } from '../pod/warnings.ts'
 import { jobSpec } from './job-spec.ts'
 import { jobStatus } from './job-status.ts'
@@ -101,7 +101,7 @@ function generatedSelector(job: Json, out: Errors): void {
     else if (actual !== value) out.push(invalid(path, sortedMap(labels), `must be '${value}'`))
   }
   if (isUsableSelector(spec.selector) && !selects(spec.selector, Object.fromEntries(expected))) {
-    out.push(invalid('spec.selector', shownSelector(spec.selector), '`selector` not auto-generated'))
+    out.push(invalid('spec.selector', toInternalSelector(spec.selector), '`selector` not auto-generated'))
   }
 }
 
@@ -119,7 +119,7 @@ function validateUpdate(job: Json, old: Json): FieldError[] {
   const out: Errors = []
   const [spec, before]: [Json, Json] = [job.spec ?? {}, old.spec ?? {}]
   completions(spec, before, out)
-  immutable(spec.selector, before.selector, 'spec.selector', out, shownSelector(spec.selector))
+  immutable(spec.selector, before.selector, 'spec.selector', out, toInternalSelector(spec.selector))
   template(job, old, out)
   for (const field of ['completionMode', 'backoffLimitPerIndex', 'managedBy']) {
     immutable(spec[field], before[field], child('spec', field), out)
@@ -128,7 +128,7 @@ function validateUpdate(job: Json, old: Json): FieldError[] {
     ['podFailurePolicy', 'PodFailurePolicy'],
     ['successPolicy', 'SuccessPolicy'],
   ] as const) {
-    const shown: Json = isSet(spec[field]) ? shownAs(`io.k8s.api.batch.v1.${type}`, spec[field]) : null
+    const shown: Json = isSet(spec[field]) ? toInternalValue(`io.k8s.api.batch.v1.${type}`, spec[field]) : null
     immutable(spec[field], before[field], child('spec', field), out, shown)
   }
   namesOfPods(job, out)
@@ -153,7 +153,7 @@ function template(job: Json, old: Json, out: Errors): void {
   const saysSuspended = conditions.some(({ type, status }) => type === 'Suspended' && status === 'True')
   const idle = !isSet(old.status?.startTime) || saysSuspended
   if (old.spec?.suspend !== true || !idle || (old.status?.active ?? 0) > 0) {
-    if (!sameAs(TEMPLATE, now, before)) out.push(invalid(path, shownAs(TEMPLATE, now), 'field is immutable'))
+    if (!sameAs(TEMPLATE, now, before)) out.push(invalid(path, toInternalValue(TEMPLATE, now), 'field is immutable'))
     return
   }
   const resources = (list: Json, like: Json): Json => {
@@ -172,7 +172,7 @@ function template(job: Json, old: Json, out: Errors): void {
     initContainers: resources(before?.spec?.initContainers, now?.spec?.initContainers),
   }
   const type = 'io.k8s.api.core.v1.PodSpec'
-  const shown: Json = shownAs(type, now?.spec)
+  const shown: Json = toInternalValue(type, now?.spec)
   if (!sameAs(type, now?.spec, spec)) out.push(invalid(child(path, 'spec'), shown, 'field is immutable'))
 }
 

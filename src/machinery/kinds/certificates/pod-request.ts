@@ -3,7 +3,7 @@ import { createPublicKey } from 'node:crypto'
 import { child, index, invalid, notSupported, required, tooLong } from '../../field.ts'
 import type { FieldError } from '../../field.ts'
 import { isDns1123Subdomain, isQualifiedName } from '../../names.ts'
-import { readRequestDer, WrongSignature } from '../../pki/request.ts'
+import { readRequestDer, InvalidSignatureError } from '../../pki/request.ts'
 import { each, immutable } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import type { KindRules } from '../contract.ts'
@@ -72,7 +72,7 @@ function request(text: string, out: Errors): void {
     if (problem !== undefined) out.push(problem)
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
-    const signature = error instanceof WrongSignature
+    const signature = error instanceof InvalidSignatureError
     out.push(wrong(REQUEST, signature ? 'invalid signature' : 'must be a valid PKCS#10 CSR'))
   }
 }

@@ -67,7 +67,7 @@ export function clusterIps(spec: Json, old?: Json): FieldError[] {
 }
 
 /** The first of a pair (`clusterIPs`, `ipFamilies`) stays while the service has one; the second may come and go. */
-export function primaryStays(field: 'clusterIPs' | 'ipFamilies', spec: Json, old: Json, out: Errors): void {
+export function validatePrimaryUnchanged(field: 'clusterIPs' | 'ipFamilies', spec: Json, old: Json, out: Errors): void {
   const now: readonly string[] = listOf(spec[field])
   const before: readonly string[] = listOf(old[field])
   const what = field === 'clusterIPs' ? 'clusterIP' : 'ipFamily'

@@ -20,7 +20,7 @@ import {
   needsHealthCheck,
   syncClusterIps,
 } from './service-fields.ts'
-import { clusterIps, isHeadless, primaryStays } from './service-ips.ts'
+import { clusterIps, isHeadless, validatePrimaryUnchanged } from './service-ips.ts'
 import { serviceWarnings } from './service-warnings.ts'
 
 const TYPES = ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort']
@@ -200,8 +200,8 @@ function validateUpdate(service: Json, old: Json): FieldError[] {
   const [spec, before] = [service.spec, old.spec]
   if (spec.type !== 'ExternalName' && before.type !== 'ExternalName') {
     const [headless, was] = [isHeadless(spec), isHeadless(before)]
-    if (!(headless && was)) primaryStays('clusterIPs', spec, before, out)
-    if (!headless && !was) primaryStays('ipFamilies', spec, before, out)
+    if (!(headless && was)) validatePrimaryUnchanged('clusterIPs', spec, before, out)
+    if (!headless && !was) validatePrimaryUnchanged('ipFamilies', spec, before, out)
   }
   if (spec.type === 'LoadBalancer' && before.type === 'LoadBalancer') {
     if (!same(spec.loadBalancerClass, before.loadBalancerClass)) {

@@ -9,7 +9,7 @@ import type { KindRules } from '../contract.ts'
 import { isSet, listOf, same } from '../json.ts'
 import type { Json } from '../json.ts'
 import { hasInvalidValue, validateLabelSelector } from '../labels.ts'
-import { shownSelector } from '../pod/shown.ts'
+import { toInternalSelector } from '../pod/shown.ts'
 import { conditions } from './conditions.ts'
 
 /** Of the secrets only the names count. */
@@ -112,7 +112,7 @@ function validateBudget(budget: Json, old?: Json): FieldError[] {
   if (isSet(minAvailable) && isSet(maxUnavailable)) {
     const shown = {
       MinAvailable: minAvailable,
-      Selector: shownSelector(spec.selector),
+      Selector: toInternalSelector(spec.selector),
       MaxUnavailable: maxUnavailable,
       UnhealthyPodEvictionPolicy: policy ?? null,
     }

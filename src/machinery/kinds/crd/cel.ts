@@ -6,7 +6,7 @@ import { boundOf, type SchemaProps } from '../../schema/props.ts'
 import { compileRule } from '../../schema/rule.ts'
 import type { Steps } from '../../schema/steps.ts'
 import type { Errors } from '../checks.ts'
-import { shownRule } from './shown.ts'
+import { toInternalRule } from './shown.ts'
 
 /** Upstream's cost units: of one expression as often as it may run, and of all of a schema. */
 const RULE_LIMIT = 10_000_000
@@ -106,9 +106,9 @@ export function* ruleErrors(schema: SchemaProps, where: Where, cel: RuleContext,
     if (!costs.costly && cost > RULE_LIMIT)
       out.push(forbidden(ruleAt, tooCostly('estimated rule cost', cost, RULE_LIMIT)))
     costs.add(ruleAt, cost)
-    if (compiled.error !== undefined) out.push(invalid(ruleAt, shownRule(rule), compiled.error))
+    if (compiled.error !== undefined) out.push(invalid(ruleAt, toInternalRule(rule), compiled.error))
     const messageAt = child(at, 'messageExpression')
-    if (compiled.messageError !== undefined) out.push(invalid(messageAt, shownRule(rule), compiled.messageError))
+    if (compiled.messageError !== undefined) out.push(invalid(messageAt, toInternalRule(rule), compiled.messageError))
     else if (compiled.message !== undefined) {
       const spent = Math.min(compiled.message.worstCost, MOST)
       if (!costs.costly && spent > RULE_LIMIT)

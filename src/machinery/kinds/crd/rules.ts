@@ -12,9 +12,9 @@ import { entry, isSet, listOf, same } from '../json.ts'
 import type { Json } from '../json.ts'
 import { conversion } from './conversion.ts'
 import { printerColumn, scale, selectableFields } from './paths.ts'
-import { schemaLeeway, unsupported, validateSchema } from './schema.ts'
-import type { SchemaLeeway } from './schema.ts'
-import { shownColumns, shownFields, shownSchema, shownSubresources } from './shown.ts'
+import { findSchemaExemptions, unsupported, validateSchema } from './schema.ts'
+import type { SchemaExemptions } from './schema.ts'
+import { toInternalColumns, toInternalFields, toInternalSchema, toInternalSubresources } from './shown.ts'
 import { validateStructural } from './structural.ts'
 import { definitionWarnings } from './warnings.ts'
 
@@ -145,15 +145,15 @@ function shownVersions(spec: Json, detail: string): FieldError {
     Deprecated: version.deprecated === true,
     DeprecationWarning: version.deprecationWarning ?? null,
     Schema: shownOf(moved(version, 'schema')),
-    Subresources: shownSubresources(moved(version, 'subresources')),
-    AdditionalPrinterColumns: shownColumns(moved(version, 'additionalPrinterColumns')),
-    SelectableFields: shownFields(moved(version, 'selectableFields')),
+    Subresources: toInternalSubresources(moved(version, 'subresources')),
+    AdditionalPrinterColumns: toInternalColumns(moved(version, 'additionalPrinterColumns')),
+    SelectableFields: toInternalFields(moved(version, 'selectableFields')),
   }))
   return invalid('spec.versions', shown.length === 0 ? null : shown, detail)
 }
 
 const shownOf = (schema: Json): Json =>
-  isSet(schema?.openAPIV3Schema) ? { OpenAPIV3Schema: shownSchema(schema.openAPIV3Schema) } : (schema ?? null)
+  isSet(schema?.openAPIV3Schema) ? { OpenAPIV3Schema: toInternalSchema(schema.openAPIV3Schema) } : (schema ?? null)
 
 function* hoisted(spec: Json, leave: Leeway, out: Errors): Steps<void> {
   const first: Json = listOf(spec.versions)[0]
@@ -164,7 +164,7 @@ function* hoisted(spec: Json, leave: Leeway, out: Errors): Steps<void> {
 }
 
 /** What an update lets through because it was there before. */
-interface Leeway extends SchemaLeeway {
+interface Leeway extends SchemaExemptions {
   /** The versions of the stored definition. */
   readonly old: readonly Json[]
 }
@@ -176,7 +176,7 @@ function leeway(crd: Json, old: Json): Leeway {
   // Most updates leave the schemas unchanged, and then they are not validated again.
   if (before.length === 0 || JSON.stringify(before) === JSON.stringify(crd.spec?.versions))
     return { ...STRICT, old: before }
-  return { old: before, ...schemaLeeway(before.map((version) => version.schema?.openAPIV3Schema)) }
+  return { old: before, ...findSchemaExemptions(before.map((version) => version.schema?.openAPIV3Schema)) }
 }
 
 const OWN = '`version.schema.openAPIV3Schema` is not included'
@@ -240,7 +240,7 @@ function* schema(version: Json, leave: Leeway, unchanged: boolean, path: string,
     if (root.type && root.type !== 'object') {
       out.push(invalid(`${at}.type`, root.type, `only "object" is allowed as the type ${why}`))
     } else if (Object.keys(root as object).some((field) => isSet(root[field]) && !ROOT_WITH_STATUS.includes(field))) {
-      out.push(invalid(at, shownSchema(root), `only ${ROOT_SHOWN} fields are allowed ${why}`))
+      out.push(invalid(at, toInternalSchema(root), `only ${ROOT_SHOWN} fields are allowed ${why}`))
     }
   }
   if (root.nullable) out.push(forbidden(`${at}.nullable`, 'nullable cannot be true at the root'))

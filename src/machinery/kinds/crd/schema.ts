@@ -28,7 +28,7 @@ interface Place {
 }
 
 /** What was stored before some rules were there, and stays allowed with it. */
-export interface SchemaLeeway {
+export interface SchemaExemptions {
   readonly anyType: boolean
   readonly anySet: boolean
   readonly anyKeys: boolean
@@ -36,7 +36,7 @@ export interface SchemaLeeway {
 }
 
 /** What an update may keep, by the stored schemas of all versions. */
-export function schemaLeeway(schemas: readonly Json[]): SchemaLeeway {
+export function findSchemaExemptions(schemas: readonly Json[]): SchemaExemptions {
   let [anyType, anySet, anyKeys, unpruned] = [false, false, false, false]
   const look = (schema: Json): void => {
     if (!isSet(schema) || typeof schema !== 'object') return
@@ -84,7 +84,7 @@ export function unsupported(schema: Json): string | undefined {
   return undefined
 }
 
-export interface SchemaChecks extends SchemaLeeway {
+export interface SchemaChecks extends SchemaExemptions {
   /** Whether rules are compiled: not while the schema is not structural. */
   readonly rules: boolean
   /** Whether single rules may cost more than they may today. */
@@ -163,7 +163,7 @@ function* visit(
   yield* ruleErrors(schema as SchemaProps, { path, root, uncorrelated: place.uncorrelated }, cel, found.rules)
 }
 
-function own(schema: Json, place: Place, path: string, { anyType }: SchemaLeeway, out: Errors): void {
+function own(schema: Json, place: Place, path: string, { anyType }: SchemaExemptions, out: Errors): void {
   if (!anyType && schema.type && !TYPES.includes(schema.type))
     out.push(notSupported(child(path, 'type'), schema.type, TYPES))
   if (isSet(schema.default) && place.noDefaults !== undefined) {
@@ -192,7 +192,7 @@ function mustBe(schema: Json, type: string, why: string, path: string, out: Erro
   out.push(schema.type ? invalid(at, schema.type, detail) : required(at, detail))
 }
 
-function extensions(schema: Json, path: string, leave: SchemaLeeway, out: Errors): void {
+function extensions(schema: Json, path: string, leave: SchemaExemptions, out: Errors): void {
   const preserve = 'x-kubernetes-preserve-unknown-fields'
   if (schema[preserve] === false) out.push(invalid(child(path, preserve), false, 'must be true or undefined'))
   const mapType: Json = schema['x-kubernetes-map-type']
@@ -204,7 +204,7 @@ function extensions(schema: Json, path: string, leave: SchemaLeeway, out: Errors
   listType(schema, path, leave, out)
 }
 
-function listType(schema: Json, path: string, leave: SchemaLeeway, out: Errors): void {
+function listType(schema: Json, path: string, leave: SchemaExemptions, out: Errors): void {
   const type: Json = schema['x-kubernetes-list-type']
   const keys: readonly string[] = listOf(schema['x-kubernetes-list-map-keys'])
   const items: Json = isSet(schema.items) && !Array.isArray(schema.items) ? schema.items : undefined

@@ -55,7 +55,7 @@ const LISTS: ReadonlySet<string> = new Set(['allOf', 'oneOf', 'anyOf'])
 const MAPS: ReadonlySet<string> = new Set(['properties', 'patternProperties', 'definitions'])
 const OPEN: ReadonlySet<string> = new Set(['additionalProperties', 'additionalItems'])
 
-export function shownSchema(schema: Json): Json {
+export function toInternalSchema(schema: Json): Json {
   const out: Json = {}
   for (const [shown, name, absent] of FIELDS) {
     const value: Json = schema[name]
@@ -65,25 +65,25 @@ export function shownSchema(schema: Json): Json {
 }
 
 function inner(name: string, value: Json): Json {
-  if (LISTS.has(name)) return value.map(shownSchema)
-  if (name === 'not') return shownSchema(value)
+  if (LISTS.has(name)) return value.map(toInternalSchema)
+  if (name === 'not') return toInternalSchema(value)
   if (name === 'items') {
     const many = Array.isArray(value)
-    return { Schema: many ? null : shownSchema(value), JSONSchemas: many ? value.map(shownSchema) : null }
+    return { Schema: many ? null : toInternalSchema(value), JSONSchemas: many ? value.map(toInternalSchema) : null }
   }
   if (OPEN.has(name)) {
     const flag = typeof value === 'boolean'
-    return { Allows: flag ? value : true, Schema: flag ? null : shownSchema(value) }
+    return { Allows: flag ? value : true, Schema: flag ? null : toInternalSchema(value) }
   }
-  if (name === 'x-kubernetes-validations') return value.map(shownRule)
+  if (name === 'x-kubernetes-validations') return value.map(toInternalRule)
   if (!MAPS.has(name)) return value
   const out: Json = {}
-  for (const key of Object.keys(value as object).toSorted()) setEntry(out, key, shownSchema(value[key]))
+  for (const key of Object.keys(value as object).toSorted()) setEntry(out, key, toInternalSchema(value[key]))
   return out
 }
 
 /** `subresources` of a version. */
-export function shownSubresources(subresources: Json): Json {
+export function toInternalSubresources(subresources: Json): Json {
   if (!isSet(subresources)) return null
   const { status, scale } = subresources
   const { specReplicasPath = '', statusReplicasPath = '', labelSelectorPath = null }: Json = scale ?? {}
@@ -96,7 +96,7 @@ export function shownSubresources(subresources: Json): Json {
 }
 
 /** `additionalPrinterColumns` of a version. */
-export function shownColumns(columns: Json): Json {
+export function toInternalColumns(columns: Json): Json {
   if (!isSet(columns)) return null
   return listOf(columns).map(
     ({ name = '', type = '', format = '', description = '', priority = 0, jsonPath = '' }) => ({
@@ -111,12 +111,12 @@ export function shownColumns(columns: Json): Json {
 }
 
 /** `selectableFields` of a version. */
-export function shownFields(fields: Json): Json {
+export function toInternalFields(fields: Json): Json {
   return isSet(fields) ? listOf(fields).map(({ jsonPath = '' }) => ({ JSONPath: jsonPath })) : null
 }
 
 /** A rule of `x-kubernetes-validations`. */
-export function shownRule(rule: Json): Json {
+export function toInternalRule(rule: Json): Json {
   return {
     Rule: rule.rule,
     Message: rule.message ?? '',

@@ -1,36 +1,36 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { accept, isAccepted, sharedSpec } from './accepted.ts'
+import { markValid, isKnownValid, sharedSpec } from './accepted.ts'
 import { takeText } from '../../text.ts'
 
 test('what was right is right with another hostname, if that is one', () => {
   const spec = { containers: [{ name: 'a' }], nodeSelector: { hostname: 'b' }, hostname: 'a', subdomain: 's' }
-  accept(spec, 'pod')
-  for (const hostname of ['a', 'web-0', 'x'.repeat(63)]) assert.ok(isAccepted({ ...spec, hostname }, 'pod'), hostname)
+  markValid(spec, 'pod')
+  for (const hostname of ['a', 'web-0', 'x'.repeat(63)]) assert.ok(isKnownValid({ ...spec, hostname }, 'pod'), hostname)
   for (const hostname of ['', 'A', 'a.b', '-', 'a"', 'x'.repeat(64)])
-    assert.ok(!isAccepted({ ...spec, hostname }, 'pod'))
+    assert.ok(!isKnownValid({ ...spec, hostname }, 'pod'))
   const { hostname: _, ...without } = spec
   for (const other of [without, { ...spec, subdomain: 't' }, { ...spec, nodeSelector: { hostname: 'a' } }])
-    assert.ok(!isAccepted(other, 'pod'))
-  assert.ok(!isAccepted(spec, 'mirror'))
+    assert.ok(!isKnownValid(other, 'pod'))
+  assert.ok(!isKnownValid(spec, 'mirror'))
 })
 
 test('a label that is the hostname, too, is part of what was right', () => {
   const spec = { nodeSelector: { hostname: 'a' }, hostname: 'a' }
-  accept(spec, 'pod')
-  assert.ok(isAccepted(spec, 'pod'))
+  markValid(spec, 'pod')
+  assert.ok(isKnownValid(spec, 'pod'))
   for (const other of ['b', 'A']) {
-    assert.ok(!isAccepted({ ...spec, hostname: other }, 'pod'))
-    assert.ok(!isAccepted({ ...spec, nodeSelector: { hostname: other } }, 'pod'))
+    assert.ok(!isKnownValid({ ...spec, hostname: other }, 'pod'))
+    assert.ok(!isKnownValid({ ...spec, nodeSelector: { hostname: other } }, 'pod'))
   }
 })
 
 test('equal specs that were found to be right are one, with one text', () => {
   const made = () => ({ containers: [{ name: 'shared' }] })
   const [one, other, unseen] = [made(), made(), made()]
-  accept(one, 'pod')
+  markValid(one, 'pod')
   assert.equal(sharedSpec(one), one)
-  assert.ok(isAccepted(other, 'pod'))
+  assert.ok(isKnownValid(other, 'pod'))
   assert.equal(sharedSpec(other), one)
   assert.equal(sharedSpec(unseen), unseen)
   const text = JSON.stringify(one)

@@ -37,7 +37,7 @@ function textOf(spec: Spec): string {
 }
 
 /** Whether an equal spec was right under the same rules. */
-export function isAccepted(spec: Spec, rules: string): boolean {
+export function isKnownValid(spec: Spec, rules: string): boolean {
   const text = textOf(spec)
   const known = accepted.get(text)
   if (known === undefined) return false
@@ -62,7 +62,7 @@ export function sharedSpec(spec: Spec): Spec {
 }
 
 /** Remembers a spec that is right. */
-export function accept(spec: Spec, rules: string): void {
+export function markValid(spec: Spec, rules: string): void {
   const text = textOf(spec)
   if (text.length > MAX_LENGTH) return
   const known = accepted.get(text)

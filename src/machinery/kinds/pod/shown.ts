@@ -3,7 +3,7 @@ import { isSet, sortedMap } from '../json.ts'
 import type { Json } from '../json.ts'
 
 /** A metav1.LabelSelector as Go writes it. */
-export function shownSelector(selector: Json): Json {
+export function toInternalSelector(selector: Json): Json {
   if (!isSet(selector)) return null
   return {
     ...(Object.keys((selector.matchLabels ?? {}) as object).length > 0

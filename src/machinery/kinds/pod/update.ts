@@ -2,7 +2,7 @@
 import { child, forbidden, index, invalid, required } from '../../field.ts'
 import type { Errors } from '../checks.ts'
 import { sameAs } from '../equal.ts'
-import { shownAs, shownListAs } from '../internal.ts'
+import { toInternalValue, toInternalList } from '../internal.ts'
 import { entriesOf, entry, isSet, listOf, same, sortedMap } from '../json.ts'
 import type { Json } from '../json.ts'
 import { podAnnotationsUpdate } from './annotations.ts'
@@ -116,12 +116,18 @@ function gatedNodeAffinity(now: Json, before: Json, out: Errors): void {
   if (old.length === 0) return
   if (old.length !== terms.length) {
     const detail = 'no additions/deletions to non-empty NodeSelectorTerms list are allowed'
-    out.push(invalid(path, terms.length === 0 ? null : shownListAs(TERM, terms), detail))
+    out.push(invalid(path, terms.length === 0 ? null : toInternalList(TERM, terms), detail))
     return
   }
   old.forEach((term, i) => {
     if (onlyAdds(terms[i], term)) return
-    out.push(invalid(index(path, i), shownAs(TERM, terms[i]), 'only additions are allowed (no mutations or deletions)'))
+    out.push(
+      invalid(
+        index(path, i),
+        toInternalValue(TERM, terms[i]),
+        'only additions are allowed (no mutations or deletions)',
+      ),
+    )
   })
 }
 

@@ -7,7 +7,7 @@ import { entry, isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
 import { labels } from '../labels.ts'
 import { annotations } from '../metadata.ts'
-import { accept, isAccepted } from './accepted.ts'
+import { markValid, isKnownValid } from './accepted.ts'
 import { annotationsMatchFields, MIRROR, podAnnotations } from './annotations.ts'
 import { trimmedImage } from './containers.ts'
 import { podSpec, TEMPLATE_RULES } from './spec.ts'
@@ -22,7 +22,7 @@ export function validatePod(pod: Json, old?: Json): Errors {
   // A generic ephemeral volume's claim is named after the pod: such a spec is not the same in another one.
   const memo = old === undefined && out.length === 0 && !listOf(spec.volumes).some((volume) => isSet(volume.ephemeral))
   const rules = mirror ? 'mirror' : 'pod'
-  if (memo && isAccepted(spec, rules)) {
+  if (memo && isKnownValid(spec, rules)) {
     annotationsMatchFields(metadata.annotations, spec, 'spec', out)
     return out
   }
@@ -47,7 +47,7 @@ export function validatePod(pod: Json, old?: Json): Errors {
   if (spec.nodeName && listOf(spec.schedulingGates).length > 0) {
     out.push(forbidden('spec.nodeName', 'cannot be set until all schedulingGates have been cleared'))
   }
-  if (memo && out.length === 0) accept(spec, rules)
+  if (memo && out.length === 0) markValid(spec, rules)
   annotationsMatchFields(metadata.annotations, spec, 'spec', out)
   return out
 }

@@ -6,7 +6,7 @@ import { ipWarnings } from '../ip-warnings.ts'
 import { entriesOf, entry, isSet, listOf } from '../json.ts'
 import type { Json } from '../json.ts'
 import { deprecatedNodeLabel } from '../node-labels.ts'
-import { accept, isAccepted } from './accepted.ts'
+import { markValid, isKnownValid } from './accepted.ts'
 import { containerAnnotationWarnings, podSeccompWarning } from './annotations.ts'
 import { eachContainer } from './security.ts'
 import { volumePathWarnings } from './volumes/paths.ts'
@@ -66,9 +66,9 @@ export function newPodWarnings(pod: Json): string[] {
   // Those are checked together with the spec.
   const noted = Object.keys(pod.metadata.annotations ?? {}).some((name) => name.includes(KUBERNETES))
   if (noted || !isSet(spec)) return podWarnings(pod)
-  if (isAccepted(spec, 'silent')) return []
+  if (isKnownValid(spec, 'silent')) return []
   const out = podWarnings(pod)
-  if (out.length === 0) accept(spec, 'silent')
+  if (out.length === 0) markValid(spec, 'silent')
   return out
 }
 

@@ -3,7 +3,7 @@ import { invalid } from '../../field.ts'
 import type { Errors } from '../checks.ts'
 import type { KindRules } from '../contract.ts'
 import { sameAs } from '../equal.ts'
-import { shownAs } from '../internal.ts'
+import { toInternalValue } from '../internal.ts'
 import { listOf, same } from '../json.ts'
 import type { Json } from '../json.ts'
 import { keepMetadata } from '../metadata.ts'
@@ -74,6 +74,6 @@ export const resourceClaimTemplateRules: KindRules = {
   validateUpdate: (template, old) =>
     sameAs(TEMPLATE, template['spec'], old['spec'])
       ? []
-      : [invalid('spec', shownAs(TEMPLATE, template['spec']), 'field is immutable')],
+      : [invalid('spec', toInternalValue(TEMPLATE, template['spec']), 'field is immutable')],
   generation: false,
 }

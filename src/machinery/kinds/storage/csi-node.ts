@@ -3,7 +3,7 @@ import { child, duplicate, index, invalid, required } from '../../field.ts'
 import { nonNegative, qualifiedName } from '../checks.ts'
 import type { Errors } from '../checks.ts'
 import type { KindRules } from '../contract.ts'
-import { shownAs } from '../internal.ts'
+import { toInternalValue } from '../internal.ts'
 import { isSet, listOf, same } from '../json.ts'
 import type { Json } from '../json.ts'
 import { keepMetadata } from '../metadata.ts'
@@ -74,7 +74,7 @@ export const csiNodeRules: KindRules = {
       for (const one of drivers) {
         const [was, is] = [before, one].map(({ allocatable: _count, ...fixed }) => fixed as Json)
         if (before.name !== one.name || same(was, is)) continue
-        out.push(invalid('spec.drivers', shownAs(DRIVER, is), 'field is immutable'))
+        out.push(invalid('spec.drivers', toInternalValue(DRIVER, is), 'field is immutable'))
       }
     }
     return out

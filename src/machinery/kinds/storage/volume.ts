@@ -6,7 +6,7 @@ import type { KindRules } from '../contract.ts'
 import { isSet, same } from '../json.ts'
 import type { Json } from '../json.ts'
 import { defaultPlugins, fill } from '../pod/defaults.ts'
-import { shownAs } from '../internal.ts'
+import { toInternalValue } from '../internal.ts'
 import { sameButStableLabels } from '../node-labels.ts'
 import { roundList } from '../resources.ts'
 import { VOLUME_SOURCE_FIELDS, validateVolumeSpec } from './volume-spec.ts'
@@ -55,7 +55,7 @@ export const persistentVolumeRules: KindRules = {
     immutable(spec.volumeMode, before.volumeMode, 'volumeMode', out)
     if (isSet(before.nodeAffinity) && !sameAffinity(spec.nodeAffinity, before.nodeAffinity)) {
       const affinity: Json = spec.nodeAffinity
-      const shown: Json = isSet(affinity) ? shownAs('io.k8s.api.core.v1.VolumeNodeAffinity', affinity) : null
+      const shown: Json = isSet(affinity) ? toInternalValue('io.k8s.api.core.v1.VolumeNodeAffinity', affinity) : null
       out.push(invalid('nodeAffinity', shown, 'field is immutable, except for updating from beta label to GA'))
     }
     if (isSet(before.volumeAttributesClassName) && !isSet(spec.volumeAttributesClassName)) {

@@ -1,10 +1,10 @@
 /** Reconcile step: starts the control plane, or applies changed settings to the running one. */
-import type { Incoming } from '../../../cluster/backup/restore.ts'
-import { OutdatedError } from '../../../cluster/storage/revision-check.ts'
+import type { RestoreSource } from '../../../cluster/backup/restore.ts'
+import { StaleStateError } from '../../../cluster/storage/revision-check.ts'
 import type { ControlPlane, ControlPlaneSpec } from '../../engines/engine.ts'
-import { addressOf } from '../../networking/address.ts'
-import { choices, decisionOf, Undecided } from '../../state/recovery.ts'
-import { accessOf } from '../authentication-audit.ts'
+import { toApiServerAddress } from '../../networking/address.ts'
+import { RECOVERY_HINT, getRecoveryDecision, RecoveryRequiredError } from '../../state/recovery.ts'
+import { resolveAuthenticationAndAudit } from '../authentication-audit.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
 import { getPauseStart } from '../pause-status.ts'
 import type { RunningCluster } from '../tracker.ts'
@@ -16,16 +16,16 @@ export type ConfiguredControlPlane = Pick<RunningCluster, 'plane' | 'controlPlan
 /** Lets the engine create the storage of a new cluster while the host Service is being created. */
 export function prewarmControlPlane({ engines }: ReconcileContext, { object, state, running }: Reconciliation): void {
   if (running === undefined && state.state === 'new' && object.spec.nodes !== 'own')
-    engines[object.spec.engine].expect?.(state.id)
+    engines[object.spec.engine].prewarm?.(state.id)
 }
 
-/** @throws Unacceptable, Undecided */
+/** @throws Unacceptable, RecoveryRequiredError */
 export async function ensureControlPlane(
   context: ReconcileContext,
   current: Reconciliation,
   settings: ResolvedSettings,
   addresses: ApiAddresses,
-  backup: Incoming | undefined,
+  backup: RestoreSource | undefined,
 ): Promise<ConfiguredControlPlane> {
   const { object, state, running } = current
   const spec = buildSpec(context, current, settings, addresses)
@@ -71,13 +71,13 @@ function buildSpec(
     ],
     serviceIp: service.addresses[0],
     storeLimit,
-    ...((nodes === 'own' || mixed) && { ownNodes: addressOf(exposure?.endpoint), mixed }),
+    ...((nodes === 'own' || mixed) && { ownNodes: toApiServerAddress(exposure?.endpoint), mixed }),
     pods: {
       walls: isolation,
       rules: syncer.rules,
       ...(isolation.quota !== undefined && { overheads: syncer.overheads }),
     },
-    ...accessOf(object.spec, authenticationText),
+    ...resolveAuthenticationAndAudit(object.spec, authenticationText),
   }
 }
 
@@ -89,14 +89,18 @@ async function start(
 ): Promise<ControlPlane> {
   const revision = Math.max(object.status?.state?.revision ?? 0, syncer.newestOnHost(id))
   // An in-memory state starts empty in every process, which is not a data loss.
-  const mayBeOlder = spec.incoming !== undefined || volatile || state === 'lost' || decisionOf(object) !== undefined
+  const mayBeOlder =
+    spec.incoming !== undefined || volatile || state === 'lost' || getRecoveryDecision(object) !== undefined
   const older = mayBeOlder ? 'accept' : 'refuse'
-  const pausedAt = object.spec.nodes === 'own' ? undefined : getPauseStart(statusWriter.latest(object))
+  const pausedAt = object.spec.nodes === 'own' ? undefined : getPauseStart(statusWriter.getLatest(object))
   try {
     const seen = revision > 0 && { seen: { revision, older } as const }
     return await engines[object.spec.engine].ensure({ ...spec, ...seen, ...(pausedAt !== undefined && { pausedAt }) })
   } catch (error) {
-    if (!(error instanceof OutdatedError)) throw error
-    throw new Undecided('StateOutdated', `${error.message}. Nothing was changed on the host. ${choices}`)
+    if (!(error instanceof StaleStateError)) throw error
+    throw new RecoveryRequiredError(
+      'StateOutdated',
+      `${error.message}. Nothing was changed on the host. ${RECOVERY_HINT}`,
+    )
   }
 }

@@ -1,16 +1,16 @@
 /** Reconcile step: gives the API server its addresses on the host, and publishes them once it listens. */
 import { withServer } from '../../../cluster/pki/kubeconfig.ts'
-import { Unacceptable } from '../../api/errors.ts'
+import { InvalidSpecError } from '../../api/errors.ts'
 import { getUid } from '../../api/ids.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
 import { expose, ExposeError, type Exposure } from '../../networking/exposure.ts'
-import { FrontTaken, type Front } from '../../networking/host-services.ts'
+import { ServiceNameTakenError, type ControlPlaneService } from '../../networking/host-services.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
 import { writeKubeconfig, type KubeconfigSecret } from '../kubeconfig-secret.ts'
 
 export interface ApiAddresses {
   /** The API server's Service on the host. */
-  readonly service: Front
+  readonly service: ControlPlaneService
   /** Undefined without `spec.expose`. */
   readonly exposure: Exposure | undefined
 }
@@ -26,7 +26,7 @@ export interface Publication {
 export async function exposeApiServer(context: ReconcileContext, current: Reconciliation): Promise<ApiAddresses> {
   const { object, owner, state } = current
   const service = await context.services.ensure(owner, 'api').catch((error: unknown) => {
-    throw error instanceof FrontTaken ? new Unacceptable(error.message) : error
+    throw error instanceof ServiceNameTakenError ? new InvalidSpecError(error.message) : error
   })
   // The control plane and the sync session read their addresses when they start.
   if (reportAddressChanges(context, current) && current.running !== undefined) {
@@ -58,8 +58,8 @@ export function publishEndpoint(
   const ports = { https: plane.endpoint.port }
   const written = Promise.all([
     writeKubeconfig(host, object, withServer(plane.kubeconfig, endpoint), context.now()),
-    services.lead(owner, service, 'api', ports),
-    exposure?.service && services.lead(owner, { ...service, name: exposure.service }, 'api', ports),
+    services.setEndpoints(owner, service, 'api', ports),
+    exposure?.service && services.setEndpoints(owner, { ...service, name: exposure.service }, 'api', ports),
     plane.kept,
   ]).then(([secret]) => secret)
   // The caller awaits the promise only after the sync step, so an earlier failure must not count as unhandled.

@@ -1,6 +1,6 @@
 /** Reconcile step for a deleted VirtualCluster: removes its state and its host objects, then its finalizer. */
 import { getUid, toStateId } from '../../api/ids.ts'
-import { STATE, type VirtualCluster } from '../../api/virtual-cluster.ts'
+import { STATE_ANNOTATION, type VirtualCluster } from '../../api/virtual-cluster.ts'
 import { keyOf, type Tombstone } from '../../state/registry.ts'
 import type { ReconcileContext } from '../context.ts'
 import { deleteKubeconfig } from '../kubeconfig-secret.ts'
@@ -9,16 +9,16 @@ export async function finalize(context: ReconcileContext, object: VirtualCluster
   const { host, states, statusWriter, services, tracker } = context
   const { namespace, name, annotations } = object.metadata
   const { id } = states.identify(object)
-  await statusWriter.mark(object, toStateId(annotations?.[STATE] ?? id), true)
-  await statusWriter.status(object, 'Terminating', {}, [
+  await statusWriter.ensureMetadata(object, toStateId(annotations?.[STATE_ANNOTATION] ?? id), true)
+  await statusWriter.updateStatus(object, 'Terminating', {}, [
     ['Ready', 'False', 'Terminating', "the virtual cluster's objects are being removed from the host cluster"],
   ])
-  const engine = states.madeWith(object, id).engine ?? object.spec.engine
+  const engine = states.getCreationSettings(object, id).engine ?? object.spec.engine
   tracker.forgetUid(getUid(object))
   await deleteState(context, { id, engine, of: keyOf(object) })
   await services.remove({ namespace: namespace!, name: name! })
   await deleteKubeconfig(host, object)
-  await statusWriter.letGo(object)
+  await statusWriter.removeFinalizer(object)
   tracker.forgetName(keyOf(object))
 }
 
@@ -26,7 +26,7 @@ export async function finalize(context: ReconcileContext, object: VirtualCluster
 export async function deleteState(context: ReconcileContext, tombstone: Tombstone): Promise<void> {
   const { states, syncer, dns, exposures, engines, transfers, tracker, signal } = context
   const { id, engine } = tombstone
-  await states.condemn(tombstone)
+  await states.addTombstone(tombstone)
   syncer.remove(id)
   await syncer.purge(id, signal)
   await dns.close(id)
@@ -36,5 +36,5 @@ export async function deleteState(context: ReconcileContext, tombstone: Tombston
   syncer.remove(id)
   await transfers.forget(id)
   tracker.running.delete(id)
-  await states.buried(id)
+  await states.removeTombstone(id)
 }

@@ -1,32 +1,32 @@
 /** Reconcile step for `spec.paused`: stops the pods, then the control plane. pause-status.ts describes the phases. */
-import { Unacceptable } from '../../api/errors.ts'
+import { InvalidSpecError } from '../../api/errors.ts'
 import type { StateId } from '../../api/ids.ts'
 import type { VirtualCluster } from '../../api/virtual-cluster.ts'
 import type { ReconcileContext } from '../context.ts'
 import { areAllStuck, describePausing, getPauseStart, getPollDelayMs, PAUSED, SYNC_PAUSED } from '../pause-status.ts'
 
-/** @throws Unacceptable if the state is kept only in memory */
+/** @throws InvalidSpecError if the state is kept only in memory */
 export async function pause(context: ReconcileContext, object: VirtualCluster, id: StateId): Promise<void> {
   const { tracker, syncer, statusWriter } = context
   if (context.volatile)
-    throw new Unacceptable(
+    throw new InvalidSpecError(
       'spec.paused: the manager runs with --store memory, so a pause would lose all data; set spec.paused to false',
     )
   const running = tracker.running.get(id)
   // The new entry cancels the syncer's deferred start, and makes the sync step add the cluster to the syncer again.
   if (running !== undefined) tracker.running.set(id, { ...running, syncFingerprint: undefined })
   syncer.remove(id)
-  if (getPauseStart(statusWriter.latest(object)) === undefined)
-    await statusWriter.status(object, 'Pausing', {}, [describePausing([], context.now()), SYNC_PAUSED])
+  if (getPauseStart(statusWriter.getLatest(object)) === undefined)
+    await statusWriter.updateStatus(object, 'Pausing', {}, [describePausing([], context.now()), SYNC_PAUSED])
   if (!(await drain(context, object, id))) return
-  if (statusWriter.latest(object).status?.phase !== 'Paused')
+  if (statusWriter.getLatest(object).status?.phase !== 'Paused')
     context.event(object, 'Normal', 'Paused', 'the virtual cluster was paused')
-  await statusWriter.status(object, 'Paused', {}, [PAUSED, SYNC_PAUSED])
+  await statusWriter.updateStatus(object, 'Paused', {}, [PAUSED, SYNC_PAUSED])
 }
 
 /** A resume first completes a pause that is in progress. Returns whether the cluster may start. */
 export async function completePause(context: ReconcileContext, object: VirtualCluster, id: StateId): Promise<boolean> {
-  const latest = context.statusWriter.latest(object)
+  const latest = context.statusWriter.getLatest(object)
   return getPauseStart(latest) === undefined || latest.status?.phase === 'Paused' || drain(context, object, id)
 }
 
@@ -37,7 +37,7 @@ async function drain(context: ReconcileContext, object: VirtualCluster, id: Stat
   const now = context.now()
   if (areAllStuck(pods, now)) await tracker.stop(id, object.spec.engine)
   if (pods.length === 0) return true
-  await statusWriter.status(object, 'Pausing', {}, [describePausing(pods, now), SYNC_PAUSED])
-  context.requeue(object, getPollDelayMs(now - (getPauseStart(statusWriter.latest(object)) ?? now)))
+  await statusWriter.updateStatus(object, 'Pausing', {}, [describePausing(pods, now), SYNC_PAUSED])
+  context.requeue(object, getPollDelayMs(now - (getPauseStart(statusWriter.getLatest(object)) ?? now)))
   return false
 }

@@ -1,8 +1,8 @@
 /** Reconcile step: ensures that a control plane starts with its own state or from a backup, never silently with an empty one. */
-import type { Incoming } from '../../../cluster/backup/restore.ts'
+import type { RestoreSource } from '../../../cluster/backup/restore.ts'
 import type { StateId } from '../../api/ids.ts'
-import { LOST_STATE, type VirtualCluster } from '../../api/virtual-cluster.ts'
-import { decisionOf, demandState, Undecided } from '../../state/recovery.ts'
+import { LOST_STATE_ANNOTATION, type VirtualCluster } from '../../api/virtual-cluster.ts'
+import { getRecoveryDecision, requireState, RecoveryRequiredError } from '../../state/recovery.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
 
 /** Reports a pending restore in the status. */
@@ -12,33 +12,33 @@ export async function reportRestore(
   id: StateId,
 ): Promise<void> {
   // The message of a failure is more useful, so it stays until the failure is resolved.
-  if (transfers.incoming(id) === undefined || object.status?.phase === 'Failed') return
-  await statusWriter.status(object, 'Pending', {}, [
+  if (transfers.getPendingRestore(id) === undefined || object.status?.phase === 'Failed') return
+  await statusWriter.updateStatus(object, 'Pending', {}, [
     ['Ready', 'False', 'Restoring', 'restoring the virtual cluster from a backup'],
   ])
 }
 
 /**
  * Returns the backup to restore, if there is one, and stops a running control plane for it.
- * @throws Undecided if the state is lost or its backup has not been uploaded yet
+ * @throws RecoveryRequiredError if the state is lost or its backup has not been uploaded yet
  */
 export async function recoverState(
   { transfers, tracker }: ReconcileContext,
   current: Reconciliation,
-): Promise<Incoming | undefined> {
+): Promise<RestoreSource | undefined> {
   const { object, state } = current
-  const pending = transfers.incoming(state.id)
+  const pending = transfers.getPendingRestore(state.id)
   const backup = pending && { ...pending, running: current.running !== undefined }
   if (current.running !== undefined) {
     if (backup === undefined) return undefined
     await tracker.stop(state.id, object.spec.engine)
     current.running = undefined
   }
-  if (state.state !== 'kept' && transfers.awaited(object) && decisionOf(object) === undefined)
-    throw new Undecided(
+  if (state.state !== 'kept' && transfers.isRestoreRequested(object) && getRecoveryDecision(object) === undefined)
+    throw new RecoveryRequiredError(
       'Restoring',
-      `the virtual cluster is waiting for a backup to be uploaded. If the upload failed, run the restore again, or annotate the virtual cluster with ${LOST_STATE}=discard to start without the backup.`,
+      `the virtual cluster is waiting for a backup to be uploaded. If the upload failed, run the restore again, or annotate the virtual cluster with ${LOST_STATE_ANNOTATION}=discard to start without the backup.`,
     )
-  demandState(object, state)
+  requireState(object, state)
   return backup
 }

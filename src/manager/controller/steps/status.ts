@@ -1,12 +1,17 @@
 /** Reconcile step: reports the outcome in the VirtualCluster's status and events. */
 import { KUBERNETES_VERSION } from '../../../cluster/version.ts'
 import { equalJson } from '../../../machinery/equality.ts'
-import { Unacceptable } from '../../api/errors.ts'
-import type { Finding } from '../../api/reasons.ts'
-import { DOOR, LOST_STATE, TRANSFER, type VirtualCluster } from '../../api/virtual-cluster.ts'
+import { InvalidSpecError } from '../../api/errors.ts'
+import type { ConditionUpdate } from '../../api/reasons.ts'
+import {
+  BACKUP_ENDPOINT_ANNOTATION,
+  LOST_STATE_ANNOTATION,
+  TRANSFER_ANNOTATION,
+  type VirtualCluster,
+} from '../../api/virtual-cluster.ts'
 import type { ControlPlane } from '../../engines/engine.ts'
-import { confinement } from '../../isolation/namespace-scope.ts'
-import type { Undecided } from '../../state/recovery.ts'
+import { describeNamespaceScope } from '../../isolation/namespace-scope.ts'
+import type { RecoveryRequiredError } from '../../state/recovery.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
 import { reportExceededQuota } from '../quota-change.ts'
 import type { ApiAddresses, Publication } from './expose.ts'
@@ -30,7 +35,7 @@ export async function reportRunning(
     throw error
   })
 
-  const { status } = statusWriter.latest(object)
+  const { status } = statusWriter.getLatest(object)
   const wasRunning = status?.phase === 'Running'
   const hasOwnNodes = object.spec.nodes === 'own'
   const { quota } = isolation
@@ -53,12 +58,12 @@ export async function reportRunning(
     kubeconfigSecret: secret.name,
     state: previous !== undefined && previous.volatile === observed.volatile ? previous : observed,
   }
-  const scope = confinement(context.host)
+  const scope = describeNamespaceScope(context.host)
   const serving = `the API server is serving at ${endpoint}`
   // These writes may be concurrent, because an annotation of the VirtualCluster already names the state.
   await Promise.all([
     wasStarted ? recordState(context, current) : undefined,
-    statusWriter.status(object, 'Running', fields, [
+    statusWriter.updateStatus(object, 'Running', fields, [
       ['Ready', 'True', 'Serving', serving],
       hasOwnNodes
         ? [
@@ -69,9 +74,9 @@ export async function reportRunning(
           ]
         : ['Synced', 'True', 'Syncing', 'pods are synced to the host cluster'],
       ...storeConditions,
-      ...context.exposures.observe(state.id, statusWriter.latest(object), exposure, plane),
+      ...context.exposures.observe(state.id, statusWriter.getLatest(object), exposure, plane),
       ...(secret.copiesEnd === undefined ? [] : [describeRenewal(secret.name, secret.copiesEnd)]),
-      ...(scope === undefined ? [] : [['Limited', 'True', 'NamedNamespaces', scope.means] as const]),
+      ...(scope === undefined ? [] : [['Limited', 'True', 'NamedNamespaces', scope.restrictions] as const]),
     ]),
   ])
   if (!wasRunning) context.event(object, 'Normal', 'Running', serving)
@@ -81,18 +86,18 @@ export async function reportRunning(
 export function reportWaiting(
   context: ReconcileContext,
   object: VirtualCluster,
-  { reason, message }: Undecided,
+  { reason, message }: RecoveryRequiredError,
 ): Promise<void> {
   if (object.status?.conditions?.find(({ type }) => type === 'Ready')?.message !== message)
     context.event(object, 'Warning', reason, message)
-  return context.statusWriter.status(object, 'Waiting', {}, [['Ready', 'False', reason, message]])
+  return context.statusWriter.updateStatus(object, 'Waiting', {}, [['Ready', 'False', reason, message]])
 }
 
 export function reportFailure(context: ReconcileContext, object: VirtualCluster, error: unknown): Promise<void> {
   const message = error instanceof Error ? error.message : String(error)
-  const reason = error instanceof Unacceptable ? 'Invalid' : 'Error'
+  const reason = error instanceof InvalidSpecError ? 'Invalid' : 'Error'
   context.event(object, 'Warning', 'Failed', message)
-  return context.statusWriter.status(object, 'Failed', {}, [['Ready', 'False', reason, message]])
+  return context.statusWriter.updateStatus(object, 'Failed', {}, [['Ready', 'False', reason, message]])
 }
 
 /** Binds the state to the VirtualCluster, then removes the recovery and restore annotations that the start has fulfilled. */
@@ -101,10 +106,13 @@ async function recordState(
   { object, state }: Reconciliation,
 ): Promise<void> {
   await states.record(object, state.id)
-  await statusWriter.settle(object, [LOST_STATE, ...(transfers.awaited(object) ? [TRANSFER, DOOR] : [])])
+  await statusWriter.removeAnnotations(object, [
+    LOST_STATE_ANNOTATION,
+    ...(transfers.isRestoreRequested(object) ? [TRANSFER_ANNOTATION, BACKUP_ENDPOINT_ANNOTATION] : []),
+  ])
 }
 
-function describeRenewal(secret: string, end: string): Finding {
+function describeRenewal(secret: string, end: string): ConditionUpdate {
   const message = `certificates were renewed: earlier copies of the kubeconfig expire at ${end}; get the new kubeconfig from the Secret ${secret}`
   return ['Renewed', 'True', 'CopiesEnd', message]
 }

@@ -1,5 +1,5 @@
 /** Reconcile step: registers the cluster with the syncer and with DNS, and records it as running. */
-import type { Use } from '../../../cluster/contract.ts'
+import type { StartKind } from '../../../cluster/contract.ts'
 import { placement } from '../../../syncer/translate/placement.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
 import type { RunningCluster } from '../tracker.ts'
@@ -38,7 +38,7 @@ export async function ensureSync(
 
   const immutableFingerprint = fingerprintImmutableFields(object.spec)
   const entry: RunningCluster = { plane, immutableFingerprint, controlPlaneFingerprint, syncFingerprint, weight }
-  const startSyncing = async (use: Use): Promise<void> => {
+  const startSyncing = async (use: StartKind): Promise<void> => {
     // A deferred start is obsolete once its entry has been replaced or removed.
     if (use !== 'now' && tracker.running.get(id) !== entry) return
     await syncer.add(

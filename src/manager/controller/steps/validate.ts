@@ -1,17 +1,17 @@
 /** Reconcile step: rejects a spec that cannot run, and resolves the settings that it refers to. */
-import type { Walls } from '../../../syncer/policy/isolation.ts'
-import { Unacceptable } from '../../api/errors.ts'
+import type { IsolationPolicy } from '../../../syncer/policy/isolation.ts'
+import { InvalidSpecError } from '../../api/errors.ts'
 import { getUid } from '../../api/ids.ts'
-import { MAX_NAME, type VirtualCluster, type VirtualClusterSpec } from '../../api/virtual-cluster.ts'
-import { confinement } from '../../isolation/namespace-scope.ts'
-import { IsolationError, wallsOf } from '../../isolation/profiles.ts'
-import { ReferenceError } from '../config-references.ts'
+import { MAX_NAME_LENGTH, type VirtualCluster, type VirtualClusterSpec } from '../../api/virtual-cluster.ts'
+import { describeNamespaceScope } from '../../isolation/namespace-scope.ts'
+import { IsolationError, resolveIsolation } from '../../isolation/profiles.ts'
+import { ConfigReferenceError } from '../config-references.ts'
 import type { ReconcileContext, Reconciliation } from '../context.ts'
 
 export interface ResolvedSettings {
   /** The content that `spec.authenticationFrom` refers to, if the field is set. */
   readonly authenticationText: string | undefined
-  readonly isolation: Walls
+  readonly isolation: IsolationPolicy
 }
 
 export function fingerprintImmutableFields(spec: VirtualClusterSpec): string {
@@ -19,42 +19,46 @@ export function fingerprintImmutableFields(spec: VirtualClusterSpec): string {
   return JSON.stringify([engine, placement, nodeView, nodes])
 }
 
-/** @throws Unacceptable if the spec is invalid or an immutable field has changed */
+/** @throws InvalidSpecError if the spec is invalid or an immutable field has changed */
 export function validateSpec({ host, states }: ReconcileContext, { object, state, running }: Reconciliation): void {
   const { spec, metadata } = object
   const name = metadata.name!
-  const scope = confinement(host)
-  if (name.length > MAX_NAME)
-    throw new Unacceptable(`metadata.name has ${name.length} characters; use a name of at most ${MAX_NAME} characters`)
+  const scope = describeNamespaceScope(host)
+  if (name.length > MAX_NAME_LENGTH)
+    throw new InvalidSpecError(
+      `metadata.name has ${name.length} characters; use a name of at most ${MAX_NAME_LENGTH} characters`,
+    )
   if (scope !== undefined && spec.placement !== 'single')
-    throw new Unacceptable(
+    throw new InvalidSpecError(
       `spec.placement ${spec.placement} creates namespaces on the host, but ${scope.where}; recreate the virtual cluster with placement single`,
     )
   if (spec.nodes === 'own' && spec.isolation !== undefined)
-    throw new Unacceptable(
+    throw new InvalidSpecError(
       'spec.isolation applies only to pods on the host and cannot be used with spec.nodes: own; remove it',
     )
   if (running !== undefined && running.immutableFingerprint !== fingerprintImmutableFields(spec))
-    throw new Unacceptable(
+    throw new InvalidSpecError(
       'spec.engine, spec.placement, spec.nodeView and spec.nodes cannot be changed; restore the previous values, or delete and recreate the virtual cluster',
     )
-  const original = states.madeWith(object, state.id)
+  const original = states.getCreationSettings(object, state.id)
   for (const field of ['engine', 'placement'] as const) {
     if (original[field] !== undefined && original[field] !== spec[field])
-      throw new Unacceptable(`spec.${field} was ${original[field]} and cannot be changed; restore the previous value`)
+      throw new InvalidSpecError(
+        `spec.${field} was ${original[field]} and cannot be changed; restore the previous value`,
+      )
   }
 }
 
-/** @throws Unacceptable */
+/** @throws InvalidSpecError */
 export async function resolveSettings(
   context: ReconcileContext,
   { object, owner }: Reconciliation,
 ): Promise<ResolvedSettings> {
   const authenticationText = await readAuthenticationText(context, object)
   try {
-    return { authenticationText, isolation: wallsOf(object.spec.isolation, owner, context.isolation) }
+    return { authenticationText, isolation: resolveIsolation(object.spec.isolation, owner, context.isolation) }
   } catch (error) {
-    throw error instanceof IsolationError ? new Unacceptable(error.message) : error
+    throw error instanceof IsolationError ? new InvalidSpecError(error.message) : error
   }
 }
 
@@ -68,11 +72,13 @@ async function readAuthenticationText(
     return undefined
   }
   if (spec.authentication !== undefined)
-    throw new Unacceptable('spec.authentication and spec.authenticationFrom are mutually exclusive; remove one of them')
+    throw new InvalidSpecError(
+      'spec.authentication and spec.authenticationFrom are mutually exclusive; remove one of them',
+    )
   try {
     return await references.read(getUid(object), metadata.namespace!, spec.authenticationFrom)
   } catch (error) {
-    if (error instanceof ReferenceError) throw new Unacceptable(`spec.authenticationFrom: ${error.message}`)
+    if (error instanceof ConfigReferenceError) throw new InvalidSpecError(`spec.authenticationFrom: ${error.message}`)
     throw error
   }
 }

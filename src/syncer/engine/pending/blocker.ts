@@ -1,12 +1,12 @@
 /** The reasons why a tenant object is not on the host. The syncer's events and `tenantry explain` share these messages. */
-import { ConnectionError, ForeignAnswer, isAway } from '../../../client/errors.ts'
+import { ConnectionError, NotKubernetesError, isUnavailable } from '../../../client/errors.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { StatusError } from '../../../machinery/status.ts'
-import type { Complaint } from '../warning-events.ts'
+import type { EventReason } from '../warning-events.ts'
 
 /** `SyncDelayed` often clears without help, so it is reported after a grace period. The other reasons are reported at once. */
 export interface Blocker {
-  readonly reason: Extract<Complaint, 'NotSynced' | 'SyncError' | 'SyncDelayed'>
+  readonly reason: Extract<EventReason, 'NotSynced' | 'SyncError' | 'SyncDelayed'>
   readonly message: string
 }
 
@@ -53,13 +53,15 @@ export class BlockedError extends Error {
  */
 export function describeError(error: unknown, rename: (message: string) => string): Blocker {
   if (error instanceof BlockedError) return error.blocker
-  if (error instanceof ConnectionError || error instanceof ForeignAnswer)
+  if (error instanceof ConnectionError || error instanceof NotKubernetesError)
     return delayed("the host's API server is unreachable; the syncer keeps retrying")
   if (!(error instanceof StatusError))
     return delayed("the sync failed and is retried; the host administrator finds the error in the manager's log")
   const message = rename(error.message)
   if (REJECTION_CODES.has(error.code) && !TRANSIENT_REJECTION.test(message)) return { reason: 'SyncError', message }
-  const what = isAway(error) ? "the host's API server is unavailable or overloaded" : 'a request to the host failed'
+  const what = isUnavailable(error)
+    ? "the host's API server is unavailable or overloaded"
+    : 'a request to the host failed'
   return delayed(`${what}; the syncer keeps retrying: ${message}`)
 }
 

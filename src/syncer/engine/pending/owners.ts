@@ -1,6 +1,6 @@
 /** Finds the top-level owner of a tenant object: the Deployment of a pod, or the custom resource above that. */
 import type { Client, Resource } from '../../../client/contract.ts'
-import { ifThere } from '../../../client/errors.ts'
+import { ignoreNotFound } from '../../../client/errors.ts'
 import { resources } from '../../../client/resources.ts'
 import { controllerOf } from '../../../controllers/meta.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
@@ -34,8 +34,8 @@ async function getOwner(
 ): Promise<KubeObject | undefined> {
   const resource = await findResource(client, reference)
   if (resource === undefined) return undefined
-  if (!resource.namespaced) return ifThere(client.get(resource, reference.name))
-  return namespace === undefined ? undefined : ifThere(client.get(resource, reference.name, { namespace }))
+  if (!resource.namespaced) return ignoreNotFound(client.get(resource, reference.name))
+  return namespace === undefined ? undefined : ignoreNotFound(client.get(resource, reference.name, { namespace }))
 }
 
 async function findResource(client: Client, { apiVersion, kind }: OwnerReference): Promise<Resource | undefined> {
@@ -45,7 +45,7 @@ async function findResource(client: Client, { apiVersion, kind }: OwnerReference
   if (builtIn !== undefined) return builtIn
   const [, group, version] = /^([a-z0-9][-a-z0-9.]*)\/([a-z0-9][-a-z0-9]*)$/.exec(apiVersion) ?? []
   if (group === undefined || version === undefined) return undefined
-  const discovery = await ifThere(client.raw('GET', `/apis/${group}/${version}`))
+  const discovery = await ignoreNotFound(client.raw('GET', `/apis/${group}/${version}`))
   if (discovery === undefined) return undefined
   const list = parseJson(discovery) as { resources?: readonly { name: string; kind: string; namespaced: boolean }[] }
   const found = list.resources?.find((one) => one.kind === kind && !one.name.includes('/'))

@@ -9,7 +9,7 @@ import type { Client } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
-import { BLOCKING_REASONS, complaint, type Complaint } from '../warning-events.ts'
+import { BLOCKING_REASONS, buildWarningEvent, type EventReason } from '../warning-events.ts'
 import { findTopOwner, ownerReferenceOf } from './owners.ts'
 
 /** For this time, further replicas with the same problem cause no further request about their owner. */
@@ -32,13 +32,13 @@ export class EventRecorder {
    *
    * @param renew whether an existing event with this message becomes the object's latest again
    */
-  async record(client: Client, object: KubeObject, reason: Complaint, message: string, renew = false): Promise<void> {
-    const writes = [this.#write(client, complaint(object, reason, message, this.#clock.now()), renew)]
+  async record(client: Client, object: KubeObject, reason: EventReason, message: string, renew = false): Promise<void> {
+    const writes = [this.#write(client, buildWarningEvent(object, reason, message, this.#clock.now()), renew)]
     if (BLOCKING_REASONS.has(reason)) writes.push(this.#recordOnOwner(client, object, reason, message))
     await Promise.all(writes.map((write) => write.catch(this.#onError)))
   }
 
-  async #recordOnOwner(client: Client, object: KubeObject, reason: Complaint, message: string): Promise<void> {
+  async #recordOnOwner(client: Client, object: KubeObject, reason: EventReason, message: string): Promise<void> {
     const reference = ownerReferenceOf(object)
     if (reference === undefined) return
     const name = object.metadata.name!
@@ -47,7 +47,7 @@ export class EventRecorder {
     if (!this.#remember(client, `${reference.uid}/${problem}`)) return
     const owner = await findTopOwner(client, object)
     if (owner === undefined) return
-    const event = complaint(owner, reason, `${object.kind!} ${name}: ${message}`, this.#clock.now(), problem)
+    const event = buildWarningEvent(owner, reason, `${object.kind!} ${name}: ${message}`, this.#clock.now(), problem)
     await this.#write(client, event, true)
   }
 

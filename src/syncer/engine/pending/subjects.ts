@@ -2,10 +2,10 @@
 import { findTranslationBlocker } from '../../lifecycle/dependencies.ts'
 import type { HooksOf } from '../../lifecycle/hooks.ts'
 import { findVolumeUsers } from '../../lifecycle/pod/volume-users.ts'
-import { translated } from '../../resources/translation.ts'
+import { translateToHost } from '../../resources/translation.ts'
 import type { Host } from '../../host/host.ts'
 import { identityOf } from '../../identity.ts'
-import { tenantText } from '../../resources/event.ts'
+import { translateMessage } from '../../resources/event.ts'
 import type { Work } from '../queues.ts'
 import { describeError, QUEUED, type Blocker, type Subject } from './blocker.ts'
 
@@ -24,14 +24,14 @@ export function findSubjects(host: Host, hooksOf: HooksOf, work: TrackedWork, bl
   // The objects that need a generated object get the event instead.
   if (hooks.isGenerated?.(name) === true) return []
   const object = session.get(kind, namespace, name)
-  if (object === undefined || !session.wanted(kind, object)) return []
+  if (object === undefined || !session.shouldSync(kind, object)) return []
   if (blocker !== QUEUED) return [{ object, ...blocker }]
   // Queued work has not been examined yet, and most of it turns out to need no write.
   const copy = host.find(kind, session.tenant, namespace, name)
   if (copy !== undefined && identityOf(copy)!.uid === object.metadata.uid) return []
   if (object.metadata.deletionTimestamp !== undefined) return []
   if (hooks.isFinished?.(object) === true) return []
-  const translation = translated(session, kind, object)
+  const translation = translateToHost(session, kind, object)
   const found = translation.object === undefined ? findTranslationBlocker(session, kind, object, translation) : blocker
   return found === undefined ? [] : [{ object, ...found }]
 }
@@ -42,5 +42,5 @@ export function describeFailure(work: TrackedWork, error: unknown, hostName: str
   const namespace = work.what === 'object' ? work.namespace : work.use.namespace
   const own = { metadata: { namespace, name: work.what === 'object' ? work.name : '' } }
   const copy = { metadata: { name: hostName ?? own.metadata.name } }
-  return describeError(error, (message) => tenantText(message, copy, own, tenant))
+  return describeError(error, (message) => translateMessage(message, copy, own, tenant))
 }

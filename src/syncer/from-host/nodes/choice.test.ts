@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { tenantView } from '../../fixture.ts'
-import { chooseByOwnLabels } from './choice.ts'
+import { translateTenantNodeLabels } from './choice.ts'
 
 const { labelledNodes } = tenantView({ labelled: { disk: 'ssd', size: '5' } })
 const hostname = (operator: string, ...values: string[]) => ({ key: 'kubernetes.io/hostname', operator, values })
@@ -10,8 +10,8 @@ const required = (...nodeSelectorTerms: object[]) => ({
 })
 
 function translated(spec: object) {
-  const out = structuredClone(spec) as Parameters<typeof chooseByOwnLabels>[0]
-  const told = chooseByOwnLabels(out, labelledNodes)
+  const out = structuredClone(spec) as Parameters<typeof translateTenantNodeLabels>[0]
+  const told = translateTenantNodeLabels(out, labelledNodes)
   return { out, told }
 }
 

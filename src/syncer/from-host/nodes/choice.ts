@@ -7,21 +7,21 @@ import { matchesTerm } from '../../../controllers/scheduler/node-affinity.ts'
 import type { NodeSelectorRequirement, NodeSelectorTerm, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { LabelledNodes } from '../../types.ts'
 
-const HOSTNAME = 'kubernetes.io/hostname'
+const HOSTNAME_LABEL = 'kubernetes.io/hostname'
 /** Not a valid node name, so it matches no node. */
-const NONE = 'NONE'
-const POSITIVE = new Set(['In', 'Exists', 'Gt', 'Lt'])
+const NO_NODE = 'NONE'
+const POSITIVE_OPERATORS = new Set(['In', 'Exists', 'Gt', 'Lt'])
 
 /**
  * Rewrites the node selector and node affinity of a host pod's spec in place.
  *
  * @returns messages for Warning events
  */
-export function chooseByOwnLabels(spec: PodSpec, labelled: LabelledNodes): string[] {
+export function translateTenantNodeLabels(spec: PodSpec, labelled: LabelledNodes): string[] {
   const { keys } = labelled
   if (keys.size === 0) return []
   const named = (requirement: NodeSelectorRequirement): NodeSelectorRequirement =>
-    keys.has(requirement.key) ? byName(requirement, labelled.nodes()) : requirement
+    keys.has(requirement.key) ? toHostnameRequirement(requirement, labelled.nodes()) : requirement
   const term = (one: NodeSelectorTerm): void => {
     if (one.matchExpressions !== undefined) one.matchExpressions = one.matchExpressions.map(named)
   }
@@ -45,7 +45,7 @@ export function chooseByOwnLabels(spec: PodSpec, labelled: LabelledNodes): strin
       if (one === every || (one.matchExpressions ?? []).length + (one.matchFields ?? []).length > 0)
         one.matchExpressions = [...(one.matchExpressions ?? []), ...more]
   }
-  return topologies(spec)
+  return listTopologyKeys(spec)
     .filter((key) => keys.has(key))
     .map(
       (key) =>
@@ -54,15 +54,15 @@ export function chooseByOwnLabels(spec: PodSpec, labelled: LabelledNodes): strin
 }
 
 /** Returns a requirement that selects the same nodes by hostname. */
-function byName(requirement: NodeSelectorRequirement, nodes: readonly Node[]): NodeSelectorRequirement {
-  const positive = POSITIVE.has(requirement.operator)
+function toHostnameRequirement(requirement: NodeSelectorRequirement, nodes: readonly Node[]): NodeSelectorRequirement {
+  const positive = POSITIVE_OPERATORS.has(requirement.operator)
   const values = nodes
     .filter((node) => matchesTerm({ matchExpressions: [requirement] }, node) === positive)
-    .map(({ metadata }) => metadata.labels?.[HOSTNAME] ?? metadata.name!)
-  return { key: HOSTNAME, operator: positive ? 'In' : 'NotIn', values: values.length > 0 ? values : [NONE] }
+    .map(({ metadata }) => metadata.labels?.[HOSTNAME_LABEL] ?? metadata.name!)
+  return { key: HOSTNAME_LABEL, operator: positive ? 'In' : 'NotIn', values: values.length > 0 ? values : [NO_NODE] }
 }
 
-function topologies({ affinity, topologySpreadConstraints = [] }: PodSpec): string[] {
+function listTopologyKeys({ affinity, topologySpreadConstraints = [] }: PodSpec): string[] {
   const terms = (['podAffinity', 'podAntiAffinity'] as const).flatMap((kind) => [
     ...(affinity?.[kind]?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
     ...(affinity?.[kind]?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map((one) => one.podAffinityTerm),

@@ -1,9 +1,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isView } from '../../../apiserver/home.ts'
+import { isMirroredNode } from '../../../apiserver/home.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { tenantView } from '../../fixture.ts'
-import { isMarked, isNews, isOpen, nodeView, ownLabels, ownTaints, statusChange, viewChange } from './mirrored-node.ts'
+import {
+  isCustomized,
+  isVisibleNodeChange,
+  isOpenToTenant,
+  buildMirroredNode,
+  getTenantLabels,
+  getTenantTaints,
+  buildNodeStatusPatch,
+  buildNodePatch,
+} from './mirrored-node.ts'
 
 const view = tenantView()
 const taint = (key: string, effect = 'NoSchedule') => ({ key, effect })
@@ -32,7 +41,7 @@ const host = (status: object = {}, spec: object = {}, labels: object = {}): Kube
 })
 
 test('a mirrored node has only the fields that a tenant may see', () => {
-  assert.deepEqual(nodeView(host({}, { taints: [taint('gpu'), taint('spot', 'NoExecute')] }), view), {
+  assert.deepEqual(buildMirroredNode(host({}, { taints: [taint('gpu'), taint('spot', 'NoExecute')] }), view), {
     apiVersion: 'v1',
     kind: 'Node',
     metadata: {
@@ -54,27 +63,27 @@ test('a mirrored node has only the fields that a tenant may see', () => {
     },
   })
   const few = tenantView({ rules: { nodeLabels: ['kubernetes.io/*'] } })
-  assert.deepEqual(nodeView(host(), few).metadata.labels, { 'kubernetes.io/hostname': 'node-1' })
+  assert.deepEqual(buildMirroredNode(host(), few).metadata.labels, { 'kubernetes.io/hostname': 'node-1' })
 })
 
 test('a host cordon becomes a taint that DaemonSets do not tolerate, and isolation taints are hidden', () => {
-  const { spec } = nodeView(host({}, { unschedulable: true }), view)
+  const { spec } = buildMirroredNode(host({}, { unschedulable: true }), view)
   assert.deepEqual(spec, { taints: [taint('host.tenantry.dev/unschedulable')] })
   const ours = {
     ...view,
     walls: { ...view.walls, tolerations: [{ key: 'tenantry.dev/virtual-cluster', operator: 'Exists' }] },
   }
-  assert.deepEqual(nodeView(host({}, { taints: [taint('tenantry.dev/virtual-cluster')] }), ours)['spec'], {})
+  assert.deepEqual(buildMirroredNode(host({}, { taints: [taint('tenantry.dev/virtual-cluster')] }), ours)['spec'], {})
 })
 
 test('isOpenToTenant excludes reserved nodes and those outside the node selector', () => {
-  assert.equal(isOpen(host(), view), true)
-  assert.equal(isOpen(host({}, { taints: [taint('gpu')] }), view), true, 'its pods may tolerate that')
-  assert.equal(isOpen(host({}, { unschedulable: true }), view), true, 'it will be again')
-  assert.equal(isOpen(host({}, { taints: [taint('node-role.kubernetes.io/control-plane')] }), view), false)
+  assert.equal(isOpenToTenant(host(), view), true)
+  assert.equal(isOpenToTenant(host({}, { taints: [taint('gpu')] }), view), true, 'its pods may tolerate that')
+  assert.equal(isOpenToTenant(host({}, { unschedulable: true }), view), true, 'it will be again')
+  assert.equal(isOpenToTenant(host({}, { taints: [taint('node-role.kubernetes.io/control-plane')] }), view), false)
   const walls = { ...view.walls, nodeSelector: { pool: 'gpu' } }
-  assert.equal(isOpen(host(), { ...view, walls }), true)
-  assert.equal(isOpen(host({}, {}, { pool: 'cpu' }), { ...view, walls }), false)
+  assert.equal(isOpenToTenant(host(), { ...view, walls }), true)
+  assert.equal(isOpenToTenant(host({}, {}, { pool: 'cpu' }), { ...view, walls }), false)
 })
 
 /** Returns a mirrored node after the syncer's patch. */
@@ -83,59 +92,63 @@ function shown(desired: KubeObject, labels: object = {}, spec: object = {}): Kub
 }
 
 test("tenant labels and taints survive a sync and are recognised as the tenant's", () => {
-  const first = nodeView(host({}, { taints: [taint('gpu')] }), view)
+  const first = buildMirroredNode(host({}, { taints: [taint('gpu')] }), view)
   const now = shown(
     first,
     { disk: 'ssd' },
     { taints: [taint('gpu'), taint('mine'), taint('node.kubernetes.io/not-ready')] },
   )
-  assert.deepEqual(ownLabels(now), { disk: 'ssd' })
-  assert.deepEqual(ownTaints(now), [taint('mine')])
+  assert.deepEqual(getTenantLabels(now), { disk: 'ssd' })
+  assert.deepEqual(getTenantTaints(now), [taint('mine')])
   assert.deepEqual(
-    [isMarked(now), isMarked(shown(first)), isMarked(shown(first, {}, { unschedulable: true }))],
+    [isCustomized(now), isCustomized(shown(first)), isCustomized(shown(first, {}, { unschedulable: true }))],
     [true, false, true],
   )
 
-  assert.deepEqual(viewChange(first, now), { metadata: {}, spec: { taints: [taint('gpu'), taint('mine')] } })
-  const next = nodeView(host({}, {}, { pool: 'cpu', zone: 'a' }), view)
-  assert.deepEqual(viewChange(next, now), {
+  assert.deepEqual(buildNodePatch(first, now), { metadata: {}, spec: { taints: [taint('gpu'), taint('mine')] } })
+  const next = buildMirroredNode(host({}, {}, { pool: 'cpu', zone: 'a' }), view)
+  assert.deepEqual(buildNodePatch(next, now), {
     metadata: {
       labels: { pool: 'cpu', zone: 'a' },
       annotations: { 'tenantry.dev/host-labels': 'kubernetes.io/hostname,pool,zone', 'tenantry.dev/host-taints': null },
     },
     spec: { taints: [taint('mine')] },
   })
-  assert.deepEqual(viewChange(nodeView(host(), view), shown(next)), {
+  assert.deepEqual(buildNodePatch(buildMirroredNode(host(), view), shown(next)), {
     metadata: {
       labels: { pool: 'gpu', zone: null },
       annotations: { 'tenantry.dev/host-labels': 'kubernetes.io/hostname,pool' },
     },
   })
-  assert.equal(viewChange(first, shown(first, {}, first['spec'] as object)), undefined)
+  assert.equal(buildNodePatch(first, shown(first, {}, first['spec'] as object)), undefined)
 })
 
 test('labels mirrored by release 0.1.0 do not count as tenant labels', () => {
-  const { annotations: _, ...metadata } = nodeView(host(), view).metadata
+  const { annotations: _, ...metadata } = buildMirroredNode(host(), view).metadata
   const old = { metadata: { ...metadata, annotations: { 'tenantry.dev/view': 'node' } }, spec: {} }
-  assert.equal(isMarked(old), false)
+  assert.equal(isCustomized(old), false)
 })
 
 test('a status patch ignores heartbeats but not conditions', () => {
   const beat = host({ conditions: [{ type: 'Ready', status: 'True', lastHeartbeatTime: '2' }] })
   const down = host({ conditions: [{ type: 'Ready', status: 'False', lastHeartbeatTime: '2' }] })
-  const before = nodeView(host(), view)
-  assert.equal(statusChange(nodeView(beat, view), before), undefined)
-  assert.deepEqual(structuredClone(statusChange(nodeView(down, view), before)), {
-    conditions: nodeView(down, view)['status'].conditions,
+  const before = buildMirroredNode(host(), view)
+  assert.equal(buildNodeStatusPatch(buildMirroredNode(beat, view), before), undefined)
+  assert.deepEqual(structuredClone(buildNodeStatusPatch(buildMirroredNode(down, view), before)), {
+    conditions: buildMirroredNode(down, view)['status'].conditions,
   })
-  assert.deepEqual(structuredClone(statusChange(before, { metadata: { name: 'node-1' } })), before['status'])
+  assert.deepEqual(structuredClone(buildNodeStatusPatch(before, { metadata: { name: 'node-1' } })), before['status'])
   assert.deepEqual(
-    [isNews(host(), beat), isNews(host(), down), isNews(host(), host({}, { taints: [] }))],
+    [
+      isVisibleNodeChange(host(), beat),
+      isVisibleNodeChange(host(), down),
+      isVisibleNodeChange(host(), host({}, { taints: [] })),
+    ],
     [false, true, true],
   )
 })
 
 test('only mirrored nodes are recognised as mirrored', () => {
-  assert.equal(isView(nodeView(host(), view)), true)
-  assert.equal(isView({ metadata: { name: 'mine' } }), false)
+  assert.equal(isMirroredNode(buildMirroredNode(host(), view)), true)
+  assert.equal(isMirroredNode({ metadata: { name: 'mine' } }), false)
 })

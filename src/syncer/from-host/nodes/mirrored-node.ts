@@ -6,43 +6,43 @@
  * change. The virtual cluster evicts pods for the tenant's `NoExecute` taints, and the host for its own. A tenant that
  * has a DaemonSet sees every node that accepts its pods.
  */
-import { givenTaints, HOST_TAINTS, isGiven } from '../../../controllers/eviction/given.ts'
+import { formatHostTaints, HOST_TAINTS_ANNOTATION, isHostTaint } from '../../../controllers/eviction/given.ts'
 import type { Node, Taint } from '../../../controllers/objects.ts'
 import { tolerates } from '../../../controllers/scheduler/node-affinity.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import { annotations, DOMAIN } from '../../identity.ts'
-import { keptTaints, matches, type HostRules } from '../../policy/host-rules.ts'
-import type { Walls } from '../../policy/isolation.ts'
+import { getReservedTaints, matches, type HostRules } from '../../policy/host-rules.ts'
+import type { IsolationPolicy } from '../../policy/isolation.ts'
 import { OWN_RESOURCES } from '../../../controllers/scheduler/own-resources.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
-import { declaredOn, extendedOf, HOST_RESOURCES } from './resources.ts'
+import { listDeclaredResources, listExtendedResources, HOST_RESOURCES_ANNOTATION } from './resources.ts'
 
 /** Comma-separated keys of the labels that came from the host. */
-const HOST_LABELS = `${DOMAIN}/host-labels`
-const CORDON = 'node.kubernetes.io/unschedulable'
+const HOST_LABELS_ANNOTATION = `${DOMAIN}/host-labels`
+const CORDON_TAINT = 'node.kubernetes.io/unschedulable'
 /**
  * Marks a node that is cordoned on the host. DaemonSet pods tolerate the standard taint, so with it they would return
  * to a node that the host administrator is draining.
  */
-const CLOSED = `host.${DOMAIN}/unschedulable`
+const HOST_CORDON_TAINT = `host.${DOMAIN}/unschedulable`
 /** Admission adds this taint to every new Node, and it stays until a kubelet reports ready. */
-const NEW = 'node.kubernetes.io/not-ready'
+const NOT_READY_TAINT = 'node.kubernetes.io/not-ready'
 
 /** The settings that determine which nodes a tenant sees, and how. */
 export interface NodeRules {
   readonly rules: HostRules
-  readonly walls: Walls
+  readonly walls: IsolationPolicy
 }
 
-export function nodeView(host: KubeObject, { rules, walls }: NodeRules): KubeObject {
+export function buildMirroredNode(host: KubeObject, { rules, walls }: NodeRules): KubeObject {
   const labels: StringMap = {}
   for (const [key, value] of Object.entries(host.metadata.labels ?? {}))
     if (matches(rules.nodeLabels, key) && !key.startsWith(`${DOMAIN}/`)) labels[key] = value
-  const taints = taintsOf(host)
+  const taints = getHostTaints(host)
     .filter((taint) => !tolerates(walls.tolerations as never, taint))
-    .map((taint) => (taint.key === CORDON ? { key: CLOSED, effect: 'NoSchedule' } : taint))
-  const extended = extendedOf(host)
+    .map((taint) => (taint.key === CORDON_TAINT ? { key: HOST_CORDON_TAINT, effect: 'NoSchedule' } : taint))
+  const extended = listExtendedResources(host)
   return {
     apiVersion: 'v1',
     kind: 'Node',
@@ -51,43 +51,43 @@ export function nodeView(host: KubeObject, { rules, walls }: NodeRules): KubeObj
       labels,
       annotations: {
         [annotations.view]: 'node',
-        [HOST_LABELS]: Object.keys(labels).sort().join(),
-        ...(taints.length > 0 && { [HOST_TAINTS]: givenTaints(taints) }),
-        ...(extended.length > 0 && { [HOST_RESOURCES]: extended.sort().join() }),
+        [HOST_LABELS_ANNOTATION]: Object.keys(labels).sort().join(),
+        ...(taints.length > 0 && { [HOST_TAINTS_ANNOTATION]: formatHostTaints(taints) }),
+        ...(extended.length > 0 && { [HOST_RESOURCES_ANNOTATION]: extended.sort().join() }),
       },
     },
     spec: taints.length > 0 ? { taints } : {},
-    status: nodeStatus(host),
+    status: buildNodeStatus(host),
   }
 }
 
 /** Returns a host node's taints. A cordon is included even if no controller has added its taint yet. */
-function taintsOf(host: KubeObject): Taint[] {
+function getHostTaints(host: KubeObject): Taint[] {
   const { taints = [], unschedulable } = (host['spec'] ?? {}) as { taints?: Taint[]; unschedulable?: boolean }
-  const cordoned = unschedulable === true && !taints.some(({ key }) => key === CORDON)
-  return cordoned ? [...taints, { key: CORDON, effect: 'NoSchedule' }] : taints
+  const cordoned = unschedulable === true && !taints.some(({ key }) => key === CORDON_TAINT)
+  return cordoned ? [...taints, { key: CORDON_TAINT, effect: 'NoSchedule' }] : taints
 }
 
 /**
  * Whether the tenant's new pods can ever be scheduled to a node: it matches the isolation settings and is not reserved.
  */
-export function isOpen(host: KubeObject, { rules, walls }: NodeRules): boolean {
+export function isOpenToTenant(host: KubeObject, { rules, walls }: NodeRules): boolean {
   const labels = host.metadata.labels ?? {}
   for (const [key, value] of Object.entries(walls.nodeSelector ?? {})) if (labels[key] !== value) return false
-  return taintsOf(host).every(
+  return getHostTaints(host).every(
     (taint) =>
       taint.effect === 'PreferNoSchedule' ||
       // These taints describe a node's current condition, not its purpose.
       taint.key.startsWith('node.kubernetes.io/') ||
-      !matches(keptTaints(rules), taint.key) ||
+      !matches(getReservedTaints(rules), taint.key) ||
       tolerates(walls.tolerations as never, taint),
   )
 }
 
 /** Returns the labels that the tenant added to a mirrored node. */
-export function ownLabels({ metadata }: KubeObject): StringMap {
+export function getTenantLabels({ metadata }: KubeObject): StringMap {
   const out: StringMap = {}
-  const listed = metadata.annotations?.[HOST_LABELS]
+  const listed = metadata.annotations?.[HOST_LABELS_ANNOTATION]
   // Release 0.1.0 did not record the host's labels. The next sync adds the annotation.
   if (listed === undefined) return out
   const given = new Set(listed.split(','))
@@ -96,36 +96,36 @@ export function ownLabels({ metadata }: KubeObject): StringMap {
 }
 
 /** Returns the taints that the tenant added to a mirrored node. */
-export function ownTaints(view: KubeObject): readonly Taint[] {
+export function getTenantTaints(view: KubeObject): readonly Taint[] {
   const taints: readonly Taint[] = view['spec']?.taints ?? []
-  return taints.filter((taint) => taint.key !== NEW && !isGiven(view as Node, taint))
+  return taints.filter((taint) => taint.key !== NOT_READY_TAINT && !isHostTaint(view as Node, taint))
 }
 
 /** Whether the tenant has customised a mirrored node. Such a node is kept for as long as the host node exists. */
-export function isMarked(view: KubeObject): boolean {
+export function isCustomized(view: KubeObject): boolean {
   return (
     view['spec']?.unschedulable === true ||
-    ownTaints(view).length > 0 ||
-    Object.keys(ownLabels(view)).length > 0 ||
-    declaredOn(view).length > 0
+    getTenantTaints(view).length > 0 ||
+    Object.keys(getTenantLabels(view)).length > 0 ||
+    listDeclaredResources(view).length > 0
   )
 }
 
 /** Returns the merge patch for a mirrored node's metadata and spec, or undefined if they are up to date. */
-export function viewChange(desired: KubeObject, view: KubeObject): Record<string, unknown> | undefined {
+export function buildNodePatch(desired: KubeObject, view: KubeObject): Record<string, unknown> | undefined {
   const labels: Record<string, string | null> = {}
   for (const [key, value] of Object.entries(desired.metadata.labels ?? {}))
     if (view.metadata.labels?.[key] !== value) labels[key] = value
-  const own = ownLabels(view)
+  const own = getTenantLabels(view)
   for (const key of Object.keys(view.metadata.labels ?? {}))
     if (!Object.hasOwn(own, key) && !Object.hasOwn(desired.metadata.labels!, key)) labels[key] = null
   const notes: Record<string, string | null> = {}
-  for (const key of [HOST_LABELS, HOST_TAINTS, HOST_RESOURCES, OWN_RESOURCES]) {
+  for (const key of [HOST_LABELS_ANNOTATION, HOST_TAINTS_ANNOTATION, HOST_RESOURCES_ANNOTATION, OWN_RESOURCES]) {
     const [now, wanted] = [view.metadata.annotations?.[key], desired.metadata.annotations![key]]
     if (now !== wanted) notes[key] = wanted ?? null
   }
   const given: readonly Taint[] = desired['spec'].taints ?? []
-  const taints = [...given, ...ownTaints(view).filter((own) => !given.some((taint) => isSame(taint, own)))]
+  const taints = [...given, ...getTenantTaints(view).filter((own) => !given.some((taint) => isSameTaint(taint, own)))]
   const metadata = {
     ...(Object.keys(labels).length > 0 && { labels }),
     ...(Object.keys(notes).length > 0 && { annotations: notes }),
@@ -135,10 +135,10 @@ export function viewChange(desired: KubeObject, view: KubeObject): Record<string
   return { metadata, ...(spec && { spec }) }
 }
 
-const isSame = (a: Taint, b: Taint): boolean => a.key === b.key && a.effect === b.effect
+const isSameTaint = (a: Taint, b: Taint): boolean => a.key === b.key && a.effect === b.effect
 
 /** Returns the status that a tenant sees. It omits images, volumes and the kubelet's endpoint. */
-function nodeStatus(host: KubeObject): Record<string, unknown> {
+function buildNodeStatus(host: KubeObject): Record<string, unknown> {
   const { capacity, allocatable, conditions, addresses, nodeInfo } = host['status'] ?? {}
   const out: Record<string, unknown> = {}
   if (capacity !== undefined) out['capacity'] = capacity
@@ -150,17 +150,17 @@ function nodeStatus(host: KubeObject): Record<string, unknown> {
 }
 
 /** Returns the merge patch for a mirrored node's status, or undefined if only heartbeat times differ. */
-export function statusChange(desired: KubeObject, view: KubeObject): unknown {
+export function buildNodeStatusPatch(desired: KubeObject, view: KubeObject): unknown {
   const [wanted, now] = [desired['status'], pick(desired['status'], view['status'])]
   return equalJson(withoutHeartbeats(wanted), withoutHeartbeats(now)) ? undefined : mergeDiff(now, wanted)
 }
 
 /** Whether an update to a host node is visible to tenants. */
-export function isNews(old: KubeObject, now: KubeObject): boolean {
+export function isVisibleNodeChange(old: KubeObject, now: KubeObject): boolean {
   return (
     !equalJson(old.metadata.labels, now.metadata.labels) ||
     !equalJson(old['spec'], now['spec']) ||
-    !equalJson(withoutHeartbeats(nodeStatus(old)), withoutHeartbeats(nodeStatus(now)))
+    !equalJson(withoutHeartbeats(buildNodeStatus(old)), withoutHeartbeats(buildNodeStatus(now)))
   )
 }
 

@@ -9,23 +9,23 @@ import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import { DOMAIN } from '../../identity.ts'
 
 /** Comma-separated names of the extended resources that came from the host. */
-export const HOST_RESOURCES = `${DOMAIN}/host-resources`
+export const HOST_RESOURCES_ANNOTATION = `${DOMAIN}/host-resources`
 
-export function extendedOf({ status }: KubeObject): string[] {
+export function listExtendedResources({ status }: KubeObject): string[] {
   return Object.keys(status?.capacity ?? {}).filter((name) => isExtended(name))
 }
 
 /** Returns the names of the resources that the tenant declared on a mirrored node. */
-export function declaredOn(view: KubeObject): string[] {
-  const names = extendedOf(view)
+export function listDeclaredResources(view: KubeObject): string[] {
+  const names = listExtendedResources(view)
   if (names.length === 0) return names
-  const given = new Set(view.metadata.annotations?.[HOST_RESOURCES]?.split(','))
+  const given = new Set(view.metadata.annotations?.[HOST_RESOURCES_ANNOTATION]?.split(','))
   return names.filter((name) => !given.has(name))
 }
 
 /** Merges the tenant's declared resources into the desired state of a mirrored node. */
-export function withDeclared(desired: KubeObject, view: KubeObject, hosts: ReadonlySet<string>): KubeObject {
-  const names = declaredOn(view).filter((name) => !hosts.has(name))
+export function mergeDeclaredResources(desired: KubeObject, view: KubeObject, hosts: ReadonlySet<string>): KubeObject {
+  const names = listDeclaredResources(view).filter((name) => !hosts.has(name))
   if (names.length === 0) return desired
   const { capacity, allocatable, ...status } = desired['status']
   const own: StringMap = Object.fromEntries(names.map((name) => [name, view['status'].capacity[name]]))

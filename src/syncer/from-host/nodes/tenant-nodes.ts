@@ -1,5 +1,5 @@
 /** Tracks a tenant's changes to its mirrored nodes: cordons, taints, labels and extended resources. */
-import { isView, staysHome } from '../../../apiserver/home.ts'
+import { isMirroredNode, runsOnOwnNodes } from '../../../apiserver/home.ts'
 import type { Client, Informer } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
 import type { Node, Taint, Toleration } from '../../../controllers/objects.ts'
@@ -7,16 +7,16 @@ import { workloads } from '../../../controllers/resources.ts'
 import { tolerates } from '../../../controllers/scheduler/node-affinity.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import { declaredOn } from './resources.ts'
-import { ownLabels, ownTaints } from './mirrored-node.ts'
+import { listDeclaredResources } from './resources.ts'
+import { getTenantLabels, getTenantTaints } from './mirrored-node.ts'
 import type { LabelledNodes } from '../../types.ts'
 
-const CLOSING = 'closing'
+const CLOSED_INDEX = 'closing'
 const NONE: ReadonlySet<string> = new Set()
 const CORDON: Taint = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }
 
 /** How long an unused mirrored node is kept. */
-export const NODE_LINGER = 30_000
+export const NODE_RETENTION_MS = 30_000
 
 export interface NodeEvents {
   /** Requests a sync of one mirrored node after `delay` milliseconds. */
@@ -35,7 +35,7 @@ export class TenantNodes implements LabelledNodes {
   /** Cached until a mirrored node changes. */
   #keys: ReadonlySet<string> | undefined
   #declared: readonly KubeObject[] | undefined
-  readonly #hosts: () => ReadonlySet<string>
+  readonly #hostResources: () => ReadonlySet<string>
 
   /**
    * @param host the host's nodes
@@ -43,49 +43,61 @@ export class TenantNodes implements LabelledNodes {
    */
   constructor(client: Client, host: Informer, hosts: () => ReadonlySet<string>) {
     this.#host = host
-    this.#hosts = hosts
+    this.#hostResources = hosts
     this.#informer = client.informer(resources.nodes)
     this.daemonSets = client.informer(workloads.daemonsets)
-    this.#informer.addIndex(CLOSING, (node) => (closingTaints(node).length > 0 ? ['yes'] : []))
+    this.#informer.addIndex(CLOSED_INDEX, (node) => (getBlockingTaints(node).length > 0 ? ['yes'] : []))
   }
 
   /** Returns the names of the host nodes that the tenant has closed to new pods with these tolerations. */
   closed(tolerations: readonly Toleration[]): string[] {
     const out: string[] = []
-    for (const node of this.#informer.byIndex(CLOSING, 'yes'))
+    for (const node of this.#informer.byIndex(CLOSED_INDEX, 'yes'))
       // A host node is also closed if a private node has the same name, because their pods could not be told apart.
-      if (this.#isHosts(node) && (!isView(node) || closingTaints(node).some((taint) => !tolerates(tolerations, taint))))
+      if (
+        this.#isHostNode(node) &&
+        (!isMirroredNode(node) || getBlockingTaints(node).some((taint) => !tolerates(tolerations, taint)))
+      )
         out.push(node.metadata.name!)
     return out
   }
 
   get keys(): ReadonlySet<string> {
-    this.#keys ??= new Set(this.#informer.list().flatMap((node) => (isView(node) ? Object.keys(ownLabels(node)) : [])))
+    this.#keys ??= new Set(
+      this.#informer.list().flatMap((node) => (isMirroredNode(node) ? Object.keys(getTenantLabels(node)) : [])),
+    )
     return this.#keys
   }
 
   /** Names of the tenant-declared resources that no host node has. */
   get ownResources(): ReadonlySet<string> {
     const { declaring } = this
-    return declaring.length === 0 ? NONE : new Set(declaring.flatMap(declaredOn)).difference(this.#hosts())
+    return declaring.length === 0
+      ? NONE
+      : new Set(declaring.flatMap(listDeclaredResources)).difference(this.#hostResources())
   }
 
   /** The mirrored nodes on which the tenant has declared resources. */
   get declaring(): readonly KubeObject[] {
-    return (this.#declared ??= this.#informer.list().filter((node) => isView(node) && declaredOn(node).length > 0))
+    return (this.#declared ??= this.#informer
+      .list()
+      .filter((node) => isMirroredNode(node) && listDeclaredResources(node).length > 0))
   }
 
   nodes(): readonly Node[] {
     return this.#host.list().map((host) => {
       const view = this.#informer.get('', host.metadata.name!)
-      const labels = { ...host.metadata.labels, ...(view !== undefined && isView(view) && ownLabels(view)) }
+      const labels = {
+        ...host.metadata.labels,
+        ...(view !== undefined && isMirroredNode(view) && getTenantLabels(view)),
+      }
       return { ...host, metadata: { ...host.metadata, labels } } as Node
     })
   }
 
   /** Whether any DaemonSet targets the host's nodes. */
-  get isEverywhere(): boolean {
-    return this.daemonSets.list().some((set) => !isAtHome(set))
+  get hasHostDaemonSet(): boolean {
+    return this.daemonSets.list().some((set) => !targetsPrivateNodes(set))
   }
 
   get informers(): readonly Informer[] {
@@ -104,18 +116,23 @@ export class TenantNodes implements LabelledNodes {
         const name = object.metadata.name!
         this.#keys = undefined
         this.#declared = undefined
-        if (type === 'update' && isSame(event.old, object)) return
+        if (type === 'update' && isSameNode(event.old, object)) return
         // A new node may be unused: its pods were deleted while the syncer was stopped, or the binding that needed it
         // failed.
-        events.node(name, type === 'add' ? NODE_LINGER : 0)
-        if (!equalJson(type === 'update' ? marksOf(event.old) : [], type === 'delete' ? [] : marksOf(object)))
+        events.node(name, type === 'add' ? NODE_RETENTION_MS : 0)
+        if (
+          !equalJson(
+            type === 'update' ? getSchedulingChanges(event.old) : [],
+            type === 'delete' ? [] : getSchedulingChanges(object),
+          )
+        )
           events.choice()
       }),
       this.daemonSets.onEvent(({ type, object }) => {
-        if (isAtHome(object)) return
-        const left = this.daemonSets.list().filter((set) => !isAtHome(set)).length
+        if (targetsPrivateNodes(object)) return
+        const left = this.daemonSets.list().filter((set) => !targetsPrivateNodes(set)).length
         if (type === 'add' && left === 1) events.all(0)
-        if (type === 'delete' && left === 0) events.all(NODE_LINGER)
+        if (type === 'delete' && left === 0) events.all(NODE_RETENTION_MS)
       }),
     ]
     return () => {
@@ -124,25 +141,25 @@ export class TenantNodes implements LabelledNodes {
   }
 
   /** Whether the host has a node of this name. The host scheduler cannot choose any other node. */
-  #isHosts({ metadata }: KubeObject): boolean {
+  #isHostNode({ metadata }: KubeObject): boolean {
     return this.#host.get('', metadata.name!) !== undefined
   }
 }
 
 /** Whether a DaemonSet targets only the virtual cluster's private nodes. */
-const isAtHome = (set: KubeObject): boolean => staysHome((set['spec']?.template ?? {}) as KubeObject)
+const targetsPrivateNodes = (set: KubeObject): boolean => runsOnOwnNodes((set['spec']?.template ?? {}) as KubeObject)
 
 /** Returns the tenant's changes to a node that affect scheduling. */
-function marksOf(node: KubeObject): unknown[] {
-  const [labels, declared] = [ownLabels(node), declaredOn(node)]
+function getSchedulingChanges(node: KubeObject): unknown[] {
+  const [labels, declared] = [getTenantLabels(node), listDeclaredResources(node)]
   return [
-    ...closingTaints(node),
+    ...getBlockingTaints(node),
     ...(Object.keys(labels).length === 0 ? [] : [labels]),
     ...(declared.length === 0 ? [] : [declared]),
   ]
 }
 
-function isSame(old: KubeObject, now: KubeObject): boolean {
+function isSameNode(old: KubeObject, now: KubeObject): boolean {
   return (
     equalJson(old['spec'], now['spec']) &&
     equalJson(old['status']?.capacity, now['status']?.capacity) &&
@@ -152,7 +169,7 @@ function isSame(old: KubeObject, now: KubeObject): boolean {
   )
 }
 
-function closingTaints(node: KubeObject): Taint[] {
-  const taints = ownTaints(node).filter(({ effect }) => effect !== 'PreferNoSchedule')
+function getBlockingTaints(node: KubeObject): Taint[] {
+  const taints = getTenantTaints(node).filter(({ effect }) => effect !== 'PreferNoSchedule')
   return node['spec']?.unschedulable === true ? [...taints, CORDON] : taints
 }

@@ -1,12 +1,18 @@
 /** Mirrors the host's nodes into virtual clusters. */
-import { isView } from '../../../apiserver/home.ts'
+import { isMirroredNode } from '../../../apiserver/home.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { Host } from '../../host/host.ts'
 import type { Session } from '../../tenant/session.ts'
-import { withDeclared } from './resources.ts'
-import { isMarked, isOpen, nodeView, statusChange, viewChange } from './mirrored-node.ts'
+import { mergeDeclaredResources } from './resources.ts'
+import {
+  isCustomized,
+  isOpenToTenant,
+  buildMirroredNode,
+  buildNodeStatusPatch,
+  buildNodePatch,
+} from './mirrored-node.ts'
 
 export class NodeWriter {
   readonly #host: Host
@@ -16,15 +22,15 @@ export class NodeWriter {
   }
 
   /** Creates or updates a mirrored node, or deletes it when the tenant no longer uses it. */
-  async sync(session: Session, name: string, needed = this.#needs(session, name)): Promise<void> {
+  async sync(session: Session, name: string, needed = this.#isInUse(session, name)): Promise<void> {
     const { client } = session.tenant
     const host = this.#host.nodes.get('', name)
     const view = session.nodes.get(name)
     // Leave a Node that the tenant created alone, even if it has a host node's name.
-    if (view !== undefined && !isView(view)) return
+    if (view !== undefined && !isMirroredNode(view)) return
     const shown =
       host !== undefined &&
-      (needed || (session.seesAll && isOpen(host, session)) || (view !== undefined && isMarked(view)))
+      (needed || (session.seesAllNodes && isOpenToTenant(host, session)) || (view !== undefined && isCustomized(view)))
     if (!shown) {
       if (view !== undefined)
         await client
@@ -34,8 +40,8 @@ export class NodeWriter {
           })
       return
     }
-    const desired = nodeView(host, session)
-    const there = view ?? (await this.#make(session, desired))
+    const desired = buildMirroredNode(host, session)
+    const there = view ?? (await this.#create(session, desired))
     if (there === undefined) return
     try {
       await this.#update(session, desired, there)
@@ -48,8 +54,8 @@ export class NodeWriter {
 
   async #update({ tenant: { client } }: Session, host: KubeObject, view: KubeObject): Promise<void> {
     const name = host.metadata.name!
-    const desired = withDeclared(host, view, this.#host.resources())
-    const status = statusChange(desired, view)
+    const desired = mergeDeclaredResources(host, view, this.#host.resources())
+    const status = buildNodeStatusPatch(desired, view)
     // Write the status before the annotations. Otherwise a resource that the host removed would look tenant-declared.
     const there =
       status === undefined
@@ -60,7 +66,7 @@ export class NodeWriter {
             { type: 'merge', body: { metadata: { uid: view.metadata.uid }, status } },
             { subresource: 'status' },
           )
-    const change = viewChange(desired, there)
+    const change = buildNodePatch(desired, there)
     if (change !== undefined) {
       const { uid, resourceVersion } = there.metadata
       // Taints are an atomic list that includes the tenant's, so the patch must not overwrite a newer version.
@@ -73,7 +79,7 @@ export class NodeWriter {
     }
   }
 
-  async #make({ tenant }: Session, desired: KubeObject): Promise<KubeObject | undefined> {
+  async #create({ tenant }: Session, desired: KubeObject): Promise<KubeObject | undefined> {
     try {
       return await tenant.client.create(resources.nodes, desired)
     } catch (error) {
@@ -83,10 +89,10 @@ export class NodeWriter {
   }
 
   /** Whether one of the tenant's pods is on the node, or is about to be bound to it. */
-  #needs({ informers, tenant }: Session, node: string): boolean {
+  #isInUse({ informers, tenant }: Session, node: string): boolean {
     return (
       informers.Pod.byIndex('node', node).length > 0 ||
-      this.#host.ofTenant('Pod', tenant.uid).some((pod) => pod['spec'].nodeName === node)
+      this.#host.listByTenant('Pod', tenant.uid).some((pod) => pod['spec'].nodeName === node)
     )
   }
 }

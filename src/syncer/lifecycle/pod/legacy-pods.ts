@@ -14,7 +14,7 @@ export class LegacyPods {
   async relabel(session: Session, namespace: string): Promise<number> {
     const { uid, placement } = session.tenant
     const pods = this.#context.host
-      .unlabelled(placement.namespace(namespace))
+      .listUnlabelledPods(placement.namespace(namespace))
       .map((pod) => identityOf(pod)!)
       .filter((pod) => pod.tenant === uid && pod.namespace === namespace)
     for (const { name } of pods) await this.#context.sync(session, 'Pod', namespace, name)
@@ -22,7 +22,7 @@ export class LegacyPods {
   }
 
   async relabelAll(session: Session): Promise<undefined> {
-    for (const pod of this.#context.host.unlabelled(session.tenant.uid).map((one) => identityOf(one)!))
+    for (const pod of this.#context.host.listUnlabelledPods(session.tenant.uid).map((one) => identityOf(one)!))
       await this.#context.sync(session, 'Pod', pod.namespace, pod.name)
   }
 }

@@ -6,5 +6,5 @@ export function releasePendingSlot(queues: Queues, session: Session, key: string
   const next = session.window.leave(key)
   if (next === undefined) return
   const slash = next.indexOf('/')
-  queues.object('down', session, 'Pod', next.slice(0, slash), next.slice(slash + 1))
+  queues.addObject('down', session, 'Pod', next.slice(0, slash), next.slice(slash + 1))
 }

@@ -19,7 +19,7 @@ export function findMissingServices(host: Host, session: Session, pod: KubeObjec
     const { name, deletionTimestamp, creationTimestamp: created = '' } = service.metadata
     // Timestamps have whole seconds, so a tie may be either way.
     if (created > creationTimestamp || deletionTimestamp !== undefined) return false
-    if (service['spec'].type === 'ExternalName' || !session.wanted('Service', service)) return false
+    if (service['spec'].type === 'ExternalName' || !session.shouldSync('Service', service)) return false
     return host.find('Service', session.tenant, namespace, name!) === undefined
   })
 }

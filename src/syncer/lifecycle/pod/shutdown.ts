@@ -18,8 +18,8 @@ export function createPodPurge(host: Host): GracefulPurge {
  * they use no resources, and they hold the tenant's logs.
  */
 export async function withdrawPods(host: Host, uid: string): Promise<readonly KubeObject[]> {
-  await host.settled(uid)
-  const listed = await host.left(resources.pods, uid)
+  await host.waitForCreations(uid)
+  const listed = await host.listLive(resources.pods, uid)
   const pods = listed.filter((pod) => !isTerminal(pod) || pod.metadata.deletionTimestamp !== undefined)
   await Promise.all(pods.filter(needsDeletion).map((pod) => deletePod(host, pod)))
   return pods

@@ -4,12 +4,12 @@ import { isTerminal } from '../../../controllers/pods.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { BlockedError, delayed, THROTTLED, waitsFor, type Blocker } from '../../engine/pending/blocker.ts'
 import type { Outcome } from '../../engine/pending/tracker.ts'
-import { WALL_POLICIES } from '../../resources/network-policy.ts'
+import { ISOLATION_POLICIES } from '../../resources/network-policy.ts'
 import { wasOnHost } from '../../resources/pod/binding.ts'
 import type { PodDepartures } from '../../resources/pod/departure.ts'
 import { findStaleAddress } from '../../resources/pod/stale-addresses.ts'
 import { checkWorkloadIdentity } from '../../resources/pod/workload-identity.ts'
-import { listed, translated } from '../../resources/translation.ts'
+import { formatList, translateToHost } from '../../resources/translation.ts'
 import type { Session } from '../../tenant/session.ts'
 import type { HookContext, ToHostHooks } from '../hooks.ts'
 import { releasePendingSlot } from './pending-slots.ts'
@@ -59,10 +59,10 @@ export function createToHostHooks(context: HookContext, departures: PodDeparture
       }
     },
 
-    beforeTranslate: (session) => session.nameIt(),
+    beforeTranslate: (session) => session.ensureDns(),
 
     findCreateBlocker(session, pod) {
-      const unavailable = session.walls.networkPolicy === undefined ? undefined : host.missing('NetworkPolicy')
+      const unavailable = session.walls.networkPolicy === undefined ? undefined : host.whyUnavailable('NetworkPolicy')
       if (unavailable === undefined) return awaitServices(context, session, pod)
       return {
         reason: 'NotSynced',
@@ -83,14 +83,14 @@ export function createToHostHooks(context: HookContext, departures: PodDeparture
       )
       // Ephemeral containers can only be added to an existing pod.
       if (pod['spec']?.ephemeralContainers !== undefined)
-        queues.edited(session, 'Pod', pod.metadata.namespace!, pod.metadata.name!)
+        queues.addEdited(session, 'Pod', pod.metadata.namespace!, pod.metadata.name!)
     },
 
     // A pod whose status is terminal no longer counts against the quota, so its host pod must not keep running.
     mustRemove: (session, pod, hostPod) => session.walls.quota !== undefined && isTerminal(pod) && !isTerminal(hostPod),
 
     beforeUpdate(session, pod, hostPod) {
-      const outdated = session.outdatedPods.look(pod, hostPod, session.walls, session.rules)
+      const outdated = session.outdatedPods.check(pod, hostPod, session.walls, session.rules)
       if (outdated !== undefined) void recordWarning(session, pod, 'Outdated', outdated)
       const stale = findStaleAddress(pod, hostPod, session)
       if (stale !== undefined) void recordWarning(session, pod, 'Outdated', stale)
@@ -112,14 +112,14 @@ function awaitServices(context: HookContext, session: Session, pod: KubeObject):
   if (services.length === 0) return undefined
   const { namespace = '', name = '' } = pod.metadata
   const requeue = (kind: 'Pod' | 'Service', objectName: string, delay: number): void =>
-    context.queues.later('down', { what: 'object', session, kind, namespace, name: objectName }, delay)
+    context.queues.addAfter('down', { what: 'object', session, kind, namespace, name: objectName }, delay)
   const now = context.steady()
   const skipped: string[] = []
   let awaited: string | undefined
   for (const service of services) {
     const serviceName = service.metadata.name!
     const pending = context.getPending(session, 'Service', namespace, serviceName)
-    if (pending === undefined && translated(session, 'Service', service).object === undefined) continue
+    if (pending === undefined && translateToHost(session, 'Service', service).object === undefined) continue
     const decision = decideAboutService(pending, now)
     if (decision === 'retry') requeue('Service', serviceName, 0)
     if (decision === 'skip') skipped.push(serviceName)
@@ -131,7 +131,7 @@ function awaitServices(context: HookContext, session: Session, pod: KubeObject):
     return waitsFor(`Service ${namespace}/${awaited}`)
   }
   if (skipped.length > 0 && pod['spec'].enableServiceLinks !== false) {
-    const message = `the pod starts without the environment variables of these Services, which are not on the host: ${listed(skipped)}; see their events, and restart the pod once they are synced`
+    const message = `the pod starts without the environment variables of these Services, which are not on the host: ${formatList(skipped)}; see their events, and restart the pod once they are synced`
     void context.recordWarning(session, pod, 'NotCarried', message)
   }
   return undefined
@@ -139,7 +139,7 @@ function awaitServices(context: HookContext, session: Session, pod: KubeObject):
 
 /** A pod is never created before the NetworkPolicies that isolate it. */
 async function ensureIsolationPolicies(context: HookContext, session: Session, namespace: string): Promise<void> {
-  for (const name of Object.keys(WALL_POLICIES)) {
+  for (const name of Object.keys(ISOLATION_POLICIES)) {
     if (context.host.find('NetworkPolicy', session.tenant, namespace, name) !== undefined) continue
     const outcome = await context.sync(session, 'NetworkPolicy', namespace, name)
     if (typeof outcome === 'object')

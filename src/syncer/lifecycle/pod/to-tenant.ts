@@ -1,5 +1,5 @@
 /** What the sync to the tenant does for pods beyond copying their status. */
-import { isView } from '../../../apiserver/home.ts'
+import { isMirroredNode } from '../../../apiserver/home.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
@@ -42,7 +42,7 @@ export function createToTenantHooks(
 
     async bind(session, pod, hostPod, nodeName) {
       const node = session.nodes.get(nodeName)
-      if (session.tenant.mixed === true && node !== undefined && !isView(node)) {
+      if (session.tenant.mixed === true && node !== undefined && !isMirroredNode(node)) {
         // A private node has just joined under the name of the host's node, and its kubelet would run the pod too.
         await host.delete(resources.pods, hostPod, { gracePeriodSeconds: 0 })
         return false

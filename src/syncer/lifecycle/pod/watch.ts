@@ -2,14 +2,14 @@
 import type { InformerEvent } from '../../../client/contract.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import { formerReferences } from '../../host/host.ts'
+import { listLegacyReferences } from '../../host/host.ts'
 import { identityOf } from '../../identity.ts'
-import { podAddresses } from '../../policy/endpoint-addresses.ts'
+import { getPodAddresses } from '../../policy/endpoint-addresses.ts'
 import type { PodDepartures } from '../../resources/pod/departure.ts'
 import type { Session } from '../../tenant/session.ts'
-import { TOLERANT } from '../../tenant/view.ts'
-import { lookedAt } from '../../throttle/pending-pods.ts'
-import { isFormer } from '../../translate/last-applied.ts'
+import { TOLERATES_ALL_INDEX } from '../../tenant/view.ts'
+import { isProcessedByScheduler } from '../../throttle/pending-pods.ts'
+import { isLegacyFormat } from '../../translate/last-applied.ts'
 import type { HookContext, WatchHooks } from '../hooks.ts'
 import { releasePendingSlot } from './pending-slots.ts'
 
@@ -24,8 +24,8 @@ export function createWatchHooks(context: HookContext, departures: PodDepartures
     },
 
     onHostChange(session, hostPod, { namespace, name }, lost) {
-      if (lost || lookedAt(hostPod)) releasePendingSlot(queues, session, `${namespace}/${name}`)
-      if (lost && isFormer(hostPod)) requeueLegacyReferences(context, session, hostPod)
+      if (lost || isProcessedByScheduler(hostPod)) releasePendingSlot(queues, session, `${namespace}/${name}`)
+      if (lost && isLegacyFormat(hostPod)) requeueLegacyReferences(context, session, hostPod)
     },
 
     afterHostEvent: (event) => requeueEndpointSlices(context, event),
@@ -36,15 +36,15 @@ export function createWatchHooks(context: HookContext, departures: PodDepartures
       const before = event.type === 'update' ? (event.old['spec']?.taints ?? []) : []
       if (event.type === 'delete' || taints.length === 0 || equalJson(taints, before)) return
       for (const session of sessions.values())
-        for (const { metadata } of session.informers.Pod.byIndex(TOLERANT, 'yes'))
-          queues.object('down', session, 'Pod', metadata.namespace!, metadata.name!)
+        for (const { metadata } of session.informers.Pod.byIndex(TOLERATES_ALL_INDEX, 'yes'))
+          queues.addObject('down', session, 'Pod', metadata.namespace!, metadata.name!)
     },
 
     onResync(session) {
       for (const key of session.window.open) {
         const slash = key.indexOf('/')
         const pod = host.find('Pod', session.tenant, key.slice(0, slash), key.slice(slash + 1))
-        if (pod === undefined || lookedAt(pod)) releasePendingSlot(queues, session, key)
+        if (pod === undefined || isProcessedByScheduler(pod)) releasePendingSlot(queues, session, key)
       }
     },
   }
@@ -52,11 +52,11 @@ export function createWatchHooks(context: HookContext, departures: PodDepartures
 
 /** The owner of a pod address decides which EndpointSlices may list it, so these are synced when the owner changes. */
 function requeueEndpointSlices({ host, queues, sessions }: HookContext, event: InformerEvent): void {
-  const now = event.type === 'delete' ? [] : podAddresses(event.object)
-  const before = event.type === 'add' ? [] : podAddresses(event.type === 'update' ? event.old : event.object)
+  const now = event.type === 'delete' ? [] : getPodAddresses(event.object)
+  const before = event.type === 'add' ? [] : getPodAddresses(event.type === 'update' ? event.old : event.object)
   if (equalJson(now, before)) return
   const requeue = (session: Session | undefined, namespace: string, name: string): void => {
-    if (session !== undefined) queues.object('down', session, 'EndpointSlice', namespace, name)
+    if (session !== undefined) queues.addObject('down', session, 'EndpointSlice', namespace, name)
   }
   const own = sessions.get(identityOf(event.object)?.tenant ?? '')
   for (const address of new Set([...now, ...before])) {
@@ -70,9 +70,9 @@ function requeueEndpointSlices({ host, queues, sessions }: HookContext, event: I
 
 /** ConfigMaps and Secrets keep a copy under their readable name only while a legacy pod refers to it. */
 function requeueLegacyReferences({ host, queues }: HookContext, session: Session, pod: KubeObject): void {
-  for (const reference of formerReferences(pod)) {
+  for (const reference of listLegacyReferences(pod)) {
     const [kind, namespace, name] = reference.split('/') as ['ConfigMap' | 'Secret', string, string]
     const identity = identityOf(host.informers[kind].get(namespace, name) ?? { metadata: {} })
-    if (identity !== undefined) queues.object('down', session, kind, identity.namespace, identity.name)
+    if (identity !== undefined) queues.addObject('down', session, kind, identity.namespace, identity.name)
   }
 }

@@ -19,7 +19,7 @@ export function createServiceHooks(
       if (selector === undefined || selector === null || deferred.has(host.metadata.uid!)) return undefined
       if ((await legacyPods.relabel(session, object.metadata.namespace!)) === 0) return undefined
       deferred.add(host.metadata.uid!)
-      queues.edited(session, 'Service', object.metadata.namespace!, object.metadata.name!)
+      queues.addEdited(session, 'Service', object.metadata.namespace!, object.metadata.name!)
       return 'defer'
     },
 

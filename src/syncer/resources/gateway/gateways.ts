@@ -9,21 +9,32 @@ import type { LabelSelector } from '../../translate/metadata.ts'
 import { restrictsAccess } from '../publishing/access-control.ts'
 import { checkRequestedAddress } from '../publishing/addresses.ts'
 import { publishAnnotations } from '../publishing/annotations.ts'
-import { carried, data, fields, GROUP, left, refused, Walk, type Part } from './shape.ts'
-import { tenantConditions, type Condition } from './status.ts'
+import {
+  copyField,
+  translateCertificateRef,
+  allowFields,
+  GATEWAY_API_GROUP,
+  dropField,
+  rejectField,
+  SpecTranslation,
+  type FieldTranslator,
+} from './shape.ts'
+import { translateConditions, type Condition } from './status.ts'
 
 export interface Listener {
   readonly name: string
   readonly allowedRoutes?: { readonly namespaces?: { readonly from?: string; readonly selector?: LabelSelector } }
 }
 
-const authorities = fields({ validation: fields({ caCertificateRefs: data, mode: carried }) })
+const caValidation = allowFields({
+  validation: allowFields({ caCertificateRefs: translateCertificateRef, mode: copyField }),
+})
 
 /**
  * Controllers copy IP addresses into `externalIPs` of a Service (CVE-2020-8554), and treat other address types as the
  * name of a Service or of a reserved address on the host. An entry without a value requests any address of its type.
  */
-const addresses: Part = (value, path, walk) => {
+const addresses: FieldTranslator = (value, path, walk) => {
   const requested = [value].flat() as readonly { type?: string; value?: string }[]
   for (const [i, { type = 'IPAddress', value: address = '' }] of requested.entries()) {
     if (address === '' && (type === 'IPAddress' || type === 'Hostname')) continue
@@ -31,23 +42,23 @@ const addresses: Part = (value, path, walk) => {
       type === 'IPAddress'
         ? checkRequestedAddress(walk.view, address)
         : 'names an address of the host: use an IP address, or remove the entry'
-    if (reason !== undefined) walk.refused.push(`${path}[${i}] ${reason}`)
+    if (reason !== undefined) walk.errors.push(`${path}[${i}] ${reason}`)
   }
   return value
 }
 
 /** Options are not synced; a listener that would lose one for client certificates would accept every client. */
-const tlsOptions: Part = (value, path, walk) =>
+const tlsOptions: FieldTranslator = (value, path, walk) =>
   /mutual|mtls|client|verify|auth/i.test(JSON.stringify(value))
-    ? refused('is not synced, and the listener would accept clients without a certificate: use spec.tls.frontend')(
+    ? rejectField('is not synced, and the listener would accept clients without a certificate: use spec.tls.frontend')(
         value,
         path,
         walk,
       )
-    : left('is not synced to the host: tenants cannot set options for the host controller')(value, path, walk)
+    : dropField('is not synced to the host: tenants cannot set options for the host controller')(value, path, walk)
 
 /** The field is not synced. Its annotations, labels and parameters can make a load balancer internal or limit its clients. */
-const infrastructure: Part = (value, path, walk) => {
+const infrastructure: FieldTranslator = (value, path, walk) => {
   const {
     annotations,
     labels: own,
@@ -57,46 +68,55 @@ const infrastructure: Part = (value, path, walk) => {
   const lost = restricting?.[0] ?? (parametersRef === undefined ? undefined : 'parametersRef')
   const part =
     lost === undefined
-      ? left('is not synced to the host, because it would label or annotate host objects')
-      : refused(
+      ? dropField('is not synced to the host, because it would label or annotate host objects')
+      : rejectField(
           `is not synced, and without ${lost} the Gateway could be open to more clients: remove it, or ask the host administrator for a GatewayClass with these settings`,
         )
   return part(value, path, walk)
 }
 
 /** On the host, a listener accepts all routes of the tenant. `allowedRoutes` is enforced when a route is translated. */
-const namespaces: Part = (_, __, { view: { tenant } }) =>
+const namespaces: FieldTranslator = (_, __, { view: { tenant } }) =>
   tenant.placement.mode === 'single'
     ? { from: 'Same' }
     : { from: 'Selector', selector: { matchLabels: { [labels.cluster]: tenant.uid } } }
 
-const spec = fields({
-  gatewayClassName: carried,
+const spec = allowFields({
+  gatewayClassName: copyField,
   addresses,
-  listeners: fields({
-    name: carried,
-    hostname: carried,
-    port: carried,
-    protocol: carried,
-    tls: fields({
-      mode: carried,
-      certificateRefs: data,
+  listeners: allowFields({
+    name: copyField,
+    hostname: copyField,
+    port: copyField,
+    protocol: copyField,
+    tls: allowFields({
+      mode: copyField,
+      certificateRefs: translateCertificateRef,
       options: tlsOptions,
     }),
-    allowedRoutes: fields({ kinds: carried, namespaces }),
+    allowedRoutes: allowFields({ kinds: copyField, namespaces }),
   }),
-  tls: fields({
-    backend: fields({ clientCertificateRef: data }),
-    frontend: fields({ default: authorities, perPort: fields({ port: carried, tls: authorities }) }),
+  tls: allowFields({
+    backend: allowFields({ clientCertificateRef: translateCertificateRef }),
+    frontend: allowFields({ default: caValidation, perPort: allowFields({ port: copyField, tls: caValidation }) }),
   }),
   infrastructure,
-  allowedListeners: left('has no effect, because ListenerSets are not synced to the host'),
+  allowedListeners: dropField('has no effect, because ListenerSets are not synced to the host'),
 })
 
-const resource: Resource = { group: GROUP, version: 'v1', resource: 'gateways', kind: 'Gateway', namespaced: true }
+const resource: Resource = {
+  group: GATEWAY_API_GROUP,
+  version: 'v1',
+  resource: 'gateways',
+  kind: 'Gateway',
+  namespaced: true,
+}
 
-function walk(gateway: KubeObject, view: TenantView): { readonly spec: unknown; readonly walk: Walk } {
-  const own = new Walk(view, { kind: 'Gateway', namespace: gateway.metadata.namespace! })
+function translateSpec(
+  gateway: KubeObject,
+  view: TenantView,
+): { readonly spec: unknown; readonly walk: SpecTranslation } {
+  const own = new SpecTranslation(view, { kind: 'Gateway', namespace: gateway.metadata.namespace! })
   const { listeners = [], ...rest } = gateway['spec'] as { listeners?: readonly Listener[] }
   // The default, `Same`, does not fit the host, whose namespaces differ, so `namespaces` is always translated.
   const all = listeners.map((one) => ({ ...one, allowedRoutes: { ...one.allowedRoutes, namespaces: {} } }))
@@ -111,7 +131,7 @@ export const gateways: Descriptor = {
   resource,
   versions: ['v1', 'v1beta1'],
 
-  uses: (gateway, view) => (classOf(gateway, view) === 'host' ? [...walk(gateway, view).walk.uses] : []),
+  uses: (gateway, view) => (classOf(gateway, view) === 'host' ? [...translateSpec(gateway, view).walk.uses] : []),
 
   toHost(gateway, view, host): Translation {
     const { placement } = view.tenant
@@ -122,8 +142,8 @@ export const gateways: Descriptor = {
       const offered = view.offered('GatewayClass').join(', ') || 'none'
       return { absent: `spec.gatewayClassName is ${gateway['spec'].gatewayClassName}, which the host administrator does not offer; offered: ${offered}` } // prettier-ignore
     }
-    const translated = walk(gateway, view)
-    if (translated.walk.refused.length > 0) return { absent: translated.walk.refused.join('; ') }
+    const translated = translateSpec(gateway, view)
+    if (translated.walk.errors.length > 0) return { absent: translated.walk.errors.join('; ') }
     const published = publishAnnotations(view, gateway, { host })
     if ('absent' in published) return published
     return {
@@ -136,11 +156,11 @@ export const gateways: Descriptor = {
         spec: translated.spec,
       },
       annotations: published.annotations,
-      told: translated.walk.told,
+      told: translated.walk.warnings,
     }
   },
 
-  change(desired, host) {
+  buildPatch(desired, host) {
     const change = mergeDiff(host['spec'], desired['spec'])
     return change === undefined ? undefined : { type: 'merge', body: { spec: change } }
   },
@@ -148,7 +168,7 @@ export const gateways: Descriptor = {
   toTenant(gateway, host, { tenant }) {
     const known = host['status'] as { conditions?: Condition[]; listeners?: { conditions?: Condition[] }[] } | undefined
     if (known === undefined) return {}
-    const conditions = (of: readonly Condition[] | undefined) => tenantConditions(of, host, gateway, tenant)
+    const conditions = (of: readonly Condition[] | undefined) => translateConditions(of, host, gateway, tenant)
     const status = {
       ...known,
       ...(known.conditions !== undefined && { conditions: conditions(known.conditions) }),
@@ -161,11 +181,11 @@ export const gateways: Descriptor = {
 }
 
 /** Returns the names of the listeners of a tenant's Gateway that accept routes from a namespace. */
-export function openListeners(gateway: KubeObject, namespace: string, view: TenantView): readonly string[] {
+export function listAcceptingListeners(gateway: KubeObject, namespace: string, view: TenantView): readonly string[] {
   const { listeners = [] } = gateway['spec'] as { listeners?: readonly Listener[] }
   const open = listeners.filter(({ allowedRoutes }) => {
     const { from = 'Same', selector = {} } = allowedRoutes?.namespaces ?? {}
-    if (from === 'Selector') return view.namespacesWith(selector).includes(namespace)
+    if (from === 'Selector') return view.selectNamespaces(selector).includes(namespace)
     return from === 'All' || (from === 'Same' && namespace === gateway.metadata.namespace)
   })
   return open.map(({ name }) => name)

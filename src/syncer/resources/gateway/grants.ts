@@ -2,9 +2,9 @@
  * Evaluates and syncs ReferenceGrants. In placement `single` the host needs none, because it has only one namespace.
  */
 import type { KubeObject } from '../../../machinery/object.ts'
-import type { Descriptor, Translation, Own, Target } from '../../types.ts'
+import type { Descriptor, Translation, ReferenceSource, ReferenceTarget } from '../../types.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
-import { GROUP, serviceName } from './shape.ts'
+import { GATEWAY_API_GROUP, getServiceHostName } from './shape.ts'
 
 interface Grant {
   readonly from: readonly { readonly group: string; readonly kind: string; readonly namespace: string }[]
@@ -12,12 +12,17 @@ interface Grant {
 }
 
 /** Whether one of a namespace's grants allows an object to refer to a target in that namespace. */
-export function isGranted(grants: readonly KubeObject[], own: Own, { group = '', kind, name }: Target): boolean {
+export function isGranted(
+  grants: readonly KubeObject[],
+  own: ReferenceSource,
+  { group = '', kind, name }: ReferenceTarget,
+): boolean {
   return grants.some(({ spec }) => {
     const { from, to } = spec as Grant
     return (
       from.some(
-        (one) => one.group === (own.group ?? GROUP) && one.kind === own.kind && one.namespace === own.namespace,
+        (one) =>
+          one.group === (own.group ?? GATEWAY_API_GROUP) && one.kind === own.kind && one.namespace === own.namespace,
       ) && to.some((one) => one.group === group && one.kind === kind && (one.name === undefined || one.name === name))
     )
   })
@@ -25,7 +30,13 @@ export function isGranted(grants: readonly KubeObject[], own: Own, { group = '',
 
 export const referenceGrants: Descriptor = {
   kind: 'ReferenceGrant',
-  resource: { group: GROUP, version: 'v1', resource: 'referencegrants', kind: 'ReferenceGrant', namespaced: true },
+  resource: {
+    group: GATEWAY_API_GROUP,
+    version: 'v1',
+    resource: 'referencegrants',
+    kind: 'ReferenceGrant',
+    namespaced: true,
+  },
   versions: ['v1', 'v1beta1'],
 
   references: ({ metadata, spec }) =>
@@ -48,7 +59,10 @@ export const referenceGrants: Descriptor = {
           to: known.map(({ name, ...one }) => ({
             ...one,
             ...(name !== undefined && {
-              name: one.kind === 'Service' ? serviceName(view, namespace, name) : placement.sealed(namespace, name),
+              name:
+                one.kind === 'Service'
+                  ? getServiceHostName(view, namespace, name)
+                  : placement.sealedName(namespace, name),
             }),
           })),
         },
@@ -56,7 +70,7 @@ export const referenceGrants: Descriptor = {
     }
   },
 
-  change(desired, host) {
+  buildPatch(desired, host) {
     const change = mergeDiff(host['spec'], desired['spec'])
     return change === undefined ? undefined : { type: 'merge', body: { spec: change } }
   },

@@ -7,9 +7,16 @@ import { mergeDiff } from '../../translate/merge-patch.ts'
 import { publishAnnotations } from '../publishing/annotations.ts'
 import { claimHosts } from '../publishing/host-names.ts'
 import { matches, type HostRules } from '../../policy/host-rules.ts'
-import { openListeners } from './gateways.ts'
-import { backend, carried, fields, GROUP, refused, Walk } from './shape.ts'
-import { tenantConditions, type Condition } from './status.ts'
+import { listAcceptingListeners } from './gateways.ts'
+import {
+  translateBackendRef,
+  copyField,
+  allowFields,
+  GATEWAY_API_GROUP,
+  rejectField,
+  SpecTranslation,
+} from './shape.ts'
+import { translateConditions, type Condition } from './status.ts'
 
 interface ParentRef {
   readonly group?: string
@@ -26,63 +33,63 @@ interface Parent {
   readonly conditions?: readonly Condition[]
 }
 
-const filters = fields({
-  type: carried,
-  requestHeaderModifier: carried,
-  responseHeaderModifier: carried,
-  requestRedirect: carried,
-  urlRewrite: carried,
-  cors: carried,
-  requestMirror: fields({ backendRef: backend(), percent: carried, fraction: carried }),
-  externalAuth: fields({
-    protocol: carried,
-    backendRef: backend(),
-    grpc: carried,
-    http: carried,
-    forwardBody: carried,
+const filters = allowFields({
+  type: copyField,
+  requestHeaderModifier: copyField,
+  responseHeaderModifier: copyField,
+  requestRedirect: copyField,
+  urlRewrite: copyField,
+  cors: copyField,
+  requestMirror: allowFields({ backendRef: translateBackendRef(), percent: copyField, fraction: copyField }),
+  externalAuth: allowFields({
+    protocol: copyField,
+    backendRef: translateBackendRef(),
+    grpc: copyField,
+    http: copyField,
+    forwardBody: copyField,
   }),
-  extensionRef: refused('would refer to an object on the host: use another filter type'),
+  extensionRef: rejectField('would refer to an object on the host: use another filter type'),
 })
 
-const rules = fields({
-  name: carried,
-  matches: carried,
+const rules = allowFields({
+  name: copyField,
+  matches: copyField,
   filters,
-  backendRefs: backend({ filters }),
-  timeouts: carried,
-  retry: carried,
-  sessionPersistence: carried,
+  backendRefs: translateBackendRef({ filters }),
+  timeouts: copyField,
+  retry: copyField,
+  sessionPersistence: copyField,
 })
 
-const spec = fields({ hostnames: carried, rules })
+const spec = allowFields({ hostnames: copyField, rules })
 
-interface Translated {
+interface ResolvedParents {
   /** The tenant's parent references, each with its translation. */
   readonly parents: readonly { readonly own: ParentRef; readonly host: ParentRef }[]
   /** Whether a parent is a Gateway that the host administrator offers. */
   readonly shared: boolean
-  readonly walk: Walk
+  readonly walk: SpecTranslation
 }
 
 /** Resolves the parents of a route. Gateways that a controller in the virtual cluster serves are skipped. */
-function parentsOf(route: KubeObject, view: TenantView): Translated {
+function resolveParents(route: KubeObject, view: TenantView): ResolvedParents {
   const { placement } = view.tenant
   const namespace = route.metadata.namespace!
-  const walk = new Walk(view, { kind: route.kind!, namespace })
+  const walk = new SpecTranslation(view, { kind: route.kind!, namespace })
   const parents: { own: ParentRef; host: ParentRef }[] = []
   let shared = false
   for (const [i, own] of ((route['spec'].parentRefs ?? []) as readonly ParentRef[]).entries()) {
-    const { group = GROUP, kind = 'Gateway', namespace: there = namespace, name, ...place } = own
+    const { group = GATEWAY_API_GROUP, kind = 'Gateway', namespace: there = namespace, name, ...place } = own
     const path = `spec.parentRefs[${i}]`
-    if (group !== GROUP || kind !== 'Gateway') {
-      walk.refused.push(`${path} is a ${kind}: only a Gateway can be the parent of a synced route`)
+    if (group !== GATEWAY_API_GROUP || kind !== 'Gateway') {
+      walk.errors.push(`${path} is a ${kind}: only a Gateway can be the parent of a synced route`)
       continue
     }
     const gateway = view.gateway(there, name)
     if (gateway === undefined) {
       if (!matches(view.rules.gateways, `${there}/${name}`)) {
         const offered = view.rules.gateways.join(', ') || 'none'
-        walk.told.push(`${path}: there is no Gateway ${there}/${name}, and the host offers none of that name; offered: ${offered}`) // prettier-ignore
+        walk.warnings.push(`${path}: there is no Gateway ${there}/${name}, and the host offers none of that name; offered: ${offered}`) // prettier-ignore
         continue
       }
       shared = true
@@ -93,9 +100,9 @@ function parentsOf(route: KubeObject, view: TenantView): Translated {
     const host = view.hostName('Gateway', there, name)
     // The route is reconciled again when the Gateway is on the host.
     if (host === undefined) continue
-    const open = openListeners(gateway, namespace, view)
+    const open = listAcceptingListeners(gateway, namespace, view)
     const sections = place.sectionName === undefined ? open : open.filter((one) => one === place.sectionName)
-    if (sections.length === 0) walk.told.push(`${path}: no listener of Gateway ${there}/${name} allows routes of namespace ${namespace}`) // prettier-ignore
+    if (sections.length === 0) walk.warnings.push(`${path}: no listener of Gateway ${there}/${name} allows routes of namespace ${namespace}`) // prettier-ignore
     const all = open.length === (gateway['spec'].listeners ?? []).length
     const otherNamespace = placement.mode === 'namespaces' &&
       there !== namespace && { namespace: placement.namespace(there) }
@@ -113,19 +120,19 @@ export function hasSharedParent({ spec: own }: KubeObject, { gateways }: HostRul
 }
 
 /** Yields the Gateways and Services that a route refers to, at any depth. */
-function* referencesIn(value: unknown, namespace: string): Generator<string> {
+function* findReferences(value: unknown, namespace: string): Generator<string> {
   if (typeof value !== 'object' || value === null) return
   for (const [field, inner] of Object.entries(value)) {
     const kind = field === 'parentRefs' ? 'Gateway' : field.startsWith('backendRef') ? 'Service' : undefined
     for (const one of kind === undefined ? [] : [inner].flat())
       yield `${kind}/${(one as ParentRef).namespace ?? namespace}/${(one as ParentRef).name}`
-    yield* referencesIn(inner, namespace)
+    yield* findReferences(inner, namespace)
   }
 }
 
-function routeKind(kind: string, versions: readonly string[]): Descriptor {
+function createRouteDescriptor(kind: string, versions: readonly string[]): Descriptor {
   const resource: Resource = {
-    group: GROUP,
+    group: GATEWAY_API_GROUP,
     version: versions[0]!,
     resource: `${kind.toLowerCase()}s`,
     kind,
@@ -136,17 +143,17 @@ function routeKind(kind: string, versions: readonly string[]): Descriptor {
     resource,
     versions,
 
-    references: ({ metadata, spec: own }) => [...new Set(referencesIn(own, metadata.namespace!))],
+    references: ({ metadata, spec: own }) => [...new Set(findReferences(own, metadata.namespace!))],
 
     toHost(route, view, host): Translation {
       const { placement } = view.tenant
       const namespace = route.metadata.namespace!
-      const { parents, shared, walk } = parentsOf(route, view)
+      const { parents, shared, walk } = resolveParents(route, view)
       const { parentRefs: _, ...own } = route['spec'] as Record<string, unknown>
       const translated = spec(own, 'spec', walk)
-      if (walk.refused.length > 0) return { absent: walk.refused.join('; ') }
-      if (parents.length === 0) return { absent: walk.told.length === 0 ? undefined : walk.told.join('; ') }
-      const published = publishAnnotations(view, route, { host, backends: [...referencesIn(own, namespace)] })
+      if (walk.errors.length > 0) return { absent: walk.errors.join('; ') }
+      if (parents.length === 0) return { absent: walk.warnings.length === 0 ? undefined : walk.warnings.join('; ') }
+      const published = publishAnnotations(view, route, { host, backends: [...findReferences(own, namespace)] })
       if ('absent' in published) return published
       const claimed = shared ? claimHosts(view, route, host) : { object: route, annotations: {}, warnings: [] }
       if ('absent' in claimed) return claimed
@@ -161,11 +168,11 @@ function routeKind(kind: string, versions: readonly string[]): Descriptor {
           spec: { parentRefs: parents.map((parent) => parent.host), ...(translated as object), ...narrowed },
         },
         annotations: { ...published.annotations, ...claimed.annotations },
-        told: [...walk.told, ...claimed.warnings],
+        told: [...walk.warnings, ...claimed.warnings],
       }
     },
 
-    change(desired, host) {
+    buildPatch(desired, host) {
       const change = mergeDiff(host['spec'], desired['spec'])
       return change === undefined ? undefined : { type: 'merge', body: { spec: change } }
     },
@@ -173,13 +180,17 @@ function routeKind(kind: string, versions: readonly string[]): Descriptor {
     toTenant(route, host, view) {
       const hostParents = (host['status'] as { parents?: readonly Parent[] } | undefined)?.parents ?? []
       const before = (route['status'] as { parents?: readonly Parent[] } | undefined)?.parents ?? []
-      const { parents } = parentsOf(route, view)
+      const { parents } = resolveParents(route, view)
       const there = host.metadata.namespace!
       const found: Parent[] = []
       for (const one of hostParents) {
         const own = parents.find((parent) => keyOf(parent.host, there) === keyOf(one.parentRef, there))?.own
         if (own === undefined || found.some((known) => known.parentRef === own)) continue
-        found.push({ ...one, parentRef: own, conditions: tenantConditions(one.conditions, host, route, view.tenant) })
+        found.push({
+          ...one,
+          parentRef: own,
+          conditions: translateConditions(one.conditions, host, route, view.tenant),
+        })
       }
       const namespace = route.metadata.namespace!
       const ours = new Set(parents.map(({ own }) => keyOf(own, namespace)))
@@ -193,13 +204,13 @@ function routeKind(kind: string, versions: readonly string[]): Descriptor {
 
 /** Returns a key that is equal for equivalent references, whether or not they spell out the defaults. */
 function keyOf(
-  { group = GROUP, kind = 'Gateway', namespace, name, sectionName, port }: ParentRef,
+  { group = GATEWAY_API_GROUP, kind = 'Gateway', namespace, name, sectionName, port }: ParentRef,
   own: string,
 ): string {
   return JSON.stringify([group, kind, namespace ?? own, name, sectionName, port])
 }
 
-export const httpRoutes: Descriptor = routeKind('HTTPRoute', ['v1', 'v1beta1'])
-export const grpcRoutes: Descriptor = routeKind('GRPCRoute', ['v1', 'v1alpha2'])
-export const tlsRoutes: Descriptor = routeKind('TLSRoute', ['v1', 'v1alpha3', 'v1alpha2'])
-export const tcpRoutes: Descriptor = routeKind('TCPRoute', ['v1', 'v1alpha2'])
+export const httpRoutes: Descriptor = createRouteDescriptor('HTTPRoute', ['v1', 'v1beta1'])
+export const grpcRoutes: Descriptor = createRouteDescriptor('GRPCRoute', ['v1', 'v1alpha2'])
+export const tlsRoutes: Descriptor = createRouteDescriptor('TLSRoute', ['v1', 'v1alpha3', 'v1alpha2'])
+export const tcpRoutes: Descriptor = createRouteDescriptor('TCPRoute', ['v1', 'v1alpha2'])

@@ -1,7 +1,7 @@
 /** Translates the status conditions that host controllers set on routes and Gateways. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Tenant } from '../../types.ts'
-import { tenantText } from '../event.ts'
+import { translateMessage } from '../event.ts'
 
 export interface Condition {
   readonly message?: string
@@ -9,7 +9,7 @@ export interface Condition {
 }
 
 /** Returns the conditions with the tenant's names and the tenant object's generation. */
-export function tenantConditions(
+export function translateConditions(
   conditions: readonly Condition[] | undefined,
   host: KubeObject,
   object: KubeObject,
@@ -18,7 +18,7 @@ export function tenantConditions(
   const { generation = 1 } = object.metadata
   return (conditions ?? []).map((condition) => ({
     ...condition,
-    ...(condition.message !== undefined && { message: tenantText(condition.message, host, object, tenant) }),
+    ...(condition.message !== undefined && { message: translateMessage(condition.message, host, object, tenant) }),
     ...(condition.observedGeneration !== undefined && {
       observedGeneration:
         condition.observedGeneration === host.metadata.generation ? generation : Math.max(generation - 1, 0),

@@ -15,15 +15,15 @@ import type {
 } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { labels } from '../../identity.ts'
-import { hostSelector } from '../../translate/metadata.ts'
+import { translateSelector } from '../../translate/metadata.ts'
 import { KARPENTER_NODE_LABEL } from './autoscaling.ts'
 
 /** Maximum number of namespaces in one affinity term. The host pod lists each one by name. */
 const MAX_NAMESPACES = 500
 /** Not a valid namespace name, so it matches no namespace. */
-const NOWHERE = 'NONE'
-const NAME = 'metadata.name'
-const HOSTNAME = 'kubernetes.io/hostname'
+const NO_NAMESPACE = 'NONE'
+const NODE_NAME_FIELD = 'metadata.name'
+const HOSTNAME_LABEL = 'kubernetes.io/hostname'
 
 /**
  * Restricts pod (anti-)affinity and topology spreading to the tenant namespaces that they refer to, even in a shared
@@ -34,14 +34,15 @@ const HOSTNAME = 'kubernetes.io/hostname'
 export function restrictAffinity(spec: PodSpec, view: TenantView, { metadata }: KubeObject): string | undefined {
   const { placement } = view.tenant
   const { namespace = '', labels: labelsOf = {} } = metadata
-  for (const term of affinityTerms(spec)) {
-    matchKeys(term, labelsOf)
-    const names = namespacesOf(term, namespace, view)
+  for (const term of listAffinityTerms(spec)) {
+    expandLabelKeys(term, labelsOf)
+    const names = resolveNamespaces(term, namespace, view)
     if (names !== undefined && names.length > MAX_NAMESPACES)
       return `a namespaceSelector of spec.affinity selects ${names.length} namespaces, more than ${MAX_NAMESPACES}: narrow it, or leave it empty to select all namespaces`
     delete term.namespaces
     delete term.namespaceSelector
-    if (term.labelSelector !== undefined) term.labelSelector = hostSelector(view, term.labelSelector) as LabelSelector
+    if (term.labelSelector !== undefined)
+      term.labelSelector = translateSelector(view, term.labelSelector) as LabelSelector
     if (placement.mode === 'namespaces') {
       const own = { matchLabels: { [labels.cluster]: view.tenant.uid } }
       const none = { ...own, matchExpressions: [{ key: labels.cluster, operator: 'DoesNotExist' }] }
@@ -53,7 +54,11 @@ export function restrictAffinity(spec: PodSpec, view: TenantView, { metadata }: 
     // A term without a selector matches no pod. Adding a selector would change that.
     if (term.labelSelector === undefined) continue
     const { 'vcluster.loft.sh/namespace': _, ...own } = placement.labels(namespace)
-    const here = { key: 'vcluster.loft.sh/namespace', operator: 'In', values: names?.length === 0 ? [NOWHERE] : names! }
+    const here = {
+      key: 'vcluster.loft.sh/namespace',
+      operator: 'In',
+      values: names?.length === 0 ? [NO_NAMESPACE] : names!,
+    }
     term.labelSelector = {
       ...term.labelSelector,
       matchLabels: { ...term.labelSelector.matchLabels, ...own },
@@ -61,9 +66,9 @@ export function restrictAffinity(spec: PodSpec, view: TenantView, { metadata }: 
     }
   }
   for (const spread of spec.topologySpreadConstraints ?? []) {
-    matchKeys(spread, labelsOf)
+    expandLabelKeys(spread, labelsOf)
     if (spread.labelSelector === undefined) continue
-    const selector = hostSelector(view, spread.labelSelector) as LabelSelector
+    const selector = translateSelector(view, spread.labelSelector) as LabelSelector
     spread.labelSelector = {
       ...selector,
       ...(placement.mode === 'single' && {
@@ -78,19 +83,19 @@ export function restrictAffinity(spec: PodSpec, view: TenantView, { metadata }: 
  * Returns the tenant namespaces that a term covers, or undefined for all. A namespace selector is resolved when the
  * host pod is created.
  */
-function namespacesOf(term: PodAffinityTerm, own: string, view: TenantView): string[] | undefined {
+function resolveNamespaces(term: PodAffinityTerm, own: string, view: TenantView): string[] | undefined {
   const { namespaces = [], namespaceSelector: selector } = term
   if (selector === undefined) return namespaces.length > 0 ? namespaces : [own]
   const { matchLabels = {}, matchExpressions = [] } = selector
   if (Object.keys(matchLabels).length + matchExpressions.length === 0) return undefined
-  return [...new Set([...namespaces, ...view.namespacesWith(selector)])]
+  return [...new Set([...namespaces, ...view.selectNamespaces(selector)])]
 }
 
 /**
  * Expands `matchLabelKeys` and `mismatchLabelKeys` into selector requirements. API servers do this on admission and
  * reject a pod that has both forms; some older versions leave it to the scheduler.
  */
-function matchKeys(
+function expandLabelKeys(
   term: Pick<PodAffinityTerm, 'labelSelector' | 'matchLabelKeys' | 'mismatchLabelKeys'>,
   own: StringMap,
 ): void {
@@ -109,7 +114,7 @@ function matchKeys(
 }
 
 /** Returns all required and preferred terms of pod affinity and anti-affinity. */
-export function affinityTerms(spec: PodSpec): PodAffinityTerm[] {
+export function listAffinityTerms(spec: PodSpec): PodAffinityTerm[] {
   return (['podAffinity', 'podAntiAffinity'] as const).flatMap((kind) => {
     const affinity = spec.affinity?.[kind]
     return [
@@ -126,9 +131,10 @@ export function affinityTerms(spec: PodSpec): PodAffinityTerm[] {
  */
 export function avoidClosedNodes(spec: PodSpec, closed: readonly string[], view: Pick<TenantView, 'hostNode'>): void {
   for (const name of closed) {
-    const hostname = view.hostNode(name)?.metadata.labels?.[HOSTNAME]
-    if (hostname === undefined) requireOfNode(spec, 'matchFields', { key: NAME, operator: 'NotIn', values: [name] })
-    else requireOfNode(spec, 'matchExpressions', { key: HOSTNAME, operator: 'NotIn', values: [hostname] })
+    const hostname = view.hostNode(name)?.metadata.labels?.[HOSTNAME_LABEL]
+    if (hostname === undefined)
+      addNodeRequirement(spec, 'matchFields', { key: NODE_NAME_FIELD, operator: 'NotIn', values: [name] })
+    else addNodeRequirement(spec, 'matchExpressions', { key: HOSTNAME_LABEL, operator: 'NotIn', values: [hostname] })
   }
 }
 
@@ -152,11 +158,11 @@ export function checkScaleUp(
  * Restricts a pod to the node that was chosen in the virtual cluster. The host scheduler still binds the pod, so taints
  * and free capacity are checked.
  */
-export function pinTo(spec: PodSpec, node: string): void {
-  requireOfNode(spec, 'matchFields', { key: NAME, operator: 'In', values: [node] })
+export function pinToNode(spec: PodSpec, node: string): void {
+  addNodeRequirement(spec, 'matchFields', { key: NODE_NAME_FIELD, operator: 'In', values: [node] })
 }
 
-function requireOfNode(
+function addNodeRequirement(
   spec: PodSpec,
   list: 'matchExpressions' | 'matchFields',
   requirement: NodeSelectorRequirement,

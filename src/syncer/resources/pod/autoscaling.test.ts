@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { TenantView } from '../../types.ts'
-import { translated } from '../translation.ts'
+import { translateToHost } from '../translation.ts'
 import { tenantView } from '../../fixture.ts'
 
 const PREFIX = 'cluster-autoscaler.kubernetes.io/'
@@ -17,7 +17,7 @@ function buildPod(owner?: string, annotations = {}, spec = {}): KubeObject {
 }
 
 function getMarks(pod: KubeObject): string[] {
-  const { annotations = {} } = translated(tenantView(), 'Pod', pod).object!.metadata
+  const { annotations = {} } = translateToHost(tenantView(), 'Pod', pod).object!.metadata
   return Object.entries(annotations)
     .filter(([key]) => key.startsWith(PREFIX))
     .map(([key, value]) => `${key.slice(PREFIX.length)}=${value}`)
@@ -48,9 +48,9 @@ test('only a pod of a DaemonSet is marked as a daemon pod', () => {
 
 test('the rule daemonSets keeps pods of DaemonSets off the host', () => {
   const view = tenantView({ rules: { daemonSets: false } })
-  assert.equal(translated(view, 'Pod', buildPod('DaemonSet')).object, undefined)
-  assert.match(translated(view, 'Pod', buildPod('DaemonSet')).told.join(), /rule daemonSets/)
-  assert.notEqual(translated(view, 'Pod', buildPod('ReplicaSet')).object, undefined)
+  assert.equal(translateToHost(view, 'Pod', buildPod('DaemonSet')).object, undefined)
+  assert.match(translateToHost(view, 'Pod', buildPod('DaemonSet')).warnings.join(), /rule daemonSets/)
+  assert.notEqual(translateToHost(view, 'Pod', buildPod('ReplicaSet')).object, undefined)
 })
 
 test('a pod of a DaemonSet gets a warning on a node of Karpenter only', () => {
@@ -58,7 +58,7 @@ test('a pod of a DaemonSet gets a warning on a node of Karpenter only', () => {
   const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } }
   const getWarnings = (labels: Record<string, string>) => {
     const view: TenantView = { ...tenantView(), hostNode: (name) => ({ metadata: { name, labels } }) }
-    return translated(view, 'Pod', buildPod('DaemonSet', {}, { affinity })).told
+    return translateToHost(view, 'Pod', buildPod('DaemonSet', {}, { affinity })).warnings
   }
   assert.deepEqual(getWarnings({}), [])
   assert.match(getWarnings({ 'karpenter.sh/nodepool': 'default' }).join(), /keeps node n1 from being consolidated/)

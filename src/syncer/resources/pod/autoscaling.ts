@@ -15,14 +15,14 @@ const LOCAL_VOLUMES_ANNOTATION = 'cluster-autoscaler.kubernetes.io/safe-to-evict
 const DAEMON_ANNOTATION = 'cluster-autoscaler.kubernetes.io/daemonset-pod'
 export const KARPENTER_NODE_LABEL = 'karpenter.sh/nodepool'
 
-const controllerOf = ({ metadata }: KubeObject) => metadata.ownerReferences?.find((one) => one.controller === true)
-const isDaemonPod = (pod: KubeObject): boolean => controllerOf(pod)?.kind === 'DaemonSet'
+const getController = ({ metadata }: KubeObject) => metadata.ownerReferences?.find((one) => one.controller === true)
+const isDaemonPod = (pod: KubeObject): boolean => getController(pod)?.kind === 'DaemonSet'
 
 export function getAutoscalerAnnotations(pod: KubeObject): StringMap | undefined {
   if (isDaemonPod(pod)) return { [DAEMON_ANNOTATION]: 'true', [SAFE_TO_EVICT_ANNOTATION]: 'true' }
   const declared = pod.metadata.annotations?.[SAFE_TO_EVICT_ANNOTATION]
   const isSafe =
-    declared === 'true' || (declared !== 'false' && controllerOf(pod) !== undefined && !hasLocalData(pod as Pod))
+    declared === 'true' || (declared !== 'false' && getController(pod) !== undefined && !hasLocalData(pod as Pod))
   return isSafe ? { [SAFE_TO_EVICT_ANNOTATION]: 'true' } : undefined
 }
 
@@ -45,7 +45,7 @@ export function checkDaemonPod(pod: KubeObject, { daemonSets }: HostRules): stri
 }
 
 /** Warns when a DaemonSet's pod keeps Karpenter from removing its node. */
-export function warnOfKarpenter(pod: KubeObject, view: Pick<TenantView, 'hostNode'>): string[] {
+export function getKarpenterWarnings(pod: KubeObject, view: Pick<TenantView, 'hostNode'>): string[] {
   if (!isDaemonPod(pod)) return []
   const [term] =
     (pod as Pod).spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []

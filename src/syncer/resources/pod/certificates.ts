@@ -1,5 +1,5 @@
 /** Translates the `podCertificate` sources of projected volumes. */
-import { certificateSecretName, certificateUses, PARTS } from '../projected/certificate-use.ts'
+import { certificateSecretName, certificateUses, CERTIFICATE_PATH_FIELDS } from '../projected/certificate-use.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
@@ -10,7 +10,7 @@ export function projectCertificates(pod: KubeObject, spec: PodSpec, view: Tenant
     const volume = spec.volumes!.find(({ name }) => name === use.volume)!
     const source = volume.projected!.sources![use.source]!
     const { user } = source.podCertificate!
-    const items = Object.entries(PARTS).flatMap(([key, field]) => {
+    const items = Object.entries(CERTIFICATE_PATH_FIELDS).flatMap(([key, field]) => {
       const path = source.podCertificate![field]
       return path === undefined || path === '' ? [] : [{ key, path, ...(user !== undefined && { user }) }]
     })

@@ -12,16 +12,16 @@ import type {
   PreferredSchedulingTerm,
   ResourceRequirements,
 } from '../../../machinery/types/generated/kinds.ts'
-import type { SubresourceChange, Touched } from '../../types.ts'
-import { isFormer } from '../../translate/last-applied.ts'
+import type { SubresourceChange, IsPartChanged } from '../../types.ts'
+import { isLegacyFormat } from '../../translate/last-applied.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution'
 const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution'
 /** Marks a record with a part for each gate. Earlier releases recorded the list as a whole. */
-const ITEMIZED = 'gates'
+const ITEMIZED_GATES_PART = 'gates'
 
-function preferencePart({
+function getPreferencePart({
   weight,
   preference: { matchExpressions = [], matchFields = [] } = {},
 }: PreferredSchedulingTerm): string {
@@ -33,10 +33,10 @@ function preferencePart({
  * Returns the parts of a host pod that track the tenant pod. While the tenant leaves a part unchanged, the host's
  * mutations to it (a registry mirror, an added node selector) are preserved.
  */
-export function podParts(desired: KubeObject, pod: KubeObject): Readonly<Record<string, unknown>> {
+export function getPodParts(desired: KubeObject, pod: KubeObject): Readonly<Record<string, unknown>> {
   const { spec } = desired as Pod
   const parts: Record<string, unknown> = {}
-  for (const { name, image, resources } of containersOf(spec)) {
+  for (const { name, image, resources } of listContainers(spec)) {
     parts[`image/${name}`] = image
     if (resources !== undefined) parts[`resources/${name}`] = resources
   }
@@ -47,19 +47,19 @@ export function podParts(desired: KubeObject, pod: KubeObject): Readonly<Record<
   // Use the tenant's values, so that cordoning or tainting a node does not count as a change to these fields.
   for (const field of ['nodeSelector', 'affinity'] as const)
     if ((pod as Pod).spec[field] !== undefined) parts[field] = (pod as Pod).spec[field]
-  const choice = choiceOf(spec)
+  const choice = getNodeConstraints(spec)
   if (choice !== undefined) parts['nodes'] = choice
   // The tenant may remove these items while the pod is gated. A part for each one tells them from those of the host.
   if (spec.schedulingGates !== undefined && spec.schedulingGates.length > 0) {
-    parts[ITEMIZED] = true
+    parts[ITEMIZED_GATES_PART] = true
     for (const { name } of spec.schedulingGates) parts[`gate/${name}`] = true
-    for (const term of spec.affinity?.nodeAffinity?.[PREFERRED] ?? []) parts[preferencePart(term)] = true
+    for (const term of spec.affinity?.nodeAffinity?.[PREFERRED] ?? []) parts[getPreferencePart(term)] = true
   }
   return parts
 }
 
 /** Returns the node selector and node affinity of a host pod, or undefined if it has neither. */
-function choiceOf({ nodeSelector, affinity }: PodSpec): unknown {
+function getNodeConstraints({ nodeSelector, affinity }: PodSpec): unknown {
   const choice = [nodeSelector, affinity?.nodeAffinity]
   return choice.some((one) => one !== undefined) ? choice : undefined
 }
@@ -67,17 +67,17 @@ function choiceOf({ nodeSelector, affinity }: PodSpec): unknown {
 /**
  * Whether an unscheduled host pod has outdated node constraints. A pod that has no node yet can be recreated safely.
  */
-export function isElsewhere(desired: PodSpec, host: KubeObject, touched: Touched): boolean {
+export function hasStaleNodeConstraints(desired: PodSpec, host: KubeObject, touched: IsPartChanged): boolean {
   const { nodeName, schedulingGates = [] } = (host as Pod).spec
-  if (nodeName !== undefined || schedulingGates.length > 0 || isFormer(host)) return false
-  return touched('nodes') ?? choiceOf(desired) !== undefined
+  if (nodeName !== undefined || schedulingGates.length > 0 || isLegacyFormat(host)) return false
+  return touched('nodes') ?? getNodeConstraints(desired) !== undefined
 }
 
 /** Returns the fields to patch in a host pod's spec. */
-export function podChange(desired: PodSpec, host: PodSpec, touched: Touched): Record<string, unknown> {
+export function diffPodSpec(desired: PodSpec, host: PodSpec, touched: IsPartChanged): Record<string, unknown> {
   const spec: Record<string, unknown> = {}
   for (const list of ['containers', 'initContainers'] as const) {
-    const changed = images(desired[list], host[list], touched)
+    const changed = diffImages(desired[list], host[list], touched)
     if (changed.length > 0) spec[list] = changed
   }
   const deadline = desired.activeDeadlineSeconds
@@ -88,17 +88,17 @@ export function podChange(desired: PodSpec, host: PodSpec, touched: Touched): Re
   )
   if (added.length > 0 && touched('tolerations') !== false)
     spec['tolerations'] = [...(host.tolerations ?? []), ...added]
-  return (host.schedulingGates ?? []).length === 0 ? spec : { ...spec, ...gatedChange(desired, host, touched) }
+  return (host.schedulingGates ?? []).length === 0 ? spec : { ...spec, ...diffGatedPodSpec(desired, host, touched) }
 }
 
 /**
  * Removes the scheduling gates that the tenant removed. A queue controller that ungates a pod may also narrow its
  * nodes, in the same request or earlier.
  */
-function gatedChange(desired: PodSpec, host: PodSpec, touched: Touched): Record<string, unknown> {
+function diffGatedPodSpec(desired: PodSpec, host: PodSpec, touched: IsPartChanged): Record<string, unknown> {
   const spec: Record<string, unknown> = {}
   const kept = new Set((desired.schedulingGates ?? []).map(({ name }) => name))
-  const changedAsWhole = touched(ITEMIZED) === undefined && touched('schedulingGates') === true
+  const changedAsWhole = touched(ITEMIZED_GATES_PART) === undefined && touched('schedulingGates') === true
   const removed = host.schedulingGates!.filter(
     ({ name }) => !kept.has(name) && (changedAsWhole || touched(`gate/${name}`) === true),
   )
@@ -110,9 +110,9 @@ function gatedChange(desired: PodSpec, host: PodSpec, touched: Touched): Record<
   const nodeAffinity: Record<string, unknown> = {}
   const terms = narrowTerms(wanted[REQUIRED]?.nodeSelectorTerms, actual[REQUIRED]?.nodeSelectorTerms)
   if (!equalJson(terms, actual[REQUIRED]?.nodeSelectorTerms)) nodeAffinity[REQUIRED] = { nodeSelectorTerms: terms }
-  const wantedParts = new Set((wanted[PREFERRED] ?? []).map(preferencePart))
+  const wantedParts = new Set((wanted[PREFERRED] ?? []).map(getPreferencePart))
   const stays = (term: PreferredSchedulingTerm): boolean =>
-    wantedParts.has(preferencePart(term)) || touched(preferencePart(term)) !== true
+    wantedParts.has(getPreferencePart(term)) || touched(getPreferencePart(term)) !== true
   const preferred = appendMissing((actual[PREFERRED] ?? []).filter(stays), wanted[PREFERRED])
   if (!equalJson(preferred, actual[PREFERRED] ?? [])) nodeAffinity[PREFERRED] = preferred
   if (Object.keys(nodeAffinity).length > 0) spec['affinity'] = { nodeAffinity }
@@ -142,7 +142,7 @@ function appendMissing<T>(list: readonly T[], more: readonly T[] = []): T[] {
  * Returns updates to the `ephemeralcontainers` and `resize` subresources. Only resources that the tenant changed are
  * sent: the host may have set other values on purpose, and a resize can restart a container.
  */
-export function podSubresources(desired: PodSpec, host: PodSpec, touched: Touched): SubresourceChange[] {
+export function diffPodSubresources(desired: PodSpec, host: PodSpec, touched: IsPartChanged): SubresourceChange[] {
   const out: SubresourceChange[] = []
   const there = new Set((host.ephemeralContainers ?? []).map(({ name }) => name))
   const more = (desired.ephemeralContainers ?? []).filter(({ name }) => !there.has(name))
@@ -174,14 +174,14 @@ function withoutRemovals(patch: unknown): unknown {
   return kept.length === 0 ? undefined : Object.fromEntries(kept)
 }
 
-function containersOf(spec: PodSpec): Container[] {
+function listContainers(spec: PodSpec): Container[] {
   return [...(spec.initContainers ?? []), ...(spec.containers ?? [])]
 }
 
-function images(
+function diffImages(
   desired: Container[] | undefined,
   actual: Container[] | undefined,
-  touched: Touched,
+  touched: IsPartChanged,
 ): { name: string; image: string }[] {
   const out: { name: string; image: string }[] = []
   for (const { name, image } of desired ?? []) {

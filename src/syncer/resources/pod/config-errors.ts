@@ -1,9 +1,9 @@
 /** The kubelet names a missing ConfigMap or Secret by its host name, which the tenant does not know. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Tenant } from '../../types.ts'
-import { tenantText } from '../event.ts'
+import { translateMessage } from '../event.ts'
 
-const LISTS = ['initContainerStatuses', 'containerStatuses', 'ephemeralContainerStatuses'] as const
+const STATUS_LISTS = ['initContainerStatuses', 'containerStatuses', 'ephemeralContainerStatuses'] as const
 
 const hasConfigError = ({ state }: KubeObject): boolean => state?.waiting?.reason === 'CreateContainerConfigError'
 
@@ -14,7 +14,7 @@ export function translateConfigErrors(
   pod: KubeObject,
   tenant: Tenant,
 ): void {
-  for (const list of LISTS) {
+  for (const list of STATUS_LISTS) {
     const containers = status[list] as readonly KubeObject[] | undefined
     if (containers?.some(hasConfigError) !== true) continue
     status[list] = containers.map((container) => {
@@ -23,7 +23,7 @@ export function translateConfigErrors(
       // In a shared host namespace tenantText keeps the name of the namespace, which may be any word of a message.
       const { namespace = '' } = pod.metadata
       const message = String(waiting.message ?? '').replace(` ${host.metadata.namespace}/`, ` ${namespace}/`)
-      return { ...container, state: { waiting: { ...waiting, message: tenantText(message, host, pod, tenant) } } }
+      return { ...container, state: { waiting: { ...waiting, message: translateMessage(message, host, pod, tenant) } } }
     })
   }
 }

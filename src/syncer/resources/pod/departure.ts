@@ -13,7 +13,7 @@ import { timestamp } from '../../../machinery/codec/times.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import { identityOf } from '../../identity.ts'
-import { statusPatch, tenantStatus } from './status.ts'
+import { buildPodStatusPatch, toTenantPodStatus } from './status.ts'
 
 /** The exit code that the kubelet reports for a container that it cannot find any more. */
 const UNKNOWN_EXIT_CODE = 137
@@ -51,7 +51,7 @@ export class PodDepartures {
     const { namespace, name, uid } = pod.metadata as { namespace: string; name: string; uid: string }
     if (!isTerminal(pod)) {
       const last = this.#lastStates.get(session)?.get(`${namespace}/${name}`)
-      const known = last !== undefined && identityOf(last)!.uid === uid ? tenantStatus(pod, last) : pod['status']
+      const known = last !== undefined && identityOf(last)!.uid === uid ? toTenantPodStatus(pod, last) : pod['status']
       await this.#writeStatus(session, pod, buildTerminalStatus(pod as Pod, known as PodStatus, this.#timestamp()))
     }
     await ignoreReplaced(
@@ -75,7 +75,7 @@ export class PodDepartures {
 
   async #writeStatus({ tenant }: PodSource, pod: KubeObject, status: PodStatus): Promise<void> {
     const { namespace, name, uid } = pod.metadata as { namespace: string; name: string; uid: string }
-    const body = { metadata: { uid }, status: statusPatch(pod['status'] ?? {}, { ...status }) }
+    const body = { metadata: { uid }, status: buildPodStatusPatch(pod['status'] ?? {}, { ...status }) }
     const where = { namespace, subresource: 'status' }
     await ignoreReplaced(tenant.client.patch(resources.pods, name, { type: 'strategic', body }, where))
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../../machinery/object.ts'
-import { useNames } from './dns.ts'
+import { applyDnsConfig } from './dns.ts'
 
 const SEARCHES = ['shop.svc.cluster.local', 'svc.cluster.local', 'cluster.local']
 
@@ -9,7 +9,7 @@ function used(
   spec: KubeObject['spec'],
   servers = ['10.96.0.7'],
 ): { spec: KubeObject['spec']; told: readonly string[] } {
-  const told = useNames(spec, 'shop', servers)
+  const told = applyDnsConfig(spec, 'shop', servers)
   return { spec, told }
 }
 
@@ -59,6 +59,6 @@ test('applyDnsConfig truncates search lists to the Kubernetes limits', () => {
 
 test("applyDnsConfig puts the node's search domains between the cluster's and the pod's", () => {
   const spec: KubeObject['spec'] = { dnsConfig: { searches: ['own.example', 'corp.example'] } }
-  useNames(spec, 'shop', ['10.96.0.7'], ['corp.example', 'lab.example'])
+  applyDnsConfig(spec, 'shop', ['10.96.0.7'], ['corp.example', 'lab.example'])
   assert.deepEqual(spec.dnsConfig.searches, [...SEARCHES, 'corp.example', 'lab.example', 'own.example'])
 })

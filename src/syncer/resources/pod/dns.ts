@@ -6,7 +6,7 @@ const MAX_SERVERS = 3
 const MAX_SEARCHES = 32
 const MAX_SEARCH_LENGTH = 2048
 
-const DOMAIN = 'cluster.local'
+const CLUSTER_DOMAIN = 'cluster.local'
 
 /**
  * Writes the DNS configuration that a kubelet would derive from the pod's policy, with the virtual cluster's servers.
@@ -15,7 +15,7 @@ const DOMAIN = 'cluster.local'
  * @param nodeSearches the node's search domains, which come between the cluster's and the pod's
  * @returns event messages about entries that do not fit
  */
-export function useNames(
+export function applyDnsConfig(
   spec: PodSpec,
   namespace: string,
   servers: readonly string[],
@@ -27,7 +27,13 @@ export function useNames(
   const own = spec.dnsConfig ?? {}
   const nameservers = [...new Set([...servers, ...(own.nameservers ?? [])])]
   const searches = [
-    ...new Set([`${namespace}.svc.${DOMAIN}`, `svc.${DOMAIN}`, DOMAIN, ...nodeSearches, ...(own.searches ?? [])]),
+    ...new Set([
+      `${namespace}.svc.${CLUSTER_DOMAIN}`,
+      `svc.${CLUSTER_DOMAIN}`,
+      CLUSTER_DOMAIN,
+      ...nodeSearches,
+      ...(own.searches ?? []),
+    ]),
   ]
   const options = new Map<string, PodDNSConfigOption>([['ndots', { name: 'ndots', value: '5' }]])
   for (const option of own.options ?? []) options.set(option.name ?? '', option)

@@ -6,7 +6,7 @@ import { goQuote } from '../../../machinery/quote.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 import { DOMAIN } from '../../identity.ts'
-import { annotationKey, labelKey } from '../../translate/metadata.ts'
+import { translateAnnotationKey, translateLabelKey } from '../../translate/metadata.ts'
 
 /**
  * Rewrites field references in a host pod's spec. Returns the annotations that the host pod needs for them to resolve.
@@ -28,7 +28,7 @@ export function translateDownwardApi(pod: KubeObject, spec: PodSpec, view: Tenan
         if (Object.hasOwn(own, path)) {
           delete env.valueFrom
           env.value = own[path]!
-        } else field!.fieldPath = hostPath(path, pod, view, needed)
+        } else field!.fieldPath = translateFieldPath(path, pod, view, needed)
       }
     }
   }
@@ -43,31 +43,31 @@ export function translateDownwardApi(pod: KubeObject, spec: PodSpec, view: Tenan
       fieldRef.fieldPath =
         path === 'metadata.name' || path === 'metadata.namespace' || path === 'metadata.uid'
           ? `metadata.annotations['${DOMAIN}/${path.slice('metadata.'.length)}']`
-          : hostPath(path, pod, view, needed)
+          : translateFieldPath(path, pod, view, needed)
     }
   }
   return needed
 }
 
-const ONE = /^metadata\.(labels|annotations)\['(.*)'\]$/s
+const SINGLE_KEY_PATH = /^metadata\.(labels|annotations)\['(.*)'\]$/s
 
-function hostPath(path: string, pod: KubeObject, view: TenantView, needed: StringMap): string {
+function translateFieldPath(path: string, pod: KubeObject, view: TenantView, needed: StringMap): string {
   const { labels, annotations } = pod.metadata
   if (path === 'metadata.labels' || path === 'metadata.annotations') {
     const key = `${DOMAIN}/all-${path.slice('metadata.'.length)}`
-    needed[key] = asFile(path === 'metadata.labels' ? labels : annotations)
+    needed[key] = formatMap(path === 'metadata.labels' ? labels : annotations)
     return `metadata.annotations['${key}']`
   }
-  const [, section, key] = ONE.exec(path) ?? []
-  if (section === 'labels') return `metadata.labels['${labelKey(view, key!)}']`
+  const [, section, key] = SINGLE_KEY_PATH.exec(path) ?? []
+  if (section === 'labels') return `metadata.labels['${translateLabelKey(view, key!)}']`
   if (section === undefined) return path
-  const hostKey = annotationKey(key!)
+  const hostKey = translateAnnotationKey(key!)
   if (annotations !== undefined && Object.hasOwn(annotations, key!)) needed[hostKey] = annotations[key!]!
   return `metadata.annotations['${hostKey}']`
 }
 
 /** Formats a map as the kubelet writes it to a downward API file. */
-function asFile(map: StringMap | undefined): string {
+function formatMap(map: StringMap | undefined): string {
   return Object.keys(map ?? {})
     .sort()
     .map((key) => `${key}=${goQuote(map![key]!)}`)

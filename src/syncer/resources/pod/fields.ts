@@ -1,15 +1,16 @@
 /** The field table for pods: how each field of a PodSpec is synced. */
 import type { Fields } from '../../policy/fields.ts'
 
-const CONTAINER =
+const CONTAINER_FIELDS =
   'name image command args workingDir ports envFrom env resources resizePolicy restartPolicy restartPolicyRules volumeMounts ' +
   'volumeDevices livenessProbe readinessProbe startupProbe lifecycle terminationMessagePath terminationMessagePolicy ' +
   'imagePullPolicy securityContext stdin stdinOnce tty'
 /** Shared by node affinity and pod (anti-)affinity. */
-const TERMS = 'requiredDuringSchedulingIgnoredDuringExecution preferredDuringSchedulingIgnoredDuringExecution'
+const AFFINITY_FIELDS = 'requiredDuringSchedulingIgnoredDuringExecution preferredDuringSchedulingIgnoredDuringExecution'
 /** The kubelet connects from the node, so a probe or hook with a `host` could reach addresses that the pod cannot. */
-const OTHER_HOST = 'would connect from the node, bypassing network isolation: remove it to connect to the pod itself'
-const IDENTITY = 'refers to an object of the host cluster: set gmsaCredentialSpec instead'
+const PROBE_HOST_MESSAGE =
+  'would connect from the node, bypassing network isolation: remove it to connect to the pod itself'
+const GMSA_NAME_MESSAGE = 'refers to an object of the host cluster: set gmsaCredentialSpec instead'
 
 export const POD_FIELDS: Fields = {
   PodSpec: {
@@ -61,8 +62,8 @@ export const POD_FIELDS: Fields = {
   ConfigMapProjection: { carried: 'name items optional' },
   DownwardAPIProjection: { carried: 'items' },
 
-  Container: { carried: CONTAINER },
-  EphemeralContainer: { carried: `${CONTAINER} targetContainerName` },
+  Container: { carried: CONTAINER_FIELDS },
+  EphemeralContainer: { carried: `${CONTAINER_FIELDS} targetContainerName` },
   ContainerPort: {
     carried: 'name containerPort protocol hostIP',
     refused: { hostPort: 'would bind a port on the node: use a Service of type NodePort' },
@@ -92,9 +93,9 @@ export const POD_FIELDS: Fields = {
   Lifecycle: { carried: 'postStart preStop stopSignal' },
   LifecycleHandler: { carried: 'exec httpGet tcpSocket sleep' },
   ExecAction: { carried: 'command' },
-  HTTPGetAction: { carried: 'path port scheme httpHeaders protocol', refused: { host: OTHER_HOST } },
+  HTTPGetAction: { carried: 'path port scheme httpHeaders protocol', refused: { host: PROBE_HOST_MESSAGE } },
   HTTPHeader: { carried: 'name value' },
-  TCPSocketAction: { carried: 'port', refused: { host: OTHER_HOST } },
+  TCPSocketAction: { carried: 'port', refused: { host: PROBE_HOST_MESSAGE } },
   GRPCAction: { carried: 'port service mode' },
   SleepAction: { carried: 'seconds' },
 
@@ -126,15 +127,15 @@ export const POD_FIELDS: Fields = {
   WindowsSecurityContextOptions: {
     carried: 'gmsaCredentialSpec runAsUserName',
     refused: {
-      gmsaCredentialSpecName: IDENTITY,
+      gmsaCredentialSpecName: GMSA_NAME_MESSAGE,
       hostProcess: 'would run the container as a process on the node: remove it',
     },
   },
 
   Affinity: { carried: 'nodeAffinity podAffinity podAntiAffinity' },
-  NodeAffinity: { carried: TERMS },
-  PodAffinity: { carried: TERMS },
-  PodAntiAffinity: { carried: TERMS },
+  NodeAffinity: { carried: AFFINITY_FIELDS },
+  PodAffinity: { carried: AFFINITY_FIELDS },
+  PodAntiAffinity: { carried: AFFINITY_FIELDS },
   NodeSelector: { carried: 'nodeSelectorTerms' },
   NodeSelectorTerm: { carried: 'matchExpressions matchFields' },
   NodeSelectorRequirement: { carried: 'key operator values' },

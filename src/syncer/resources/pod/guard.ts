@@ -1,16 +1,16 @@
 /** The admission check with which a virtual cluster's API server rejects pods that the host would never run. */
 import type { PodGuard } from '../../../apiserver/admission/pod-guard.ts'
-import type { Allowance } from '../../../apiserver/allowance/contract.ts'
+import type { ClusterQuota } from '../../../apiserver/allowance/contract.ts'
 import { evaluate, violationText } from '../../../machinery/podsecurity/evaluate.ts'
 import { standardText, type Level, type Standard } from '../../../machinery/podsecurity/policy.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 import { wasOnHost } from './binding.ts'
-import { refusal, undriven, unoffered } from './validation.ts'
+import { checkPodSecurity, checkCsiDrivers, checkPodHostRules } from './validation.ts'
 import { matches, type HostRules } from '../../policy/host-rules.ts'
-import { rulesWithin, findSelectorConflict, type Walls } from '../../policy/isolation.ts'
+import { getEffectiveRules, findSelectorConflict, type IsolationPolicy } from '../../policy/isolation.ts'
 
 /** The default profile of `kubectl debug` adds SYS_PTRACE, and its other profiles are named after the Pod Security Standards. */
-function debugHint({ spec }: Pod, violations: string, level: Level): string {
+function getDebugHint({ spec }: Pod, violations: string, level: Level): string {
   const isDebugging = (spec.ephemeralContainers?.length ?? 0) > 0 || violations.includes('SYS_PTRACE')
   return isDebugging ? `; with kubectl debug, add --profile=${level}` : ''
 }
@@ -18,8 +18,8 @@ function debugHint({ spec }: Pod, violations: string, level: Level): string {
 /**
  * Everything that decides whether a pod may run on the host. It is plain data, so it can be sent to another process.
  */
-export interface PodRules extends Pick<Allowance, 'overheads'> {
-  readonly walls: Walls
+export interface PodRules extends Pick<ClusterQuota, 'overheads'> {
+  readonly walls: IsolationPolicy
   readonly rules: HostRules
 }
 
@@ -27,9 +27,9 @@ export interface PodRules extends Pick<Allowance, 'overheads'> {
  * Creates the admission check for a virtual cluster's API server. It rejects pods that can never run, and warns about
  * pods that will stay Pending.
  */
-export function guardOf({ walls, rules, overheads }: PodRules): PodGuard {
+export function createPodGuard({ walls, rules, overheads }: PodRules): PodGuard {
   const standard: Standard = { level: walls.podSecurity, minor: Infinity }
-  const within = rulesWithin(rules, walls)
+  const within = getEffectiveRules(rules, walls)
   const { quota, limits, runtimeClass } = walls
   const offered = Object.entries(overheads ?? {}).filter(([name]) => matches(within.runtimeClasses, name))
   return {
@@ -44,12 +44,12 @@ export function guardOf({ walls, rules, overheads }: PodRules): PodGuard {
       // Use the wording of upstream Pod Security admission, which users and tools recognise.
       if (violations.length > 0) {
         const text = violationText(violations)
-        return `violates PodSecurity ${JSON.stringify(standardText(standard))}: ${text}${debugHint(pod as Pod, text, standard.level)}`
+        return `violates PodSecurity ${JSON.stringify(standardText(standard))}: ${text}${getDebugHint(pod as Pod, text, standard.level)}`
       }
-      const broken = refusal(pod, walls.podSecurity)
+      const broken = checkPodSecurity(pod, walls.podSecurity)
       if (broken !== undefined || wasOnHost(pod)) return broken
-      return unoffered(pod, within) ?? findSelectorConflict(pod, walls)
+      return checkPodHostRules(pod, within) ?? findSelectorConflict(pod, walls)
     },
-    warning: (pod) => undriven(pod, within),
+    warning: (pod) => checkCsiDrivers(pod, within),
   }
 }

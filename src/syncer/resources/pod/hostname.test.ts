@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { tenantView } from '../../fixture.ts'
-import { nameHost } from './hostname.ts'
+import { setHostname } from './hostname.ts'
 
 function named(spec: Record<string, unknown>, mode: 'namespaces' | 'single' = 'single', name = 'ring-0') {
-  const out = { ...spec } as unknown as Parameters<typeof nameHost>[0]
-  const told = nameHost(out, { name, namespace: 'shop' }, tenantView({ mode }))
+  const out = { ...spec } as unknown as Parameters<typeof setHostname>[0]
+  const told = setHostname(out, { name, namespace: 'shop' }, tenantView({ mode }))
   return { ...out, ...(told.length > 0 && { told }) }
 }
 

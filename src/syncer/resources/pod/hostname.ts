@@ -5,12 +5,12 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
 
-const DOMAIN = 'cluster.local'
+const CLUSTER_DOMAIN = 'cluster.local'
 /** Maximum length of a Linux hostname. */
-const MAX = 64
+const MAX_HOSTNAME_LENGTH = 64
 
 /** @returns messages for Warning events */
-export function nameHost(spec: PodSpec, { name, namespace }: KubeObject['metadata'], view: TenantView): string[] {
+export function setHostname(spec: PodSpec, { name, namespace }: KubeObject['metadata'], view: TenantView): string[] {
   const warnings: string[] = []
   spec.hostname ??= name!.slice(0, 63).replace(/\./g, '-').replace(/-+$/, '')
   const { subdomain } = spec
@@ -19,10 +19,12 @@ export function nameHost(spec: PodSpec, { name, namespace }: KubeObject['metadat
   if (spec.setHostnameAsFQDN === true && spec.hostNetwork !== true) {
     // The kubelet would build the FQDN from the host namespace.
     delete spec.setHostnameAsFQDN
-    const fqdn = `${spec.hostname}.${subdomain}.${namespace}.svc.${DOMAIN}`
-    if (fqdn.length <= MAX) spec.hostnameOverride ??= fqdn
+    const fqdn = `${spec.hostname}.${subdomain}.${namespace}.svc.${CLUSTER_DOMAIN}`
+    if (fqdn.length <= MAX_HOSTNAME_LENGTH) spec.hostnameOverride ??= fqdn
     else
-      warnings.push(`spec.setHostnameAsFQDN: ${fqdn} has more than ${MAX} characters; the hostname is ${spec.hostname}`)
+      warnings.push(
+        `spec.setHostnameAsFQDN: ${fqdn} has more than ${MAX_HOSTNAME_LENGTH} characters; the hostname is ${spec.hostname}`,
+      )
   }
   // The host sets an endpoint's hostname only if the pod's subdomain equals the name of the host Service.
   spec.subdomain = view.hostName('Service', namespace!, subdomain) ?? view.tenant.placement.name(namespace!, subdomain)

@@ -3,10 +3,10 @@ import { test } from 'node:test'
 import type { Node } from '../../../controllers/objects.ts'
 import { tenantPod, tenantView, type ViewOptions } from '../../fixture.ts'
 import { pods } from './pod.ts'
-import { isStraight } from './named-node.ts'
+import { canBypassScheduler } from './named-node.ts'
 
 const NAMED = { nodeName: 'node-1' }
-const trusted: ViewOptions = { walls: { podSecurity: 'privileged' } }
+const trusted: ViewOptions = { isolation: { podSecurity: 'privileged' } }
 
 /** Returns the host pod's `nodeName`, or false if the host scheduler places the pod. */
 function straight(options: ViewOptions, spec: object = {}): unknown {
@@ -34,7 +34,7 @@ test('toHost uses the host scheduler when the controller keeps failed pods', () 
   const owned = (kind: string) => {
     const pod = tenantPod(NAMED)
     pod.metadata.ownerReferences = [{ apiVersion: 'apps/v1', kind, name: 'web', uid: 'u', controller: true }]
-    return isStraight(pod, pod['spec'], { metadata: { name: 'node-1' } }, { walls, rules })
+    return canBypassScheduler(pod, pod['spec'], { metadata: { name: 'node-1' } }, { walls, rules })
   }
   assert.deepEqual(['ReplicaSet', 'StatefulSet'].map(owned), [false, true])
 })
@@ -53,13 +53,13 @@ test('toHost applies the isolation node selector and tolerations to a named node
     spec: { taints: [taint] },
   })
   const { walls, rules } = tenantView({
-    walls: {
+    isolation: {
       podSecurity: 'privileged',
       nodeSelector: { [key]: 'a.b' },
       tolerations: [{ key, operator: 'Equal', value: 'a.b' }],
     },
   })
   const pod = tenantPod(NAMED)
-  assert.equal(isStraight(pod, pod['spec'], node('a.b'), { walls, rules }), true)
-  assert.equal(isStraight(pod, pod['spec'], node('c.d'), { walls, rules }), false)
+  assert.equal(canBypassScheduler(pod, pod['spec'], node('a.b'), { walls, rules }), true)
+  assert.equal(canBypassScheduler(pod, pod['spec'], node('c.d'), { walls, rules }), false)
 })

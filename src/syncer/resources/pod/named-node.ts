@@ -4,14 +4,14 @@ import { tolerates } from '../../../controllers/scheduler/node-affinity.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
-import { keptTaints, matches } from '../../policy/host-rules.ts'
-import { isPlacedHere } from './binding.ts'
+import { getReservedTaints, matches } from '../../policy/host-rules.ts'
+import { isScheduledByTenant } from './binding.ts'
 
 /**
  * These controllers keep failed pods and replace them at once. On a full node they would flood the host with failed
  * pods.
  */
-const KEEPING = new Set(['ReplicaSet', 'ReplicationController'])
+const OWNERS_KEEPING_FAILED_PODS = new Set(['ReplicaSet', 'ReplicationController'])
 
 /**
  * Whether a pod goes directly to the kubelet of its `nodeName`, which fails the pod if the node is full.
@@ -22,19 +22,19 @@ const KEEPING = new Set(['ReplicaSet', 'ReplicationController'])
  *
  * @param spec the host pod's spec
  */
-export function isStraight(
+export function canBypassScheduler(
   { metadata, spec: own }: KubeObject,
   spec: PodSpec,
   node: Node,
   { walls, rules }: Pick<TenantView, 'walls' | 'rules'>,
 ): boolean {
-  if (walls.podSecurity !== 'privileged' || isPlacedHere({ metadata, spec: own })) return false
-  if (metadata.ownerReferences?.some(({ kind }) => KEEPING.has(kind)) === true) return false
+  if (walls.podSecurity !== 'privileged' || isScheduledByTenant({ metadata, spec: own })) return false
+  if (metadata.ownerReferences?.some(({ kind }) => OWNERS_KEEPING_FAILED_PODS.has(kind)) === true) return false
   const claims = (spec.volumes ?? []).some((volume) => volume.persistentVolumeClaim !== undefined)
   if (claims || (spec.resourceClaims ?? []).length > 0) return false
   const { nodeSelector = {}, tolerations } = walls
   if (Object.entries(nodeSelector).some(([key, value]) => node.metadata.labels?.[key] !== value)) return false
-  const kept = keptTaints(rules)
+  const kept = getReservedTaints(rules)
   return (node.spec?.taints ?? []).every(
     (taint) => taint.effect === 'PreferNoSchedule' || !matches(kept, taint.key) || tolerates(tolerations, taint),
   )

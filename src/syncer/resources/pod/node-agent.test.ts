@@ -1,44 +1,48 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../../machinery/object.ts'
-import type { Walls } from '../../policy/isolation.ts'
-import { GATE_CONTAINER, holdBack, servicesLabel } from './node-agent.ts'
-import type { Runtime } from '../../types.ts'
+import type { IsolationPolicy } from '../../policy/isolation.ts'
+import { WAIT_CONTAINER_NAME, addWaitContainer, getServiceRoutingLabel } from './node-agent.ts'
+import type { HostRuntimeClass } from '../../types.ts'
 
-const led: Walls = { podSecurity: 'baseline', services: 'node', gate: 'tenantry:1' }
-const unled: Walls = { podSecurity: 'baseline' }
+const led: IsolationPolicy = { podSecurity: 'baseline', services: 'node', gate: 'tenantry:1' }
+const unled: IsolationPolicy = { podSecurity: 'baseline' }
 const pod = (qosClass = 'BestEffort'): KubeObject => ({ metadata: {}, spec: {}, status: { qosClass } })
 
 /** Like the syncer's real view, this one inherits its methods from a class. */
 class View {
-  readonly walls: Walls
+  readonly walls: IsolationPolicy
 
-  constructor(walls: Walls) {
+  constructor(walls: IsolationPolicy) {
     this.walls = walls
   }
 
-  runtimes(): readonly Runtime[] {
+  runtimes(): readonly HostRuntimeClass[] {
     return [{ name: 'safe', handler: 'runsc' }]
   }
 }
-const seenBy = (walls: Walls): View => new View(walls)
+const seenBy = (walls: IsolationPolicy): View => new View(walls)
 
-function held(walls: Walls, host?: KubeObject, own: readonly object[] = [{ name: 'first' }]): readonly KubeObject[] {
+function held(
+  walls: IsolationPolicy,
+  host?: KubeObject,
+  own: readonly object[] = [{ name: 'first' }],
+): readonly KubeObject[] {
   const spec = { initContainers: own }
-  holdBack(spec as never, pod(), seenBy(walls), host)
+  addWaitContainer(spec as never, pod(), seenBy(walls), host)
   return spec.initContainers as readonly KubeObject[]
 }
 
 test('the node agent init container runs first in a new pod', () => {
   assert.deepEqual(
     held(led).map(({ name }) => name as string),
-    [GATE_CONTAINER, 'first'],
+    [WAIT_CONTAINER_NAME, 'first'],
   )
   assert.deepEqual(held(unled), [{ name: 'first' }])
 })
 
 test('an existing host pod keeps its init containers', () => {
-  const own = { name: GATE_CONTAINER, image: 'tenantry:0' }
+  const own = { name: WAIT_CONTAINER_NAME, image: 'tenantry:0' }
   const host = (initContainers: readonly object[]): KubeObject => ({ metadata: {}, spec: { initContainers } })
   assert.deepEqual(held(led, host([own])), [own, { name: 'first' }])
   assert.deepEqual(held(unled, host([own])), [own, { name: 'first' }])
@@ -52,7 +56,7 @@ test('gVisor pods get no node agent init container', () => {
     ['kata', 1],
   ] as const) {
     const spec: { runtimeClassName: string; initContainers?: readonly object[] } = { runtimeClassName }
-    holdBack(spec as never, pod(), seenBy(led))
+    addWaitContainer(spec as never, pod(), seenBy(led))
     assert.equal(spec.initContainers?.length ?? 0, count, runtimeClassName)
   }
 })
@@ -60,7 +64,7 @@ test('gVisor pods get no node agent init container', () => {
 test('the node agent init container preserves the QoS class', () => {
   const resources = (qosClass: string): unknown => {
     const spec: { initContainers?: { resources?: { requests: object; limits: object } }[] } = {}
-    holdBack(spec as never, pod(qosClass), seenBy(led))
+    addWaitContainer(spec as never, pod(qosClass), seenBy(led))
     return spec.initContainers![0]!.resources
   }
   assert.equal(resources('BestEffort'), undefined)
@@ -71,16 +75,16 @@ test('the node agent init container preserves the QoS class', () => {
 })
 
 test('the routing label is set while the node agent routes, and unlabelled objects stay unlabelled', () => {
-  const marked = { metadata: { labels: servicesLabel(led) } }
+  const marked = { metadata: { labels: getServiceRoutingLabel(led) } }
   assert.deepEqual(marked.metadata.labels, { 'tenantry.dev/services': 'node' })
-  assert.deepEqual(servicesLabel(unled, marked), { 'tenantry.dev/services': 'host' })
-  assert.deepEqual(servicesLabel(unled, { metadata: {} }), {})
+  assert.deepEqual(getServiceRoutingLabel(unled, marked), { 'tenantry.dev/services': 'host' })
+  assert.deepEqual(getServiceRoutingLabel(unled, { metadata: {} }), {})
 })
 
 test('the init container names a user id only if it would otherwise inherit root from the pod', () => {
   const userOf = (securityContext?: object) => {
     const spec: KubeObject['spec'] = { securityContext }
-    holdBack(spec as never, pod(), seenBy(led))
+    addWaitContainer(spec as never, pod(), seenBy(led))
     return spec.initContainers[0].securityContext.runAsUser
   }
   assert.deepEqual([userOf(), userOf({ runAsUser: 1000 }), userOf({ runAsUser: 0 })], [undefined, undefined, 65_532])

@@ -6,28 +6,28 @@ import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import type { Container, Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import { DOMAIN } from '../../identity.ts'
 import type { TenantView } from '../../types.ts'
-import type { Walls } from '../../policy/isolation.ts'
+import type { IsolationPolicy } from '../../policy/isolation.ts'
 
 /**
  * Label on host objects that says what routes their Service traffic. Kubernetes copies it from a Service to its
  * EndpointSlices.
  */
-export const LED_BY = `${DOMAIN}/services`
-export const NODE = 'node'
+export const SERVICE_ROUTING_LABEL = `${DOMAIN}/services`
+export const ROUTED_BY_NODE_AGENT = 'node'
 
 /** Name of the init container that exits once the node agent has installed the pod's rules. */
-export const GATE_CONTAINER = 'tenantry-services'
+export const WAIT_CONTAINER_NAME = 'tenantry-services'
 
 /** @param host the existing host object, whose label may need to be reset */
-export function servicesLabel({ services }: Walls, host?: KubeObject): StringMap {
-  if (services === NODE) return { [LED_BY]: NODE }
-  return host?.metadata.labels?.[LED_BY] === undefined ? {} : { [LED_BY]: 'host' }
+export function getServiceRoutingLabel({ services }: IsolationPolicy, host?: KubeObject): StringMap {
+  if (services === ROUTED_BY_NODE_AGENT) return { [SERVICE_ROUTING_LABEL]: ROUTED_BY_NODE_AGENT }
+  return host?.metadata.labels?.[SERVICE_ROUTING_LABEL] === undefined ? {} : { [SERVICE_ROUTING_LABEL]: 'host' }
 }
 
 /**
  * Names of gVisor's shim. Its traffic bypasses the rules in the pod's network namespace, and the node's rules route it.
  */
-const OUTSIDE = /runsc|gvisor/i
+const GVISOR_PATTERN = /runsc|gvisor/i
 
 /**
  * Adds the init container that waits for the node agent. An existing host pod keeps its init containers, which are
@@ -35,42 +35,43 @@ const OUTSIDE = /runsc|gvisor/i
  *
  * @param pod the tenant pod
  */
-export function holdBack(
+export function addWaitContainer(
   spec: PodSpec,
   pod: KubeObject,
   view: Pick<TenantView, 'walls' | 'runtimes'>,
   host?: KubeObject,
 ): void {
   const own = spec.initContainers ?? []
-  const isGate = (container: Container): boolean => container.name === GATE_CONTAINER
+  const isGate = (container: Container): boolean => container.name === WAIT_CONTAINER_NAME
   if (own.some(isGate)) return
-  const container = host === undefined ? newGate(spec, pod, view) : (host as Pod).spec.initContainers?.find(isGate)
+  const container =
+    host === undefined ? chooseWaitContainer(spec, pod, view) : (host as Pod).spec.initContainers?.find(isGate)
   // It runs first, because other init containers may need Services.
   if (container !== undefined) spec.initContainers = [container, ...own]
 }
 
-function newGate(
+function chooseWaitContainer(
   { runtimeClassName = '', securityContext }: PodSpec,
   pod: KubeObject,
   view: Pick<TenantView, 'walls' | 'runtimes'>,
 ): Container | undefined {
   const { services, gate } = view.walls
-  if (services !== NODE || gate === undefined) return undefined
+  if (services !== ROUTED_BY_NODE_AGENT || gate === undefined) return undefined
   const handler = view.runtimes().find(({ name }) => name === runtimeClassName)?.handler
-  return OUTSIDE.test(`${runtimeClassName} ${handler}`)
+  return GVISOR_PATTERN.test(`${runtimeClassName} ${handler}`)
     ? undefined
-    : gateOf(gate, (pod as Partial<Pod>).status?.qosClass, securityContext?.runAsUser === 0)
+    : buildWaitContainer(gate, (pod as Partial<Pod>).status?.qosClass, securityContext?.runAsUser === 0)
 }
 
 /** Equal requests and limits keep a pod in the Guaranteed QoS class. */
-const GUARANTEED = { cpu: '250m', memory: '128Mi' }
+const GUARANTEED_RESOURCES = { cpu: '250m', memory: '128Mi' }
 
-function gateOf(image: string, qosClass: unknown, podRunsAsRoot: boolean): Container {
+function buildWaitContainer(image: string, qosClass: unknown, podRunsAsRoot: boolean): Container {
   return {
-    name: GATE_CONTAINER,
+    name: WAIT_CONTAINER_NAME,
     image,
     args: ['node', '--wait'],
-    ...(qosClass === 'Guaranteed' && { resources: { requests: GUARANTEED, limits: GUARANTEED } }),
+    ...(qosClass === 'Guaranteed' && { resources: { requests: GUARANTEED_RESOURCES, limits: GUARANTEED_RESOURCES } }),
     securityContext: {
       allowPrivilegeEscalation: false,
       readOnlyRootFilesystem: true,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { checkClaimLimits, OutdatedPods } from './outdated.ts'
 import { defaultRules } from '../../policy/host-rules.ts'
-import type { Walls } from '../../policy/isolation.ts'
+import type { IsolationPolicy } from '../../policy/isolation.ts'
 
 const pod = (spec: object) => ({
   metadata: { namespace: 'default', name: 'p' },
@@ -11,8 +11,8 @@ const pod = (spec: object) => ({
 
 test('OutdatedPods warns once per pod and counts it while it runs', () => {
   const pods = new OutdatedPods()
-  const look = (walls: Partial<Walls>, host: object = pod({})) =>
-    pods.look(
+  const look = (walls: Partial<IsolationPolicy>, host: object = pod({})) =>
+    pods.check(
       pod({ hostNetwork: true }),
       host as ReturnType<typeof pod>,
       { podSecurity: 'privileged', ...walls },
@@ -32,7 +32,7 @@ test('OutdatedPods warns once per pod and counts it while it runs', () => {
   const named = pod({ runtimeClassName: 'mine' })
   const there = pod({ runtimeClassName: 'kata' })
   const offering = (...runtimeClasses: string[]) =>
-    pods.look(named, there, { podSecurity: 'baseline' }, { ...defaultRules, runtimeClasses })
+    pods.check(named, there, { podSecurity: 'baseline' }, { ...defaultRules, runtimeClasses })
   assert.equal(offering('kata'), undefined)
   assert.match(
     offering('gvisor')!,

@@ -2,9 +2,9 @@
 import { claimProblems, podProblems } from '../../../apiserver/admission/limit-ranger.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
-import { refusal, undriven, unoffered } from './validation.ts'
+import { checkPodSecurity, checkCsiDrivers, checkPodHostRules } from './validation.ts'
 import { matches, type HostRules } from '../../policy/host-rules.ts'
-import type { Walls } from '../../policy/isolation.ts'
+import type { IsolationPolicy } from '../../policy/isolation.ts'
 
 export class OutdatedPods {
   readonly #keys = new Set<string>()
@@ -14,9 +14,9 @@ export class OutdatedPods {
   }
 
   /** Checks a pod and its host pod. Returns a warning only when the pod newly becomes outdated. */
-  look(pod: KubeObject, host: KubeObject, isolation: Walls, rules: HostRules): string | undefined {
-    const key = keyOf(pod)
-    const why = outdated(pod as Pod, host as Pod, isolation, rules)
+  check(pod: KubeObject, host: KubeObject, isolation: IsolationPolicy, rules: HostRules): string | undefined {
+    const key = getPodKey(pod)
+    const why = findOutdatedReason(pod as Pod, host as Pod, isolation, rules)
     if (why === undefined) this.#keys.delete(key)
     if (why === undefined || this.#keys.has(key)) return undefined
     this.#keys.add(key)
@@ -24,22 +24,23 @@ export class OutdatedPods {
   }
 
   forget(pod: KubeObject): void {
-    this.#keys.delete(keyOf(pod))
+    this.#keys.delete(getPodKey(pod))
   }
 }
 
 /** Returns a warning about an existing claim that the limits would reject today. */
-export function checkClaimLimits(claim: KubeObject, { limits }: Walls): string | undefined {
+export function checkClaimLimits(claim: KubeObject, { limits }: IsolationPolicy): string | undefined {
   const exceeded = limits === undefined ? [] : claimProblems(claim, limits)
   if (exceeded.length === 0) return undefined
   return `the claim stays, but would be rejected today: spec.isolation.limits: ${exceeded.join('; ')}`
 }
 
-const keyOf = ({ metadata }: KubeObject): string => `${metadata.namespace!}/${metadata.name!}`
+const getPodKey = ({ metadata }: KubeObject): string => `${metadata.namespace!}/${metadata.name!}`
 
-function outdated(pod: Pod, host: Pod, isolation: Walls, rules: HostRules): string | undefined {
+function findOutdatedReason(pod: Pod, host: Pod, isolation: IsolationPolicy, rules: HostRules): string | undefined {
   if (host.status?.phase === 'Succeeded' || host.status?.phase === 'Failed') return undefined
-  const why = refusal(pod, isolation.podSecurity) ?? unoffered(pod, rules) ?? undriven(pod, rules)
+  const why =
+    checkPodSecurity(pod, isolation.podSecurity) ?? checkPodHostRules(pod, rules) ?? checkCsiDrivers(pod, rules)
   if (why !== undefined) return why
   const exceeded = isolation.limits === undefined ? [] : podProblems(pod, isolation.limits)
   if (exceeded.length > 0) return `spec.isolation.limits: ${exceeded.join('; ')}`

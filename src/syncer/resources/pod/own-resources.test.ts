@@ -40,7 +40,7 @@ test('toHost pins a bound pod to its node and drops tenant-declared resources', 
 })
 
 test('toHost uses the host scheduler for such a pod even at the privileged level', () => {
-  const { object } = pods.toHost(placed(), tenantView({ walls: { podSecurity: 'privileged' } })) as {
+  const { object } = pods.toHost(placed(), tenantView({ isolation: { podSecurity: 'privileged' } })) as {
     object: KubeObject
   }
   assert.equal(object['spec'].nodeName, undefined)

@@ -7,7 +7,7 @@ import { isExtended } from '../../../machinery/kinds/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
-import { isBoundHere } from './binding.ts'
+import { isBoundByTenant } from './binding.ts'
 
 /**
  * Removes tenant-declared resources from a host pod's spec. An existing host pod keeps its set of resources, which is
@@ -20,7 +20,7 @@ export function dropOwnResources(
   host?: KubeObject,
 ): void {
   // Includes resources whose declaration was removed after the pod was placed.
-  const own = new Set([...ownResourcesOf(pod), ...(isBoundHere(pod) ? ownResources : [])])
+  const own = new Set([...ownResourcesOf(pod), ...(isBoundByTenant(pod) ? ownResources : [])])
   for (const list of ['containers', 'initContainers'] as const)
     for (const { name: container, resources } of spec[list] ?? [])
       for (const field of ['requests', 'limits'] as const) {

@@ -20,7 +20,7 @@ function hostPod(spec: object = {}, status: object = {}, metadata: object = {}):
 
 function change(tenantSpec: Record<string, unknown>, hostSpec: object) {
   const desired = pods.toHost(tenantPod(tenantSpec), view) as { object: KubeObject }
-  return pods.change(desired.object, hostPod(hostSpec))
+  return pods.buildPatch(desired.object, hostPod(hostSpec))
 }
 
 const image = (name: string, image_: string) => ({ name, image: image_ })
@@ -141,8 +141,8 @@ test('statusChange syncs readiness gate conditions but no kubelet conditions', (
     status: { conditions: [condition('example.com/a', 'True', { observedGeneration: 4 }), condition('Ready', 'True')] },
   })
   const host = (status: string) => hostPod(gated, { conditions: [condition('example.com/a', status)] })
-  assert.deepEqual(pods.statusChange!(pod, host('False')), { conditions: [condition('example.com/a', 'True')] })
-  assert.deepEqual(pods.statusChange!(pod, hostPod(gated)), { conditions: [condition('example.com/a', 'True')] })
-  assert.equal(pods.statusChange!(pod, host('True')), undefined)
-  assert.equal(pods.statusChange!(tenantPod({}, { status: pod['status'] }), host('False')), undefined)
+  assert.deepEqual(pods.buildStatusPatch!(pod, host('False')), { conditions: [condition('example.com/a', 'True')] })
+  assert.deepEqual(pods.buildStatusPatch!(pod, hostPod(gated)), { conditions: [condition('example.com/a', 'True')] })
+  assert.equal(pods.buildStatusPatch!(pod, host('True')), undefined)
+  assert.equal(pods.buildStatusPatch!(tenantPod({}, { status: pod['status'] }), host('False')), undefined)
 })

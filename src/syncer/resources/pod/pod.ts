@@ -3,35 +3,43 @@ import { copyJson } from '../../../apiserver/registry/json.ts'
 import { resources } from '../../../client/resources.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
-import type { Descriptor, TenantView, Translation, Upward } from '../../types.ts'
-import { hostTolerations } from './tolerations.ts'
-import { avoidClosedNodes, pinTo, restrictAffinity } from './affinity.ts'
-import { getAutoscalerAnnotations, warnOfKarpenter } from './autoscaling.ts'
-import { awaitedResources, isBoundHere, waitsForScheduler } from './binding.ts'
-import { isElsewhere, podChange, podParts, podSubresources } from './changes.ts'
+import type { Descriptor, TenantView, Translation, TenantUpdate } from '../../types.ts'
+import { translateTolerations } from './tolerations.ts'
+import { avoidClosedNodes, pinToNode, restrictAffinity } from './affinity.ts'
+import { getAutoscalerAnnotations, getKarpenterWarnings } from './autoscaling.ts'
+import { getAwaitedResources, isBoundByTenant, waitsForScheduler } from './binding.ts'
+import { hasStaleNodeConstraints, diffPodSpec, getPodParts, diffPodSubresources } from './changes.ts'
 import { translateConfigErrors } from './config-errors.ts'
-import { claimDevices, tellClaims } from './devices.ts'
+import { translateResourceClaims, translateClaimStatuses } from './devices.ts'
 import { translateDownwardApi } from './downward.ts'
-import { nameHost } from './hostname.ts'
-import { useNames } from './dns.ts'
-import { refuseDebuggers, withheld } from './validation.ts'
-import { isStraight } from './named-node.ts'
-import { runtimeOf } from './runtime.ts'
-import { DECIDED, gatesOf, isNews, isOnlyScheduled, statusPatch, tenantStatus, withoutGeneration } from './status.ts'
+import { setHostname } from './hostname.ts'
+import { applyDnsConfig } from './dns.ts'
+import { dropRejectedEphemeralContainers, validateNewPod } from './validation.ts'
+import { canBypassScheduler } from './named-node.ts'
+import { resolveRuntimeClass } from './runtime.ts'
+import {
+  CONDITION_FIELDS,
+  getReadinessGates,
+  canReplaceStatus,
+  isOnlyScheduled,
+  buildPodStatusPatch,
+  toTenantPodStatus,
+  withoutGeneration,
+} from './status.ts'
 import { hostPriority } from './priority.ts'
 import { projectCertificates } from './certificates.ts'
 import { dropOwnResources } from './own-resources.ts'
 import { projectTokens } from './tokens.ts'
 import { projectTrust } from './trust.ts'
 import { setVariables } from './variables.ts'
-import { policed } from '../network-policy.ts'
-import { holdBack, servicesLabel } from './node-agent.ts'
-import { POLICED } from '../../policy/network-isolation.ts'
-import { chooseByOwnLabels } from '../../from-host/nodes/choice.ts'
+import { getPolicyDirections } from '../network-policy.ts'
+import { addWaitContainer, getServiceRoutingLabel } from './node-agent.ts'
+import { POLICY_DIRECTIONS_LABEL } from '../../policy/network-isolation.ts'
+import { translateTenantNodeLabels } from '../../from-host/nodes/choice.ts'
 import { renameReferences } from './references.ts'
-import { keptTaints } from '../../policy/host-rules.ts'
-import { findSelectorConflict, wallIn } from '../../policy/isolation.ts'
-import { useOwnVolumes } from '../storage/own-volumes.ts'
+import { getReservedTaints } from '../../policy/host-rules.ts'
+import { findSelectorConflict, applyIsolation } from '../../policy/isolation.ts'
+import { inlineTenantVolumes } from '../storage/own-volumes.ts'
 import { findAwaitedClaim, resolveHostName } from '../storage/references.ts'
 
 export const pods: Descriptor = {
@@ -43,14 +51,14 @@ export const pods: Descriptor = {
     const { placement } = view.tenant
     const tenantSpec = (pod as Pod).spec
     const hostSpec = (host as Pod | undefined)?.spec
-    const refused = host === undefined ? withheld(pod, view) : undefined
+    const refused = host === undefined ? validateNewPod(pod, view) : undefined
     if (refused !== undefined) return { refused }
     // A gated pod can gain a selector later, and the isolation settings can change. A pod that has a node keeps it.
     const conflict = hostSpec?.nodeName === undefined ? findSelectorConflict(pod, view.walls) : undefined
     if (conflict !== undefined) return { refused: conflict }
     if (host === undefined && waitsForScheduler(pod, view.rules)) return { absent: undefined }
-    if (hostSpec?.nodeName === undefined && awaitedResources(pod, view).length > 0) return { absent: undefined }
-    const chosen = isBoundHere(pod) ? tenantSpec.nodeName : undefined
+    if (hostSpec?.nodeName === undefined && getAwaitedResources(pod, view).length > 0) return { absent: undefined }
+    const chosen = isBoundByTenant(pod) ? tenantSpec.nodeName : undefined
     const node = chosen === undefined ? undefined : view.hostNode(chosen)
     if (chosen !== undefined && node === undefined)
       return {
@@ -58,27 +66,27 @@ export const pods: Descriptor = {
       }
     const spec = copyJson(tenantSpec)
     // Ephemeral containers can only be added to an existing pod.
-    const debugWarnings = host === undefined ? [] : refuseDebuggers(spec, view.walls.podSecurity)
+    const debugWarnings = host === undefined ? [] : dropRejectedEphemeralContainers(spec, view.walls.podSecurity)
     if (host === undefined) delete spec.ephemeralContainers
     const namespace = pod.metadata.namespace!
     delete spec.nodeName
-    for (const field of DROPPED) delete (spec as PodSpec & { workloadRef?: unknown })[field]
+    for (const field of DROPPED_FIELDS) delete (spec as PodSpec & { workloadRef?: unknown })[field]
     if (!view.rules.schedulers.includes(spec.schedulerName!)) delete spec.schedulerName
     spec.serviceAccountName = view.rules.serviceAccount ?? placement.account
     spec.automountServiceAccountToken = false
-    const runtime = runtimeOf(pod, view)
+    const runtime = resolveRuntimeClass(pod, view)
     if (runtime !== undefined) spec.runtimeClassName = runtime.name
     dropOwnResources(spec, pod, view, host)
-    const priorityWarnings = rank(spec, tenantSpec, view)
-    const hostnameWarnings = nameHost(spec, pod.metadata, view)
+    const priorityWarnings = setPriorityClass(spec, tenantSpec, view)
+    const hostnameWarnings = setHostname(spec, pod.metadata, view)
     // The virtual cluster creates the claims of generic ephemeral volumes.
     for (const volume of spec.volumes ?? []) {
       if (volume.ephemeral === undefined) continue
       delete volume.ephemeral
       volume.persistentVolumeClaim = { claimName: `${pod.metadata.name!}-${volume.name}` }
     }
-    if (!claimDevices(spec, pod, placement) && host === undefined) return { absent: undefined }
-    const volumeBlocker = useOwnVolumes(spec, namespace, view)
+    if (!translateResourceClaims(spec, pod, placement) && host === undefined) return { absent: undefined }
+    const volumeBlocker = inlineTenantVolumes(spec, namespace, view)
     if (volumeBlocker !== undefined && host === undefined) return volumeBlocker
     const claimBlocker = findAwaitedClaim(spec, namespace, view, host)
     if (claimBlocker !== undefined) return claimBlocker
@@ -86,29 +94,29 @@ export const pods: Descriptor = {
       spec,
       (kind, name) =>
         (kind === 'PersistentVolumeClaim' ? resolveHostName(view, kind, namespace, name) : undefined) ??
-        placement.sealed(namespace, name),
+        placement.sealedName(namespace, name),
     )
     // Runs after the renaming, because token Secrets already have host names.
     projectTokens(pod, spec, view)
     projectTrust(pod, spec, view)
     projectCertificates(pod, spec, view)
     const variableWarnings = setVariables(spec, namespace, view)
-    const dnsWarnings = useNames(spec, namespace, view.nameServers, view.tenant.searchDomains)
+    const dnsWarnings = applyDnsConfig(spec, namespace, view.nameServers, view.tenant.searchDomains)
     const annotations = translateDownwardApi(pod, spec, view)
-    const topologyWarnings = chooseByOwnLabels(spec, view.labelledNodes)
+    const topologyWarnings = translateTenantNodeLabels(spec, view.labelledNodes)
     const affinityError = restrictAffinity(spec, view, pod)
     if (affinityError !== undefined) return { refused: affinityError }
     if (node === undefined) avoidClosedNodes(spec, view.closedNodes(spec.tolerations ?? []), view)
-    else if (isStraight(pod, spec, node, view)) spec.nodeName = node.metadata.name!
-    else pinTo(spec, node.metadata.name!)
-    const { tolerations, warnings: tolerationWarnings } = hostTolerations(
+    else if (canBypassScheduler(pod, spec, node, view)) spec.nodeName = node.metadata.name!
+    else pinToNode(spec, node.metadata.name!)
+    const { tolerations, warnings: tolerationWarnings } = translateTolerations(
       spec.tolerations ?? [],
-      keptTaints(view.rules),
+      getReservedTaints(view.rules),
       view.hostTaints(),
     )
     if (spec.tolerations !== undefined) spec.tolerations = tolerations as typeof spec.tolerations
-    wallIn(spec, view.walls)
-    holdBack(spec, pod, view, host)
+    applyIsolation(spec, view.walls)
+    addWaitContainer(spec, pod, view, host)
     return {
       object: {
         apiVersion: 'v1',
@@ -117,8 +125,10 @@ export const pods: Descriptor = {
           name: placement.name(namespace, pod.metadata.name!),
           namespace: placement.namespace(namespace),
           labels: {
-            ...(view.walls.networkPolicy !== undefined && { [POLICED]: policed(pod, view.policies(namespace)) }),
-            ...servicesLabel(view.walls, host),
+            ...(view.walls.networkPolicy !== undefined && {
+              [POLICY_DIRECTIONS_LABEL]: getPolicyDirections(pod, view.policies(namespace)),
+            }),
+            ...getServiceRoutingLabel(view.walls, host),
           },
         },
         spec,
@@ -132,56 +142,60 @@ export const pods: Descriptor = {
         ...tolerationWarnings,
         ...topologyWarnings,
         ...debugWarnings,
-        ...warnOfKarpenter(pod, view),
+        ...getKarpenterWarnings(pod, view),
       ],
     }
   },
 
-  parts: podParts,
+  parts: getPodParts,
 
-  change(desired, host, touched = () => undefined) {
-    const spec = podChange(desired['spec'], host['spec'], touched)
+  buildPatch(desired, host, touched = () => undefined) {
+    const spec = diffPodSpec(desired['spec'], host['spec'], touched)
     return Object.keys(spec).length === 0 ? undefined : { type: 'strategic', body: { spec } }
   },
 
-  outdated: (desired, host, touched) => isElsewhere(desired['spec'], host, touched),
+  needsRecreate: (desired, host, touched) => hasStaleNodeConstraints(desired['spec'], host, touched),
 
-  subresources: (desired, host, touched) => podSubresources(desired['spec'], host['spec'], touched),
+  subresources: (desired, host, touched) => diffPodSubresources(desired['spec'], host['spec'], touched),
 
-  statusChange(pod, host) {
-    const gates = gatesOf(pod)
+  buildStatusPatch(pod, host) {
+    const gates = getReadinessGates(pod)
     if (gates.size === 0) return undefined
     const there = (host as Partial<Pod>).status?.conditions ?? []
     const conditions = ((pod as Partial<Pod>).status?.conditions ?? [])
       .filter((c) => gates.has(c.type))
       .filter((c) => {
         const now = there.find((h) => h.type === c.type)
-        return now === undefined || DECIDED.some((field) => (now[field] ?? '') !== (c[field] ?? ''))
+        return now === undefined || CONDITION_FIELDS.some((field) => (now[field] ?? '') !== (c[field] ?? ''))
       })
     if (conditions.length === 0) return undefined
     // `observedGeneration` refers to the tenant pod and is meaningless on the host.
     return { conditions: conditions.map(withoutGeneration) }
   },
 
-  toTenant(pod, host, view): Upward {
+  toTenant(pod, host, view): TenantUpdate {
     const out: { bind?: string; status?: object; statusPatch?: object } = {}
     const { nodeName } = (host as Pod).spec
     if (nodeName !== undefined && (pod as Pod).spec.nodeName === undefined) out.bind = nodeName
     // The binding already sets PodScheduled. The kubelet's first status follows soon and is synced immediately.
     if (out.bind !== undefined && isOnlyScheduled(host)) return out
-    const status = tenantStatus(pod, host)
-    tellClaims(status, pod, view.tenant.placement)
+    const status = toTenantPodStatus(pod, host)
+    translateClaimStatuses(status, pod, view.tenant.placement)
     translateConfigErrors(status, host, pod, view.tenant)
     if (!equalJson(status, pod['status'])) {
-      if (isNews(pod, host)) out.status = status
-      else out.statusPatch = statusPatch(pod['status'], status)
+      if (canReplaceStatus(pod, host)) out.status = status
+      else out.statusPatch = buildPodStatusPatch(pod['status'], status)
     }
     return out
   },
 }
 
 /** Sets the host pod's priority class. Returns warnings for the tenant. */
-function rank(spec: PodSpec, { priorityClassName, priority = 0, ...own }: PodSpec, view: TenantView): string[] {
+function setPriorityClass(
+  spec: PodSpec,
+  { priorityClassName, priority = 0, ...own }: PodSpec,
+  view: TenantView,
+): string[] {
   const found = hostPriority({ ...own, priority, priorityClassName }, view.priorities())
   if (found !== undefined) spec.priorityClassName = found.name
   if (found !== undefined || priority <= 0) return []
@@ -194,7 +208,7 @@ function rank(spec: PodSpec, { priorityClassName, priority = 0, ...own }: PodSpe
  * responders do not exist there, and a tenant must not refer to the host's. The overhead comes from the host's runtime
  * class.
  */
-const DROPPED = [
+const DROPPED_FIELDS = [
   'serviceAccountName', 'serviceAccount', 'priority', 'priorityClassName', 'preemptionPolicy',
   'overhead', 'workloadRef', 'schedulingGroup', 'evictionResponders',
 ] as const // prettier-ignore

@@ -4,9 +4,9 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { tenantPod, tenantView } from '../../fixture.ts'
 import { pods } from './pod.ts'
 import { hostPriority } from './priority.ts'
-import type { Priority } from '../../types.ts'
+import type { HostPriorityClass } from '../../types.ts'
 
-const calm = (name: string, value: number): Priority => ({ name, value, preempts: false })
+const calm = (name: string, value: number): HostPriorityClass => ({ name, value, preempts: false })
 const offered = [
   calm('silver', 1000),
   calm('gold', 5000),

@@ -5,7 +5,7 @@
  * tenants.
  */
 import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
-import type { Priority } from '../../types.ts'
+import type { HostPriorityClass } from '../../types.ts'
 
 type PriorityFields = {
   readonly [Field in 'priority' | 'priorityClassName' | 'preemptionPolicy']?: PodSpec[Field] | undefined
@@ -16,9 +16,12 @@ type PriorityFields = {
  * priority. This preserves the order of a tenant's pods. Returns undefined when no class (priority 0) is the closest
  * match.
  */
-export function hostPriority(spec: PriorityFields, offered: readonly Priority[]): Priority | undefined {
+export function hostPriority(
+  spec: PriorityFields,
+  offered: readonly HostPriorityClass[],
+): HostPriorityClass | undefined {
   const { priority = 0, priorityClassName, preemptionPolicy } = spec
-  let best: Priority | undefined
+  let best: HostPriorityClass | undefined
   for (const one of offered) {
     if (one.value > priority || (one.preempts && preemptionPolicy === 'Never')) continue
     if (one.value === priority && one.name === priorityClassName) return one

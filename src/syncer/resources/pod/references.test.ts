@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { tenantPod } from '../../fixture.ts'
-import { referencesOf, renameReferences, type ReferredKind } from './references.ts'
+import { getReferences, renameReferences, type ReferredKind } from './references.ts'
 
 const ref = (kind: ReferredKind, name: string) => `${kind}:${name}`
 
@@ -31,7 +31,7 @@ const spec = () => ({
 }) // prettier-ignore
 
 test('getReferences finds every reference', () => {
-  const found = referencesOf(tenantPod(spec()))
+  const found = getReferences(tenantPod(spec()))
   assert.deepEqual([...found.configMaps].sort(), ['c-init', 'c-key', 'c-projected', 'c-volume'])
   assert.deepEqual(
     [...found.secrets].sort(),
@@ -45,15 +45,15 @@ test('getReferences finds every reference', () => {
 test('getReferences does not modify the pod', () => {
   const pod = tenantPod(spec())
   const before = JSON.stringify(pod)
-  referencesOf(pod)
+  getReferences(pod)
   assert.equal(JSON.stringify(pod), before)
 })
 
 test('renameReferences renames every reference by its kind', () => {
   const pod = tenantPod(spec())
   renameReferences(pod['spec'], ref)
-  const now = referencesOf(pod)
-  const before = referencesOf(tenantPod(spec()))
+  const now = getReferences(pod)
+  const before = getReferences(tenantPod(spec()))
   assert.deepEqual([...now.configMaps], [...before.configMaps].map((n) => `ConfigMap:${n}`)) // prettier-ignore
   assert.deepEqual([...now.secrets], [...before.secrets].map((n) => `Secret:${n}`)) // prettier-ignore
 })

@@ -55,7 +55,7 @@ function rename<Holder extends object>(
 }
 
 /** Returns the ConfigMaps and Secrets that a pod refers to, without modifying the pod. */
-export function referencesOf(pod: KubeObject): References {
+export function getReferences(pod: KubeObject): References {
   const configMaps = new Set<string>()
   const secrets = new Set<string>()
   renameReferences(pod['spec'], (kind, name) => {

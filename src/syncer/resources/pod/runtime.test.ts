@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { tenantPod, tenantView } from '../../fixture.ts'
-import { runtimeOf, runtimeRefusal } from './runtime.ts'
+import { resolveRuntimeClass, checkRuntimeClass } from './runtime.ts'
 
 const view = tenantView({
   runtimes: [
@@ -13,24 +13,24 @@ const view = tenantView({
 const of = (runtimeClassName?: string) => tenantPod(runtimeClassName === undefined ? {} : { runtimeClassName })
 
 test('resolveRuntimeClass maps a tenant class to the allowed class with its handler', () => {
-  assert.equal(runtimeOf(of(), view), undefined)
-  assert.equal(runtimeRefusal(of(), view), undefined)
-  assert.equal(runtimeOf(of('kata'), view)!.name, 'kata')
-  assert.equal(runtimeOf(of('mine'), view)!.name, 'kata')
+  assert.equal(resolveRuntimeClass(of(), view), undefined)
+  assert.equal(checkRuntimeClass(of(), view), undefined)
+  assert.equal(resolveRuntimeClass(of('kata'), view)!.name, 'kata')
+  assert.equal(resolveRuntimeClass(of('mine'), view)!.name, 'kata')
 })
 
 test('resolveRuntimeClass prefers an allowed class to a tenant class of the same name', () => {
-  assert.equal(runtimeOf(of('gvisor'), view)!.name, 'gvisor')
+  assert.equal(resolveRuntimeClass(of('gvisor'), view)!.name, 'gvisor')
 })
 
 test('checkRuntimeClass names a handler that is not allowed', () => {
-  assert.equal(runtimeOf(of('plain'), view), undefined)
+  assert.equal(resolveRuntimeClass(of('plain'), view), undefined)
   assert.equal(
-    runtimeRefusal(of('plain'), view),
+    checkRuntimeClass(of('plain'), view),
     'spec.runtimeClassName is plain with the handler runc, which the host administrator does not allow; allowed: gvisor (runsc), kata (kata-qemu)',
   )
   assert.match(
-    runtimeRefusal(of('gone'), tenantView())!,
+    checkRuntimeClass(of('gone'), tenantView())!,
     /is gone, which the host administrator does not allow; none is allowed$/,
   )
 })

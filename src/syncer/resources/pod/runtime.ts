@@ -1,15 +1,15 @@
 /** Maps a pod's `runtimeClassName` to one of the host's runtime classes. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
-import type { TenantView, Runtime } from '../../types.ts'
+import type { TenantView, HostRuntimeClass } from '../../types.ts'
 
-type Seen = Pick<TenantView, 'runtimes' | 'class'>
+type RuntimeClassLookup = Pick<TenantView, 'runtimes' | 'class'>
 
 /**
  * Returns the allowed class with the pod's class name. A class that the tenant created maps to the allowed class with
  * the same handler; its other fields never reach the host.
  */
-export function runtimeOf(pod: KubeObject, view: Seen): Runtime | undefined {
+export function resolveRuntimeClass(pod: KubeObject, view: RuntimeClassLookup): HostRuntimeClass | undefined {
   const name = (pod as Pod).spec.runtimeClassName
   if (name === undefined) return undefined
   const offered = view.runtimes()
@@ -20,9 +20,9 @@ export function runtimeOf(pod: KubeObject, view: Seen): Runtime | undefined {
 }
 
 /** Returns an error message if the pod's runtime class maps to no allowed class. */
-export function runtimeRefusal(pod: KubeObject, view: Seen): string | undefined {
+export function checkRuntimeClass(pod: KubeObject, view: RuntimeClassLookup): string | undefined {
   const name = (pod as Pod).spec.runtimeClassName
-  if (name === undefined || runtimeOf(pod, view) !== undefined) return undefined
+  if (name === undefined || resolveRuntimeClass(pod, view) !== undefined) return undefined
   const handler = view.class('RuntimeClass', name)?.['handler'] as string | undefined
   const asked = handler === undefined ? '' : ` with the handler ${handler}`
   const offered = view.runtimes().map((one) => `${one.name} (${one.handler})`)

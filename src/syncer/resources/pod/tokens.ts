@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'
-import { tokenAt, tokenSecretName } from '../projected/token-use.ts'
+import { locateToken, tokenSecretName } from '../projected/token-use.ts'
 
 /** Replaces each source with a Secret that the syncer fills with tokens from the tenant's API server. */
 export function projectTokens(pod: KubeObject, spec: PodSpec, view: TenantView): void {
@@ -10,7 +10,7 @@ export function projectTokens(pod: KubeObject, spec: PodSpec, view: TenantView):
     for (const source of volume.projected?.sources ?? []) {
       if (source.serviceAccountToken === undefined) continue
       const { path, user } = source.serviceAccountToken
-      const { use, key } = tokenAt(pod, source.serviceAccountToken)
+      const { use, key } = locateToken(pod, source.serviceAccountToken)
       delete source.serviceAccountToken
       const item = { key, path, ...(user !== undefined && { user }) }
       source.secret = { name: tokenSecretName(view.tenant.uid, use), items: [item] }

@@ -3,12 +3,12 @@ import { matches } from '../../policy/host-rules.ts'
 import type { Toleration } from '../../policy/isolation.ts'
 
 /** Taints that Kubernetes adds from node conditions. A wildcard toleration covers them even while no node has them. */
-const LIFECYCLE = [
+const NODE_CONDITION_TAINTS = [
   'not-ready', 'unreachable', 'disk-pressure', 'memory-pressure', 'pid-pressure', 'network-unavailable',
 ].map((name) => `node.kubernetes.io/${name}`) // prettier-ignore
 
 /** Whether a toleration has no key, and so matches every taint. */
-export function isBlanket({ key = '' }: Toleration): boolean {
+export function isWildcardToleration({ key = '' }: Toleration): boolean {
   return key === ''
 }
 
@@ -18,7 +18,7 @@ export function isBlanket({ key = '' }: Toleration): boolean {
  * @param reserved patterns of the reserved taint keys
  * @param taints keys of the taints on the host's nodes
  */
-export function hostTolerations(
+export function translateTolerations(
   own: readonly Toleration[],
   reserved: readonly string[],
   taints: readonly string[],
@@ -26,9 +26,9 @@ export function hostTolerations(
   const tolerations: Toleration[] = []
   const warnings: string[] = []
   for (const one of own) {
-    if (isBlanket(one)) {
-      const open = [...new Set([...LIFECYCLE, ...taints])].filter((key) => !matches(reserved, key)).sort()
-      const kept = taints.filter((key) => matches(reserved, key) && !automatic(key))
+    if (isWildcardToleration(one)) {
+      const open = [...new Set([...NODE_CONDITION_TAINTS, ...taints])].filter((key) => !matches(reserved, key)).sort()
+      const kept = taints.filter((key) => matches(reserved, key) && !isAutomaticTaint(key))
       tolerations.push(...open.map((key) => ({ ...one, key })))
       if (kept.length > 0)
         warnings.push(
@@ -37,7 +37,7 @@ export function hostTolerations(
     } else if (!matches(reserved, one.key!)) tolerations.push(one)
     // Every DaemonSet pod has the automatic tolerations, so they get no warning. The host scheduler reports the taint
     // if it matters.
-    else if (!automatic(one.key!))
+    else if (!isAutomaticTaint(one.key!))
       warnings.push(
         `the toleration of ${one.key} is not synced: the host administrator reserves this taint (rule reservedTaints)`,
       )
@@ -45,6 +45,6 @@ export function hostTolerations(
   return { tolerations, warnings: warnings.length > 1 ? [...new Set(warnings)] : warnings }
 }
 
-function automatic(key: string): boolean {
+function isAutomaticTaint(key: string): boolean {
   return key.startsWith('node.kubernetes.io/')
 }

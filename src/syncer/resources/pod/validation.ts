@@ -2,64 +2,70 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Level } from '../../../machinery/podsecurity/policy.ts'
 import type { Pod, PodSpec, Volume } from '../../../machinery/types/generated/kinds.ts'
-import { violations } from '../../policy/pod-security.ts'
+import { findViolations } from '../../policy/pod-security.ts'
 import type { HostRules } from '../../policy/host-rules.ts'
 import type { TenantView } from '../../types.ts'
 import { checkDaemonPod } from './autoscaling.ts'
 import { POD_FIELDS } from './fields.ts'
-import { runtimeRefusal } from './runtime.ts'
+import { checkRuntimeClass } from './runtime.ts'
 
 /**
  * Returns an error message if the pod violates the isolation rules. Objects that only such a pod refers to are not
  * synced either.
  */
-export function refusal(pod: KubeObject, level?: Level): string | undefined {
-  const problems = violations(pod, level)
+export function checkPodSecurity(pod: KubeObject, level?: Level): string | undefined {
+  const problems = findViolations(pod, level)
   if (problems.length > 0) return `the pod breaks the host's isolation rules: ${problems.join('; ')}`
   return undefined
 }
 
-interface Known {
+interface CachedResult {
   readonly level: Level | undefined
   readonly why: string | undefined
 }
-const known = new WeakMap<KubeObject, Known>()
+const resultCache = new WeakMap<KubeObject, CachedResult>()
 
 /**
  * Caches `checkPodSecurity` for a stored pod, which is immutable. Each pod is checked on arrival and again when it is
  * synced.
  */
-export function storedRefusal(pod: KubeObject, level?: Level): string | undefined {
-  let found = known.get(pod)
-  if (found === undefined || found.level !== level) known.set(pod, (found = { level, why: refusal(pod, level) }))
+export function checkStoredPodSecurity(pod: KubeObject, level?: Level): string | undefined {
+  let found = resultCache.get(pod)
+  if (found === undefined || found.level !== level)
+    resultCache.set(pod, (found = { level, why: checkPodSecurity(pod, level) }))
   return found.why
 }
 
 /** Returns why a new pod, and the objects that it refers to, cannot be synced to the host. */
-export function withheld(
+export function validateNewPod(
   pod: KubeObject,
   view: Pick<TenantView, 'walls' | 'rules' | 'runtimes' | 'class'>,
 ): string | undefined {
   const { walls, rules } = view
   return (
-    storedRefusal(pod, walls.podSecurity) ?? unoffered(pod, rules) ?? undriven(pod, rules) ?? runtimeRefusal(pod, view)
+    checkStoredPodSecurity(pod, walls.podSecurity) ??
+    checkPodHostRules(pod, rules) ??
+    checkCsiDrivers(pod, rules) ??
+    checkRuntimeClass(pod, view)
   )
 }
 
 /** Inline volume types that the rule `volumes` can allow. */
-const OFFERED_VOLUMES = POD_FIELDS['Volume']!.offered!.split(' ').filter((kind) => kind !== 'csi') as (keyof Volume)[]
+const EXTERNAL_VOLUME_TYPES = POD_FIELDS['Volume']!.offered!.split(' ').filter(
+  (kind) => kind !== 'csi',
+) as (keyof Volume)[]
 
 /**
  * Returns an error message if the pod needs devices, external storage or a DaemonSet that the host rules do not allow.
  */
-export function unoffered(pod: KubeObject, rules: HostRules): string | undefined {
+export function checkPodHostRules(pod: KubeObject, rules: HostRules): string | undefined {
   const { resourceClaims = [], volumes = [] } = (pod as Pod).spec
   if (resourceClaims.length > 0 && rules.deviceClasses.length === 0)
     return 'spec.resourceClaims requests devices, but the host administrator allows no device class (rule deviceClasses): request extended resources instead'
   for (const [i, volume] of volumes.entries()) {
-    const kind = OFFERED_VOLUMES.find((one) => volume[one] !== undefined)
+    const kind = EXTERNAL_VOLUME_TYPES.find((one) => volume[one] !== undefined)
     if (kind !== undefined && !rules.volumes.includes(kind))
-      return `spec.volumes[${i}].${kind} mounts external storage, which the host administrator does not allow (rule volumes): use a PersistentVolumeClaim; ${offered(rules.volumes)}`
+      return `spec.volumes[${i}].${kind} mounts external storage, which the host administrator does not allow (rule volumes): use a PersistentVolumeClaim; ${formatAllowed(rules.volumes)}`
   }
   return checkDaemonPod(pod, rules)
 }
@@ -68,22 +74,22 @@ export function unoffered(pod: KubeObject, rules: HostRules): string | undefined
  * Returns a message if an inline CSI volume's driver is not allowed. The pod waits, as it would on a node without that
  * driver.
  */
-export function undriven(pod: KubeObject, { csiDrivers }: HostRules): string | undefined {
+export function checkCsiDrivers(pod: KubeObject, { csiDrivers }: HostRules): string | undefined {
   const volumes = (pod as Pod).spec.volumes ?? []
   const at = volumes.findIndex(({ csi }) => csi !== undefined && !csiDrivers.includes(csi.driver))
   if (at < 0) return undefined
-  return `spec.volumes[${at}] is an inline volume of the CSI driver ${volumes[at]!.csi!.driver}, which the host administrator does not allow (rule csiDrivers); ${offered(csiDrivers)}`
+  return `spec.volumes[${at}] is an inline volume of the CSI driver ${volumes[at]!.csi!.driver}, which the host administrator does not allow (rule csiDrivers); ${formatAllowed(csiDrivers)}`
 }
 
-function offered(names: readonly string[]): string {
+function formatAllowed(names: readonly string[]): string {
   return names.length === 0 ? 'none is allowed' : `allowed: ${names.join(', ')}`
 }
 
 /** Removes the ephemeral containers that violate the isolation rules from a spec. Returns a warning for each. */
-export function refuseDebuggers(spec: PodSpec, level?: Level): string[] {
+export function dropRejectedEphemeralContainers(spec: PodSpec, level?: Level): string[] {
   const warnings: string[] = []
   spec.ephemeralContainers = (spec.ephemeralContainers ?? []).filter((container) => {
-    const problems = violations({ metadata: {}, spec: { containers: [], ephemeralContainers: [container] } }, level)
+    const problems = findViolations({ metadata: {}, spec: { containers: [], ephemeralContainers: [container] } }, level)
     if (problems.length > 0)
       warnings.push(`the container ${container.name} breaks the host's isolation rules: ${problems.join('; ')}`)
     return problems.length === 0

@@ -8,7 +8,7 @@ interface Variable {
 }
 
 /** Maximum characters of Service variables per container. More would make the pod too large for the host. */
-const MAX_LINKS = 65_536
+const MAX_SERVICE_VARIABLE_CHARS = 65_536
 
 /**
  * Adds variables for the tenant's API server and Services. In placement `namespaces` the host's kubelet injects the
@@ -20,11 +20,11 @@ const MAX_LINKS = 65_536
 export function setVariables(spec: PodSpec, namespace: string, view: TenantView): string[] {
   const linked = spec.enableServiceLinks !== false
   spec.enableServiceLinks = linked && view.tenant.placement.mode === 'namespaces'
-  const variables = apiVariables(view.tenant.api)
+  const variables = buildApiVariables(view.tenant.api)
   const left: string[] = []
-  let room = MAX_LINKS
+  let room = MAX_SERVICE_VARIABLE_CHARS
   for (const service of linked ? view.linkedServices(namespace) : []) {
-    const more = serviceVariables(service)
+    const more = buildServiceVariables(service)
     room -= more.reduce((sum, { name, value }) => sum + name.length + value.length, 0)
     if (room < 0) left.push(service.name)
     else variables.push(...more)
@@ -54,8 +54,8 @@ export function setVariables(spec: PodSpec, namespace: string, view: TenantView)
  * port, which clients read, are always set together, because a tenant Service named `kubernetes` produces the same
  * variables.
  */
-function apiVariables({ host, port }: TenantView['tenant']['api']): Variable[] {
-  const url = `tcp://${authority(host, port)}`
+function buildApiVariables({ host, port }: TenantView['tenant']['api']): Variable[] {
+  const url = `tcp://${joinHostPort(host, port)}`
   const all = [
     { name: 'KUBERNETES_SERVICE_HOST', value: host },
     { name: 'KUBERNETES_SERVICE_PORT', value: String(port) },
@@ -70,20 +70,20 @@ function apiVariables({ host, port }: TenantView['tenant']['api']): Variable[] {
 }
 
 /** https://kubernetes.io/docs/concepts/services-networking/service/#environment-variables */
-function serviceVariables({ name, spec }: LinkedService): Variable[] {
+function buildServiceVariables({ name, spec }: LinkedService): Variable[] {
   const { clusterIP = '', ports = [] } = spec
   // Older hosts reject variable names that start with a digit.
   if (clusterIP === '' || clusterIP === 'None' || ports.length === 0 || /^\d/.test(name)) return []
-  const head = upper(name)
+  const head = toVariableName(name)
   const out = [
     { name: `${head}_SERVICE_HOST`, value: clusterIP },
     { name: `${head}_SERVICE_PORT`, value: String(ports[0]!.port) },
   ]
   for (const port of ports)
-    if (port.name) out.push({ name: `${head}_SERVICE_PORT_${upper(port.name)}`, value: String(port.port) })
+    if (port.name) out.push({ name: `${head}_SERVICE_PORT_${toVariableName(port.name)}`, value: String(port.port) })
   for (const [i, { port, protocol = 'TCP' }] of ports.entries()) {
     const scheme = protocol.toLowerCase()
-    const url = `${scheme}://${authority(clusterIP, port)}`
+    const url = `${scheme}://${joinHostPort(clusterIP, port)}`
     if (i === 0) out.push({ name: `${head}_PORT`, value: url })
     const one = `${head}_PORT_${port}_${protocol}`
     out.push(
@@ -96,10 +96,10 @@ function serviceVariables({ name, spec }: LinkedService): Variable[] {
   return out
 }
 
-function upper(name: string): string {
+function toVariableName(name: string): string {
   return name.toUpperCase().replaceAll('-', '_')
 }
 
-function authority(host: string, port: number): string {
+function joinHostPort(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }

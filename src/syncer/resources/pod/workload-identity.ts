@@ -2,7 +2,7 @@
  * Cloud workload identity is configured by annotations on a pod's ServiceAccount. ServiceAccounts stay in the virtual cluster, and
  * no cloud trusts its token issuer, so these annotations have no effect.
  */
-import { ifThere } from '../../../client/errors.ts'
+import { ignoreNotFound } from '../../../client/errors.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
@@ -40,7 +40,7 @@ export function checkWorkloadIdentity(tenant: Tenant, pod: KubeObject, now: numb
 }
 
 async function readWarning({ client }: Tenant, namespace: string, name: string): Promise<string | undefined> {
-  const account = await ifThere(client.get(resources.serviceaccounts, name, { namespace }))
+  const account = await ignoreNotFound(client.get(resources.serviceaccounts, name, { namespace }))
   const key = IDENTITY_ANNOTATIONS.find((one) => account?.metadata.annotations?.[one] !== undefined)
   if (key === undefined) return undefined
   return `the annotation ${key} of ServiceAccount ${name} gives the pod no cloud identity, because ServiceAccounts are not synced to the host; use credentials from a Secret, or ask the host administrator to run pods under a host account with that identity (rule serviceAccount)`

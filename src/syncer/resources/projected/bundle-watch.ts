@@ -5,15 +5,15 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { labelSelectorOf, matchesLabels } from '../../../machinery/selector/labels.ts'
 import { parseTrustKey, trustKey, type TrustUse } from './trust-use.ts'
 
-const BLOCK = /-----BEGIN CERTIFICATE-----([^-]*)-----END CERTIFICATE-----/g
-const LINE = 64
+const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----([^-]*)-----END CERTIFICATE-----/g
+const PEM_LINE_LENGTH = 64
 
-export class Bundles {
+export class TrustBundleWatch {
   readonly #client: Client
   readonly #changed: (use: TrustUse) => void
   /** Keys of the uses that pods currently need. */
   readonly #uses = new Set<string>()
-  #followed: { readonly informer: Informer; readonly end: () => void } | undefined
+  #watch: { readonly informer: Informer; readonly end: () => void } | undefined
 
   /** @param changed called for every use when any bundle changes */
   constructor(client: Client, changed: (use: TrustUse) => void) {
@@ -39,19 +39,19 @@ export class Bundles {
 
   /** Returns the deduplicated certificates for a use, or undefined if no bundle matches and the use is not optional. */
   async select(use: TrustUse): Promise<string | undefined> {
-    const { informer } = (this.#followed ??= this.#follow())
+    const { informer } = (this.#watch ??= this.#startWatch())
     await informer.ready()
-    const found = informer.list().filter((bundle) => chooses(use, bundle))
+    const found = informer.list().filter((bundle) => matchesBundle(use, bundle))
     if (found.length === 0) return use.optional ? '' : undefined
-    return certificatesOf(found.map((bundle) => bundle['spec']?.trustBundle ?? ''))
+    return mergeCertificates(found.map((bundle) => bundle['spec']?.trustBundle ?? ''))
   }
 
   stop(): void {
-    this.#followed?.end()
-    this.#followed = undefined
+    this.#watch?.end()
+    this.#watch = undefined
   }
 
-  #follow(): { readonly informer: Informer; readonly end: () => void } {
+  #startWatch(): { readonly informer: Informer; readonly end: () => void } {
     const end = new AbortController()
     const informer = this.#client.informer(resources.clustertrustbundles, { signal: end.signal })
     const off = informer.onEvent(() => {
@@ -68,21 +68,22 @@ export class Bundles {
   }
 }
 
-function chooses({ name, signer, selector }: TrustUse, bundle: KubeObject): boolean {
+function matchesBundle({ name, signer, selector }: TrustUse, bundle: KubeObject): boolean {
   if (name !== undefined) return bundle.metadata.name === name
   if (selector === undefined || (bundle['spec']?.signerName ?? '') !== signer) return false
   return matchesLabels(labelSelectorOf(selector), bundle.metadata.labels)
 }
 
 /** Concatenates the bundles' certificates, sorted so that the result does not depend on the order of the bundles. */
-export function certificatesOf(bundles: readonly string[]): string {
+export function mergeCertificates(bundles: readonly string[]): string {
   const found = new Set<string>()
   for (const bundle of bundles)
-    for (const [, body = ''] of bundle.matchAll(BLOCK)) found.add(Buffer.from(body, 'base64').toString('base64'))
+    for (const [, body = ''] of bundle.matchAll(PEM_CERTIFICATE))
+      found.add(Buffer.from(body, 'base64').toString('base64'))
   return [...found]
     .sort()
     .map((body) => {
-      const lines = body.match(new RegExp(`.{1,${LINE}}`, 'g')) ?? []
+      const lines = body.match(new RegExp(`.{1,${PEM_LINE_LENGTH}}`, 'g')) ?? []
       return ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n')
     })
     .join('')

@@ -5,7 +5,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { certificateKey, parseCertificateKey, type CertificateUse } from './certificate-use.ts'
 
 /** A submitted request and its private key. */
-export interface Pending {
+export interface PendingRequest {
   /** Name of the PodCertificateRequest. */
   readonly name: string
   /**
@@ -17,14 +17,14 @@ export interface Pending {
   readonly since: number
 }
 
-const idOf = (use: CertificateUse): string => `${use.namespace}/${certificateKey(use)}`
+const getUseId = (use: CertificateUse): string => `${use.namespace}/${certificateKey(use)}`
 
 export class CertificateRequests {
   readonly #client: Client
   readonly #changed: (use: CertificateUse) => void
   /** Every use that a pod needs, with its pending request if it has one. */
-  readonly #uses = new Map<string, Pending | undefined>()
-  #followed: { readonly informer: Informer; readonly end: () => void } | undefined
+  readonly #uses = new Map<string, PendingRequest | undefined>()
+  #watch: { readonly informer: Informer; readonly end: () => void } | undefined
 
   /** @param changed called for every use of a pod when one of that pod's requests changes */
   constructor(client: Client, changed: (use: CertificateUse) => void) {
@@ -38,37 +38,37 @@ export class CertificateRequests {
   }
 
   wanted(use: CertificateUse): boolean {
-    return this.#uses.has(idOf(use))
+    return this.#uses.has(getUseId(use))
   }
 
   /** Records whether a pod needs the use. */
   want(use: CertificateUse, wanted: boolean): void {
-    if (!wanted) this.#uses.delete(idOf(use))
-    else if (!this.wanted(use)) this.#uses.set(idOf(use), undefined)
+    if (!wanted) this.#uses.delete(getUseId(use))
+    else if (!this.wanted(use)) this.#uses.set(getUseId(use), undefined)
     if (!this.any) this.stop()
   }
 
-  pending(use: CertificateUse): Pending | undefined {
-    return this.#uses.get(idOf(use))
+  pending(use: CertificateUse): PendingRequest | undefined {
+    return this.#uses.get(getUseId(use))
   }
 
   /** Records the pending request of a use. Undefined clears it. */
-  note(use: CertificateUse, pending: Pending | undefined): void {
-    if (this.wanted(use)) this.#uses.set(idOf(use), pending)
+  setPending(use: CertificateUse, pending: PendingRequest | undefined): void {
+    if (this.wanted(use)) this.#uses.set(getUseId(use), pending)
   }
 
   async find(namespace: string, name: string): Promise<KubeObject | undefined> {
-    const { informer } = (this.#followed ??= this.#follow())
+    const { informer } = (this.#watch ??= this.#startWatch())
     await informer.ready()
     return informer.get(namespace, name)
   }
 
   stop(): void {
-    this.#followed?.end()
-    this.#followed = undefined
+    this.#watch?.end()
+    this.#watch = undefined
   }
 
-  #follow(): { readonly informer: Informer; readonly end: () => void } {
+  #startWatch(): { readonly informer: Informer; readonly end: () => void } {
     const end = new AbortController()
     const informer = this.#client.informer(resources.podcertificaterequests, { signal: end.signal })
     const off = informer.onEvent(({ object }) => {

@@ -27,7 +27,11 @@ export interface PodCertificate {
 }
 
 /** Maps each key of the Secret to the source field that gives its path in the volume. */
-export const PARTS = { bundle: 'credentialBundlePath', key: 'keyPath', chain: 'certificateChainPath' } as const
+export const CERTIFICATE_PATH_FIELDS = {
+  bundle: 'credentialBundlePath',
+  key: 'keyPath',
+  chain: 'certificateChainPath',
+} as const
 
 /** The host Secret's name; unique by hash, so no tenant object can have it. */
 export function certificateSecretName(cluster: string, { pod, volume, source }: CertificateUse): string {
@@ -44,7 +48,7 @@ export function certificateUses(pod: KubeObject): CertificateUse[] {
 }
 
 /** Returns the volume source for a use, or undefined if this pod does not have it. */
-export function certificateOf(pod: KubeObject, { pod: { uid }, volume, source }: CertificateUse) {
+export function findCertificateSource(pod: KubeObject, { pod: { uid }, volume, source }: CertificateUse) {
   if (pod.metadata.uid !== uid) return undefined
   const found = ((pod as Pod).spec.volumes ?? []).find(({ name }) => name === volume)
   return found?.projected?.sources?.[source]?.podCertificate as PodCertificate | undefined

@@ -9,23 +9,23 @@ import type { Clock } from '../../../client/clock.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import { newKey, stubRequest } from '../../../machinery/pki/new-request.ts'
-import type { Complain } from '../../engine/warning-events.ts'
+import type { RecordWarning } from '../../engine/warning-events.ts'
 import type { Host } from '../../host/host.ts'
-import { annotations, DOMAIN, marks } from '../../identity.ts'
+import { annotations, DOMAIN, buildIdentityMetadata } from '../../identity.ts'
 import type { Session } from '../../tenant/session.ts'
 import {
   certificateKey,
-  certificateOf,
+  findCertificateSource,
   certificateSecretName,
   parseCertificateKey,
   type CertificateUse,
 } from './certificate-use.ts'
 
-const USE = `${DOMAIN}/certificate`
+const USE_ANNOTATION = `${DOMAIN}/certificate`
 /** The signer's refresh time, in milliseconds since the epoch. */
-const RENEW = `${DOMAIN}/certificate-renew`
+const RENEW_ANNOTATION = `${DOMAIN}/certificate-renew`
 /** A request that is missing from the cache for this long is considered deleted rather than not yet observed. */
-const LOST = 600_000
+const LOST_REQUEST_MS = 600_000
 
 interface Condition {
   readonly type: string
@@ -36,17 +36,17 @@ interface Condition {
 export class Certificates {
   readonly #host: Host
   readonly #clock: Pick<Clock, 'now' | 'steady'>
-  readonly #complain: Complain
+  readonly #recordWarning: RecordWarning
 
-  constructor(host: Host, clock: Pick<Clock, 'now' | 'steady'>, complain: Complain) {
+  constructor(host: Host, clock: Pick<Clock, 'now' | 'steady'>, complain: RecordWarning) {
     this.#host = host
     this.#clock = clock
-    this.#complain = complain
+    this.#recordWarning = complain
   }
 
   /** Returns the use that a host Secret serves, or undefined if it is not a certificate Secret. */
   useOf({ metadata }: KubeObject): CertificateUse | undefined {
-    const text = metadata.annotations?.[USE]
+    const text = metadata.annotations?.[USE_ANNOTATION]
     if (text === undefined) return undefined
     // The annotation may have been edited on the host.
     try {
@@ -59,7 +59,7 @@ export class Certificates {
   /** Returns the uses whose Secrets are due for renewal or no longer needed. */
   due(session: Session): CertificateUse[] {
     const out: CertificateUse[] = []
-    for (const secret of this.#host.ofTenant('Secret', session.tenant.uid)) {
+    for (const secret of this.#host.listByTenant('Secret', session.tenant.uid)) {
       const use = this.useOf(secret)
       if (use !== undefined && (this.#isStale(secret) || !session.certificates.wanted(use))) out.push(use)
     }
@@ -67,7 +67,7 @@ export class Certificates {
   }
 
   #isStale({ metadata }: KubeObject): boolean {
-    return !(this.#clock.now() < Number(metadata.annotations?.[RENEW]))
+    return !(this.#clock.now() < Number(metadata.annotations?.[RENEW_ANNOTATION]))
   }
 
   async sync(
@@ -86,13 +86,13 @@ export class Certificates {
     if (there !== undefined && !this.#isStale(there)) return
     const pod = session.get('Pod', use.namespace, use.pod.name)
     const pending = certificates.pending(use)
-    if (pod === undefined || certificateOf(pod, use) === undefined) return
-    if (pending === undefined) return this.#ask(session, use, pod)
+    if (pod === undefined || findCertificateSource(pod, use) === undefined) return
+    if (pending === undefined) return this.#createRequest(session, use, pod)
     const request = await certificates.find(use.namespace, pending.name)
     if (request === undefined) {
-      if (this.#clock.steady() - pending.since < LOST) return
-      certificates.note(use, undefined)
-      return this.#ask(session, use, pod)
+      if (this.#clock.steady() - pending.since < LOST_REQUEST_MS) return
+      certificates.setPending(use, undefined)
+      return this.#createRequest(session, use, pod)
     }
     const status = (request['status'] ?? {}) as KubeObject['status']
     const outcome = (status.conditions as Condition[] | undefined)?.[0]
@@ -101,7 +101,7 @@ export class Certificates {
       // A denied or failed request is final, as it is for a kubelet.
       const why = `${outcome.type.toLowerCase()}: ${outcome.reason ?? ''} ${outcome.message ?? ''}`.trimEnd()
       const what = `the certificate in volume ${use.volume} was not issued: PodCertificateRequest ${pending.name} is ${why}`
-      this.#complain(session, pod, 'NotSynced', what)
+      this.#recordWarning(session, pod, 'NotSynced', what)
       return
     }
     const chain = status.certificateChain as string
@@ -109,7 +109,7 @@ export class Certificates {
     const data = Object.fromEntries(
       Object.entries(text).map(([part, value]) => [part, Buffer.from(value).toString('base64')]),
     )
-    const renew = { [RENEW]: String(Date.parse(status.beginRefreshAt as string)) }
+    const renew = { [RENEW_ANNOTATION]: String(Date.parse(status.beginRefreshAt as string)) }
     if (there !== undefined) {
       const metadata = { uid: there.metadata.uid, annotations: renew }
       await this.#host.patch(resources.secrets, there, 'merge', { metadata, data })
@@ -120,12 +120,12 @@ export class Certificates {
       const source = {
         metadata: { name: `certificate ${name}`, namespace: use.namespace, uid: use.pod.uid },
       } as KubeObject
-      const own = marks(source, tenant)
+      const own = buildIdentityMetadata(source, tenant)
       const metadata = {
         name,
         namespace,
         labels: { ...tenant.placement.labels(use.namespace), ...own.labels },
-        annotations: { ...own.annotations, [USE]: certificateKey(use), ...renew },
+        annotations: { ...own.annotations, [USE_ANNOTATION]: certificateKey(use), ...renew },
       }
       try {
         await this.#host.create(resources.secrets, { apiVersion: 'v1', kind: 'Secret', metadata, type: 'Opaque', data })
@@ -139,15 +139,15 @@ export class Certificates {
    * Clears the pending request once its Secret is in the host cache. Clearing it earlier would let a sync request a
    * second certificate.
    */
-  arrived({ certificates }: Session, secret: KubeObject): void {
+  onSecretObserved({ certificates }: Session, secret: KubeObject): void {
     const use = this.useOf(secret)
     const pending = use && certificates.pending(use)
     if (pending === undefined) return
-    if (secret['data']?.key === Buffer.from(pending.key).toString('base64')) certificates.note(use!, undefined)
+    if (secret['data']?.key === Buffer.from(pending.key).toString('base64')) certificates.setPending(use!, undefined)
   }
 
   /** Creates a PodCertificateRequest. It names the pod's node, so nothing happens until that node is mirrored. */
-  async #ask(session: Session, use: CertificateUse, pod: KubeObject): Promise<void> {
+  async #createRequest(session: Session, use: CertificateUse, pod: KubeObject): Promise<void> {
     const { client } = session.tenant
     const { nodeName, serviceAccountName = 'default' } = pod['spec'] as {
       nodeName?: string
@@ -155,7 +155,7 @@ export class Certificates {
     }
     const node = nodeName === undefined ? undefined : session.nodes.get(nodeName)
     if (node === undefined) return
-    const asked = certificateOf(pod, use)!
+    const asked = findCertificateSource(pod, use)!
     const account = await client.get(resources.serviceaccounts, serviceAccountName, { namespace: use.namespace })
     const key = await newKey(asked.keyType)
     const made = await client.create(
@@ -183,7 +183,7 @@ export class Certificates {
       { namespace: use.namespace },
     )
     const text = key.export({ type: 'pkcs8', format: 'pem' }) as string
-    session.certificates.note(use, { name: made.metadata.name!, key: text, since: this.#clock.steady() })
+    session.certificates.setPending(use, { name: made.metadata.name!, key: text, since: this.#clock.steady() })
     // Starts the watch, so that changes to the request are observed.
     await session.certificates.find(use.namespace, made.metadata.name!)
   }

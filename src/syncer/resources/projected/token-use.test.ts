@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { tenantPod, tenantView } from '../../fixture.ts'
 import { pods } from '../pod/pod.ts'
-import { parseTokenKey, tokenKey, tokensOf, tokenUses } from './token-use.ts'
+import { parseTokenKey, tokenKey, listPodTokens, tokenUses } from './token-use.ts'
 
 const view = tenantView()
 const usual = { path: 'token', expirationSeconds: 3607 }
@@ -27,7 +27,7 @@ test('pods of the default account share a token, and an empty audience equals no
   )
   assert.equal(new Set(names).size, 1)
   assert.notEqual(projected(podWith('default', { ...usual, audience: 'vault' }))[0]!.name, names[0])
-  assert.deepEqual(tokensOf(podWith('default', usual)), [])
+  assert.deepEqual(listPodTokens(podWith('default', usual)), [])
 })
 
 test('pods with another account or a custom lifetime get one Secret of their own', () => {
@@ -40,14 +40,14 @@ test('pods with another account or a custom lifetime get one Secret of their own
   )
   assert.equal(secrets[0]!.items[0]!.key, secrets[2]!.items[0]!.key, 'the same token twice')
   assert.deepEqual(
-    tokensOf(pod).map(({ audience, seconds }) => [audience, seconds]),
+    listPodTokens(pod).map(({ audience, seconds }) => [audience, seconds]),
     [
       [undefined, 3607],
       ['vault', 600],
     ],
   )
   assert.equal(new Set(tokenUses(pod).map(tokenKey)).size, 1)
-  assert.equal(tokensOf(podWith('default', { ...usual, expirationSeconds: 600 })).length, 1)
+  assert.equal(listPodTokens(podWith('default', { ...usual, expirationSeconds: 600 })).length, 1)
 
   const other = podWith('builder', usual)
   other.metadata.uid = 'another'

@@ -11,11 +11,11 @@ import { parseJson } from '../../../machinery/codec/json.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'
 
 /** Key of the first token in a Secret. Most Secrets hold only one. */
-const FIRST = 'token'
+const FIRST_TOKEN_KEY = 'token'
 /** The ServiceAccount of pods that name none. */
-const COMMON = 'default'
+const DEFAULT_ACCOUNT = 'default'
 /** Lifetime of the token that ServiceAccount admission injects. */
-export const USUAL_SECONDS = 3607
+export const DEFAULT_TOKEN_SECONDS = 3607
 
 /** Identifies one host Secret: either the shared token of an account, or all tokens of one pod. */
 export interface TokenUse {
@@ -46,43 +46,43 @@ export function tokenSecretName(cluster: string, { namespace, account, audience,
 }
 
 /** Returns the Secret and the key that hold the token for a volume source. */
-export function tokenAt(pod: KubeObject, source: Source): { readonly use: TokenUse; readonly key: string } {
-  const use = useOf(pod, source)
-  const { audience, seconds } = askedBy(source)
-  const own = use.pod && tokensOf(pod).find((token) => token.audience === audience && token.seconds === seconds)
-  return { use, key: own?.key ?? FIRST }
+export function locateToken(pod: KubeObject, source: Source): { readonly use: TokenUse; readonly key: string } {
+  const use = getTokenUse(pod, source)
+  const { audience, seconds } = getTokenRequest(source)
+  const own = use.pod && listPodTokens(pod).find((token) => token.audience === audience && token.seconds === seconds)
+  return { use, key: own?.key ?? FIRST_TOKEN_KEY }
 }
 
-function useOf(pod: KubeObject, source: Source): TokenUse {
-  const account = (pod as Pod).spec.serviceAccountName ?? COMMON
-  const { audience, seconds } = askedBy(source)
+function getTokenUse(pod: KubeObject, source: Source): TokenUse {
+  const account = (pod as Pod).spec.serviceAccountName ?? DEFAULT_ACCOUNT
+  const { audience, seconds } = getTokenRequest(source)
   const { name, namespace, uid } = pod.metadata as { name: string; namespace: string; uid: string }
-  if (account === COMMON && seconds === USUAL_SECONDS) return { namespace, account, audience }
+  if (account === DEFAULT_ACCOUNT && seconds === DEFAULT_TOKEN_SECONDS) return { namespace, account, audience }
   return { namespace, account, audience: undefined, pod: { name, uid } }
 }
 
-function askedBy({ audience, expirationSeconds = USUAL_SECONDS }: Source): Omit<PodToken, 'key'> {
+function getTokenRequest({ audience, expirationSeconds = DEFAULT_TOKEN_SECONDS }: Source): Omit<PodToken, 'key'> {
   return { audience: audience || undefined, seconds: expirationSeconds }
 }
 
 /** Returns the use for each token source in a tenant pod's volumes. */
 export function tokenUses(pod: KubeObject): TokenUse[] {
-  return sourcesOf(pod).map((source) => useOf(pod, source))
+  return listTokenSources(pod).map((source) => getTokenUse(pod, source))
 }
 
 /** Returns the distinct tokens that are stored in the pod's own Secret. */
-export function tokensOf(pod: KubeObject): PodToken[] {
+export function listPodTokens(pod: KubeObject): PodToken[] {
   const out: PodToken[] = []
-  for (const source of sourcesOf(pod)) {
-    const asked = askedBy(source)
-    if (useOf(pod, source).pod === undefined) continue
+  for (const source of listTokenSources(pod)) {
+    const asked = getTokenRequest(source)
+    if (getTokenUse(pod, source).pod === undefined) continue
     if (out.some(({ audience, seconds }) => audience === asked.audience && seconds === asked.seconds)) continue
-    out.push({ key: out.length === 0 ? FIRST : `${FIRST}-${out.length + 1}`, ...asked })
+    out.push({ key: out.length === 0 ? FIRST_TOKEN_KEY : `${FIRST_TOKEN_KEY}-${out.length + 1}`, ...asked })
   }
   return out
 }
 
-function sourcesOf(pod: KubeObject): Source[] {
+function listTokenSources(pod: KubeObject): Source[] {
   const out: Source[] = []
   for (const volume of (pod as Pod).spec.volumes ?? [])
     for (const { serviceAccountToken } of volume.projected?.sources ?? [])

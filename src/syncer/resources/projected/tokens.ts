@@ -10,29 +10,29 @@ import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { Host } from '../../host/host.ts'
-import { annotations, labels, MANAGER } from '../../identity.ts'
+import { annotations, labels, MANAGED_BY_VALUE } from '../../identity.ts'
 import type { Session } from '../../tenant/session.ts'
 import {
   parseTokenKey,
   tokenKey,
   tokenSecretName,
-  tokensOf,
-  USUAL_SECONDS,
+  listPodTokens,
+  DEFAULT_TOKEN_SECONDS,
   type PodToken,
   type TokenUse,
 } from './token-use.ts'
 
-const USE = 'tenantry.dev/token'
+const USE_ANNOTATION = 'tenantry.dev/token'
 /** Expiry time of the token that expires first. */
-const EXPIRES = 'tenantry.dev/token-expires'
-const ISSUED = 'tenantry.dev/token-issued'
+const EXPIRES_ANNOTATION = 'tenantry.dev/token-expires'
+const ISSUED_ANNOTATION = 'tenantry.dev/token-issued'
 /**
  * The node that the tokens name. Tokens are issued before the pod is scheduled, so that it never waits for them, and
  * again afterwards.
  */
-const NODE = 'tenantry.dev/token-node'
+const NODE_ANNOTATION = 'tenantry.dev/token-node'
 /** A token is renewed after this time at the latest. */
-const DAY = 24 * 60 * 60_000
+const MAX_RENEWAL_INTERVAL_MS = 24 * 60 * 60_000
 /**
  * Tokens with at most this lifetime are renewed at half of it. A new token reaches the container up to 150 s after it is due
  * (60 s until the next scan, 90 s until the kubelet refreshes the volume), and a fifth of the shortest lifetime is only 120 s.
@@ -42,7 +42,7 @@ const SHORT_LIFETIME_MS = 60 * 60_000
 /** Returns when a token is due for renewal. All times are milliseconds since the epoch. */
 export function computeRenewalTime(issued: number, expires: number): number {
   const lifetime = expires - issued
-  return issued + Math.min(lifetime * (lifetime <= SHORT_LIFETIME_MS ? 0.5 : 0.8), DAY)
+  return issued + Math.min(lifetime * (lifetime <= SHORT_LIFETIME_MS ? 0.5 : 0.8), MAX_RENEWAL_INTERVAL_MS)
 }
 
 /** A Secret's data, and its earliest expiry in milliseconds since the epoch. */
@@ -62,7 +62,7 @@ export class Tokens {
 
   /** The use that a host Secret serves, if it is a token Secret. */
   useOf({ metadata }: KubeObject): TokenUse | undefined {
-    const text = metadata.annotations?.[USE]
+    const text = metadata.annotations?.[USE_ANNOTATION]
     if (text === undefined) return undefined
     // The annotation may have been edited on the host.
     try {
@@ -75,16 +75,16 @@ export class Tokens {
   /** Returns the uses whose token Secrets are due for renewal. */
   due(session: Session): TokenUse[] {
     const out: TokenUse[] = []
-    for (const secret of this.#host.ofTenant('Secret', session.tenant.uid)) {
+    for (const secret of this.#host.listByTenant('Secret', session.tenant.uid)) {
       const use = this.useOf(secret)
-      if (use !== undefined && this.#stale(secret)) out.push(use)
+      if (use !== undefined && this.#isStale(secret)) out.push(use)
     }
     return out
   }
 
-  #stale({ metadata }: KubeObject): boolean {
-    const issued = Number(metadata.annotations?.[ISSUED])
-    const expires = Number(metadata.annotations?.[EXPIRES])
+  #isStale({ metadata }: KubeObject): boolean {
+    const issued = Number(metadata.annotations?.[ISSUED_ANNOTATION])
+    const expires = Number(metadata.annotations?.[EXPIRES_ANNOTATION])
     return !(this.#now() < computeRenewalTime(issued, expires))
   }
 
@@ -93,19 +93,20 @@ export class Tokens {
     const namespace = tenant.placement.namespace(use.namespace)
     const name = tokenSecretName(tenant.uid, use)
     const there = this.#host.informers.Secret.get(namespace, name)
-    if (!session.tokenWanted(use) && !this.#host.isReferred('Secret', namespace, name)) {
+    if (!session.isTokenUsed(use) && !this.#host.isReferred('Secret', namespace, name)) {
       if (there !== undefined) await this.#host.delete(resources.secrets, there)
       return
     }
     const pod = use.pod && session.get('Pod', use.namespace, use.pod.name)
     const node = (pod?.['spec'].nodeName as string | undefined) ?? ''
-    if (there !== undefined && !this.#stale(there) && (there.metadata.annotations?.[NODE] ?? '') === node) return
+    if (there !== undefined && !this.#isStale(there) && (there.metadata.annotations?.[NODE_ANNOTATION] ?? '') === node)
+      return
     const issued = await this.#issue(session, use, pod)
     if (issued === undefined) return
     const marks = {
-      [ISSUED]: String(this.#now()),
-      [EXPIRES]: String(issued.expires),
-      ...(node !== '' && { [NODE]: node }),
+      [ISSUED_ANNOTATION]: String(this.#now()),
+      [EXPIRES_ANNOTATION]: String(issued.expires),
+      ...(node !== '' && { [NODE_ANNOTATION]: node }),
     }
     const { data } = issued
     if (there !== undefined) {
@@ -125,7 +126,7 @@ export class Tokens {
         namespace,
         labels: {
           ...tenant.placement.labels(use.namespace),
-          [labels.managedBy]: MANAGER,
+          [labels.managedBy]: MANAGED_BY_VALUE,
           [labels.cluster]: tenant.uid,
         },
         annotations: {
@@ -134,7 +135,7 @@ export class Tokens {
           // Kubernetes names cannot contain a space, so this identity cannot collide with a tenant object's.
           [annotations.name]: `token ${name}`,
           [annotations.uid]: use.pod?.uid ?? name,
-          [USE]: tokenKey(use),
+          [USE_ANNOTATION]: tokenKey(use),
           ...marks,
         },
       },
@@ -150,11 +151,11 @@ export class Tokens {
 
   /** Returns undefined if the ServiceAccount or the pod no longer exists. */
   async #issue(session: Session, use: TokenUse, pod: KubeObject | undefined): Promise<Issued | undefined> {
-    const shared = { key: 'token', audience: use.audience, seconds: USUAL_SECONDS }
+    const shared = { key: 'token', audience: use.audience, seconds: DEFAULT_TOKEN_SECONDS }
     const data: Record<string, string> = {}
     let expires = Infinity
     try {
-      for (const token of use.pod === undefined ? [shared] : pod === undefined ? [] : tokensOf(pod)) {
+      for (const token of use.pod === undefined ? [shared] : pod === undefined ? [] : listPodTokens(pod)) {
         const status = await this.#request(session, use, token)
         data[token.key] = Buffer.from(status.token).toString('base64')
         expires = Math.min(expires, Date.parse(status.expirationTimestamp))

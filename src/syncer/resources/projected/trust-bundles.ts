@@ -6,13 +6,13 @@ import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
 import type { Host } from '../../host/host.ts'
-import { annotations, DOMAIN, marks } from '../../identity.ts'
+import { annotations, DOMAIN, buildIdentityMetadata } from '../../identity.ts'
 import type { Session } from '../../tenant/session.ts'
 import { parseTrustKey, TRUST_KEY, trustKey, trustMapName, type TrustUse } from './trust-use.ts'
 
-const USE = `${DOMAIN}/trust`
+const USE_ANNOTATION = `${DOMAIN}/trust`
 
-export class Trust {
+export class TrustBundles {
   readonly #host: Host
 
   constructor(host: Host) {
@@ -21,7 +21,7 @@ export class Trust {
 
   /** Returns the use that a host ConfigMap serves, or undefined if it is not a trust bundle ConfigMap. */
   useOf(host: KubeObject): TrustUse | undefined {
-    const text = host.metadata.annotations?.[USE]
+    const text = host.metadata.annotations?.[USE_ANNOTATION]
     if (text === undefined) return undefined
     // The annotation may have been edited on the host.
     try {
@@ -52,7 +52,7 @@ export class Trust {
     if (session.stopped) return
     // Kubernetes names cannot contain a space, so this identity cannot collide with a tenant object's.
     const source = { metadata: { name: `trust ${name}`, namespace: use.namespace, uid: name } } as KubeObject
-    const own = marks(source, tenant)
+    const own = buildIdentityMetadata(source, tenant)
     const object: KubeObject = {
       apiVersion: 'v1',
       kind: 'ConfigMap',
@@ -60,7 +60,7 @@ export class Trust {
         name,
         namespace,
         labels: { ...tenant.placement.labels(use.namespace), ...own.labels },
-        annotations: { ...own.annotations, [USE]: trustKey(use) },
+        annotations: { ...own.annotations, [USE_ANNOTATION]: trustKey(use) },
       },
       data,
     }

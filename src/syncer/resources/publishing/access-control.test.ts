@@ -178,7 +178,7 @@ test('a load balancer is not created without the source ranges or the class that
   const spec = { type: 'LoadBalancer', loadBalancerSourceRanges: [OFFICE], loadBalancerClass: 'example.com/internal' }
   for (const field of ['spec.LoadBalancerSourceRanges', 'spec.loadBalancerClass']) {
     const refusal = errors.invalid({ group: '', kind: 'Service' }, 'web', [invalid(field, 0, 'rejected')])
-    assert.equal(services.lesser!({ spec }, refusal), undefined, field)
+    assert.equal(services.omitRejected!({ spec }, refusal), undefined, field)
   }
 })
 

@@ -5,7 +5,7 @@
  * an ingress controller or a cloud, and by an unambiguous one under any other domain.
  */
 import type { KubeObject, StringMap } from '../../../machinery/object.ts'
-import { isFormer } from '../../translate/last-applied.ts'
+import { isLegacyFormat } from '../../translate/last-applied.ts'
 import type { TenantView } from '../../types.ts'
 import { annotations as markKeys } from '../../identity.ts'
 import { isAllowedAnnotation } from '../../policy/host-keys.ts'
@@ -103,7 +103,7 @@ const MAX_LISTED_KEYS = 10
 export function findDroppedRestrictions({ rules }: TenantView, { metadata }: KubeObject, host?: KubeObject): string[] {
   const { annotations = {} } = metadata
   const kept =
-    host !== undefined && isFormer(host) ? host.metadata.annotations?.[markKeys.managedAnnotations] : undefined
+    host !== undefined && isLegacyFormat(host) ? host.metadata.annotations?.[markKeys.managedAnnotations] : undefined
   const isSynced = (key: string): boolean => isAllowedAnnotation(rules, key) || kept?.split(',').includes(key) === true
   return Object.keys(annotations).filter(
     (key) => !isSynced(key) && (restrictsAccess(key, annotations[key]!) || narrowsCors(key, annotations, isSynced)),

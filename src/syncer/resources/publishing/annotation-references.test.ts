@@ -43,7 +43,7 @@ for (const mode of ['namespaces', 'single'] as const) {
   })
 
   test(`translateDnsName never leaves a name of the host's Services (${mode})`, () => {
-    const missing = `${placement.sealed('security', 'vault', 63)}.${placement.namespace('security')}.svc.cluster.local`
+    const missing = `${placement.sealedName('security', 'vault', 63)}.${placement.namespace('security')}.svc.cluster.local`
     assert.equal(translateDnsName(view, 'vault.security.svc.cluster.local', 'shop'), missing)
     for (const name of ['vault.security', 'vault', 'kubernetes.default'])
       assert.equal(translateDnsName(view, name, 'shop'), `${name}.`)
@@ -66,8 +66,8 @@ for (const mode of ['namespaces', 'single'] as const) {
       [`${ALB}/auth-idp-oidc`]: '{"secretName":"oidc"}',
     })
     assert.deepEqual(translateAnnotationReferences(view, ingress).annotations, {
-      [`${NGINX}/custom-headers`]: `${placement.namespace('default')}/${placement.sealed('default', 'headers')}`,
-      [`${ALB}/auth-idp-oidc`]: JSON.stringify({ secretName: placement.sealed('shop', 'oidc') }),
+      [`${NGINX}/custom-headers`]: `${placement.namespace('default')}/${placement.sealedName('default', 'headers')}`,
+      [`${ALB}/auth-idp-oidc`]: JSON.stringify({ secretName: placement.sealedName('shop', 'oidc') }),
     })
     assert.deepEqual(ingresses.uses!(ingress, view), ['ConfigMap/default/headers', 'Secret/shop/oidc'])
   })

@@ -232,13 +232,13 @@ export function translateAnnotationReferences(view: TenantView, object: KubeObje
   const uses: string[] = []
   let namespaces: ReadonlySet<string> | undefined
   const resolver: Resolver = {
-    service: (name) => view.hostName('Service', namespace, name) ?? placement.sealed(namespace, name, 63),
+    service: (name) => view.hostName('Service', namespace, name) ?? placement.sealedName(namespace, name, 63),
     dnsName: (name) => translateDnsName(view, name, namespace),
     data(kind, reference) {
       const [, other, name] = /^(?:([a-z0-9-]+)\/)?([a-z0-9.-]+)$/.exec(reference) ?? []
       if (name === undefined) throw new UntranslatableError(`does not name a ${kind}: write name or namespace/name`)
       uses.push(`${kind}/${other ?? namespace}/${name}`)
-      const hostName = placement.sealed(other ?? namespace, name)
+      const hostName = placement.sealedName(other ?? namespace, name)
       return other === undefined ? hostName : `${placement.namespace(other)}/${hostName}`
     },
     custom(definition, name, required) {
@@ -249,7 +249,7 @@ export function translateAnnotationReferences(view: TenantView, object: KubeObje
       return placement.name(namespace, name)
     },
     traefik(resource, reference) {
-      namespaces ??= new Set(view.namespacesWith({}))
+      namespaces ??= new Set(view.selectNamespaces({}))
       return translateTraefikReference(view, `${resource}.traefik.io`, reference, namespace, namespaces)
     },
   }

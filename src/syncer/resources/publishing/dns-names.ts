@@ -56,7 +56,7 @@ export function translateDnsName(view: TenantView, name: string, namespace: stri
   const hostName = view.hostName('Service', service.namespace, service.name)
   if (hostName !== undefined || service.qualified) {
     // A missing Service gets a name that no other Service on the host has.
-    const label = hostName ?? placement.sealed(service.namespace, service.name, 63)
+    const label = hostName ?? placement.sealedName(service.namespace, service.name, 63)
     return [...service.prefix, label, placement.namespace(service.namespace), 'svc', clusterDomain].join('.')
   }
   const hasCountryCode = labels.length === 3 && labels[2]!.length === 2

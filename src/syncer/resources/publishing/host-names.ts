@@ -130,10 +130,10 @@ export function claimHosts(
   host: KubeObject | undefined,
 ): ClaimedHosts | { readonly absent: string } {
   const annotations: StringMap = view.rules.exclusiveHosts ? { [HOLDS_NAMES_ANNOTATION]: 'true' } : {}
-  const refusal = view.hostnameRefusal(object, host)
+  const refusal = view.checkHostnames(object, host)
   if (refusal === undefined) return { object, annotations, warnings: [] }
   const narrowed = host && keepHosts(object, new Set(hostsOf(host)))
-  if (narrowed === undefined || view.hostnameRefusal(narrowed, host) !== undefined) return { absent: refusal }
+  if (narrowed === undefined || view.checkHostnames(narrowed, host) !== undefined) return { absent: refusal }
   for (const key of ALIAS_KEYS) {
     const value = narrowed.metadata.annotations?.[key]
     if (value !== undefined) annotations[key] = value

@@ -11,16 +11,16 @@ import { ipsOf } from '../../../apiserver/registry/services/spec.ts'
 import type { AskedService, GivenService, ServiceHost } from '../../../apiserver/registry/services/host.ts'
 import type { KubeObject, ObjectMeta } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
-import { Holds } from '../../throttle/write-locks.ts'
+import { WriteLocks } from '../../throttle/write-locks.ts'
 import { identityOf } from '../../identity.ts'
-import type { Ranges } from '../../from-host/service-ranges.ts'
+import type { ServiceRanges } from '../../from-host/service-ranges.ts'
 import type { Queues } from '../../engine/queues.ts'
-import type { Done, Pending, ServiceWriter } from './writer.ts'
+import type { HostWrite, HasPendingRequest, ServiceWriter } from './writer.ts'
 import type { Session } from '../../tenant/session.ts'
 
 export interface ServiceRequestsOptions {
   readonly writer: ServiceWriter
-  readonly ranges: Ranges
+  readonly ranges: ServiceRanges
   readonly queues: Queues
   /** By tenant. */
   readonly sessions: ReadonlyMap<string, Session>
@@ -29,15 +29,15 @@ export interface ServiceRequestsOptions {
 }
 
 /** The maximum number of queued requests per tenant. */
-const WAITING = 256
+const MAX_QUEUED_REQUESTS = 256
 /** How long a request waits for the host's response. */
-const PATIENCE = 25_000
+const HOST_TIMEOUT_MS = 25_000
 /** How long a request waits for a tenant that is still starting. */
-const START = 10_000
+const TENANT_START_TIMEOUT_MS = 10_000
 
 export class ServiceRequests {
   readonly #options: ServiceRequestsOptions
-  readonly #holds = new WeakMap<Session, Holds>()
+  readonly #locks = new WeakMap<Session, WriteLocks>()
   /** Tenants whose API server sent a request before they were added to the syncer. */
   readonly #starting = new Map<string, PromiseWithResolvers<void>>()
 
@@ -46,46 +46,48 @@ export class ServiceRequests {
   }
 
   /** Returns the `ServiceHost` for one tenant's API server. */
-  of(uid: string): ServiceHost {
-    return { ask: (request) => this.#ask(uid, request) }
+  forTenant(uid: string): ServiceHost {
+    return { ask: (request) => this.#handleRequest(uid, request) }
   }
 
   /** Resumes the requests that wait for this tenant to be added. */
-  started(uid: string): void {
+  notifyStarted(uid: string): void {
     this.#starting.get(uid)?.resolve()
     this.#starting.delete(uid)
   }
 
-  /** See {@link Holds.pause}. */
+  /** See {@link WriteLocks.getDelay}. */
   pause(session: Session, namespace: string, name: string): number {
-    return this.#holds.get(session)?.pause(`${namespace}/${name}`) ?? 0
+    return this.#locks.get(session)?.getDelay(`${namespace}/${name}`) ?? 0
   }
 
-  async #ask(uid: string, { service, old, dryRun }: AskedService): Promise<GivenService> {
-    const session = await this.#session(uid)
+  async #handleRequest(uid: string, { service, old, dryRun }: AskedService): Promise<GivenService> {
+    const session = await this.#waitForSession(uid)
     const { queues, writer } = this.#options
-    if (queues.of('requests').length(uid) >= WAITING)
+    if (queues.of('requests').length(uid) >= MAX_QUEUED_REQUESTS)
       throw errors.tooManyRequests(
         'too many Service requests are waiting for the host cluster, please try again later',
         1,
       )
     if (dryRun) {
-      const { host, warnings } = await within(queues.request(session, () => writer.try(session, service, old)))
+      const { host, warnings } = await withHostTimeout(
+        queues.runRequest(session, () => writer.dryRun(session, service, old)),
+      )
       return { spec: host['spec'], warnings, end: () => {} }
     }
-    const end = this.#hold(session, service)
+    const end = this.#lock(session, service)
     const own = keyOf(service.metadata)
-    const pending: Pending = (host) => {
+    const pending: HasPendingRequest = (host) => {
       const key = keyOf(identityOf(host)!)
-      return this.#holds.get(session)!.requests(key) > (key === own ? 1 : 0)
+      return this.#locks.get(session)!.requests(key) > (key === own ? 1 : 0)
     }
-    const writing = queues.request(session, () =>
-      old === undefined ? writer.make(session, service, pending) : writer.change(session, service, pending),
+    const writing = queues.runRequest(session, () =>
+      old === undefined ? writer.create(session, service, pending) : writer.update(session, service, pending),
     )
-    const undo = (done: Done): void => void done.undo().then(() => end(), () => end()) // prettier-ignore
+    const undo = (done: HostWrite): void => void done.undo().then(() => end(), () => end()) // prettier-ignore
     try {
-      const done = await within(writing)
-      for (const ip of ipsOf(done.host['spec'])) this.#options.ranges.gave(ip)
+      const done = await withHostTimeout(writing)
+      for (const ip of ipsOf(done.host['spec'])) this.#options.ranges.observeAllocation(ip)
       return {
         spec: done.host['spec'],
         warnings: done.warnings,
@@ -99,26 +101,26 @@ export class ServiceRequests {
   }
 
   /** Locks a Service against the sync engine until the returned function is called. */
-  #hold(session: Session, service: KubeObject): (done?: Done, revision?: number) => void {
-    let holds = this.#holds.get(session)
-    if (holds === undefined) this.#holds.set(session, (holds = new Holds(this.#options.steady)))
+  #lock(session: Session, service: KubeObject): (done?: HostWrite, revision?: number) => void {
+    let holds = this.#locks.get(session)
+    if (holds === undefined) this.#locks.set(session, (holds = new WriteLocks(this.#options.steady)))
     const { namespace, name } = service.metadata as { namespace: string; name: string }
     const key = keyOf(service.metadata)
-    holds.open(key)
+    holds.acquire(key)
     return (done, revision = 0) => {
       const stored = (): number => Number(session.get('Service', namespace, name)?.metadata.resourceVersion ?? 0)
-      holds.close(key, done && (() => stored() < revision || done.behind()))
+      holds.release(key, done && (() => stored() < revision || done.isCacheStale()))
       for (const direction of ['down', 'up'] as const)
-        this.#options.queues.object(direction, session, 'Service', namespace, name)
+        this.#options.queues.addObject(direction, session, 'Service', namespace, name)
     }
   }
 
-  async #session(uid: string): Promise<Session> {
+  async #waitForSession(uid: string): Promise<Session> {
     const { sessions } = this.#options
     if (!sessions.has(uid)) {
       let starting = this.#starting.get(uid)
       if (starting === undefined) this.#starting.set(uid, (starting = Promise.withResolvers()))
-      await Promise.race([starting.promise, sleep(START, undefined, { ref: false })])
+      await Promise.race([starting.promise, sleep(TENANT_START_TIMEOUT_MS, undefined, { ref: false })])
     }
     const session = sessions.get(uid)
     if (session === undefined || session.stopped)
@@ -130,9 +132,9 @@ export class ServiceRequests {
 const keyOf = ({ namespace, name }: ObjectMeta): string => `${namespace!}/${name!}`
 
 /** @throws StatusError 504 on timeout */
-async function within<T>(work: Promise<T>): Promise<T> {
+async function withHostTimeout<T>(work: Promise<T>): Promise<T> {
   const over = new AbortController()
-  const late = sleep(PATIENCE, undefined, { ref: false, signal: over.signal }).then(() => {
+  const late = sleep(HOST_TIMEOUT_MS, undefined, { ref: false, signal: over.signal }).then(() => {
     throw errors.timeout('the host cluster did not respond in time')
   })
   late.catch(() => {})

@@ -7,7 +7,7 @@ import { errors } from '../../../machinery/status.ts'
 import type { Service } from '../../../machinery/types/kinds.ts'
 import { fieldsSuite } from '../../policy/fields.suite.ts'
 import { tenantView } from '../../fixture.ts'
-import { askedChange, collides, SERVICE_FIELDS, services } from './service.ts'
+import { diffRequestedSpec, collides, SERVICE_FIELDS, services } from './service.ts'
 
 const view = tenantView()
 /** The host's translation of the selector `app: web`. */
@@ -25,7 +25,7 @@ const service = (spec: object, more: object = {}) =>
 /** The spec of the host Service after the tenant's change is applied. */
 function after(tenant: object, host: object): KubeObject['spec'] {
   const desired = services.toHost(service(tenant), view) as { object: KubeObject }
-  const change = services.change(desired.object, service(host))
+  const change = services.buildPatch(desired.object, service(host))
   return change && (applyMergePatch(service(host), change.body) as KubeObject)['spec']
 }
 
@@ -73,7 +73,7 @@ test('an optional field that the host rejects is dropped, and the others are kep
       list.map(([field, why]) => invalid(field, 0, why)),
     )
   const spec = { clusterIP: '10.9.9.9', clusterIPs: ['10.9.9.9'], type: 'NodePort', ports: [port(80, 31111)], trafficDistribution: 'New' } // prettier-ignore
-  const lesser = (...list: [field: string, why: string][]) => services.lesser!({ spec }, refusal(...list))
+  const lesser = (...list: [field: string, why: string][]) => services.omitRejected!({ spec }, refusal(...list))
   const { clusterIP: _ip, clusterIPs: _ips, ...rest } = spec
   assert.deepEqual(lesser(['spec.clusterIPs', 'taken'])?.body, { spec: rest })
   const { trafficDistribution: _distribution, ...known } = rest
@@ -84,7 +84,7 @@ test('an optional field that the host rejects is dropped, and the others are kep
   const health = errors.internal(
     'failed to allocate requested HealthCheck NodePort 31000: provided port is already allocated',
   )
-  assert.deepEqual(services.lesser!({ spec: { type: 'LoadBalancer', healthCheckNodePort: 31_000 } }, health)?.body, { spec: { type: 'LoadBalancer' } }) // prettier-ignore
+  assert.deepEqual(services.omitRejected!({ spec: { type: 'LoadBalancer', healthCheckNodePort: 31_000 } }, health)?.body, { spec: { type: 'LoadBalancer' } }) // prettier-ignore
 })
 
 test('change requests the node port of a new port and keeps those of existing ports', () => {
@@ -104,7 +104,10 @@ test('diffRequestedSpec applies the requested node ports, IP families and addres
     ports: [port(80, 31111)],
   }
   const { object } = services.toHost(service(asked), view) as { object: Service }
-  assert.deepEqual(askedChange(object, service(host)), { ipFamilyPolicy: 'PreferDualStack', ports: [port(80, 31111)] })
+  assert.deepEqual(diffRequestedSpec(object, service(host)), {
+    ipFamilyPolicy: 'PreferDualStack',
+    ports: [port(80, 31111)],
+  })
   assert.ok(collides(service(host), service({ ports: [port(1, 30080)] })))
   assert.ok(collides(service(host), service({ clusterIPs: ['10.0.0.1'] })))
   assert.ok(!collides(service({ clusterIPs: ['None'], ports: [port(80)] }), service({ clusterIPs: ['None'], ports: [port(80)] }))) // prettier-ignore
@@ -138,7 +141,7 @@ test('change keeps a missing or empty selector from selecting pods', () => {
     const single = tenantView({ mode: 'single' })
     const made = services.toHost(service({ selector, type: 'ClusterIP' }), single) as { object: KubeObject }
     assert.equal(made.object['spec'].selector, undefined)
-    const change = services.change(made.object, service({ type: 'ClusterIP', selector: { app: 'web' } }))
+    const change = services.buildPatch(made.object, service({ type: 'ClusterIP', selector: { app: 'web' } }))
     assert.deepEqual(change, { type: 'merge', body: { spec: { selector: null } } })
   }
 })

@@ -3,11 +3,11 @@ import { resources } from '../../../client/resources.ts'
 import type { StringMap } from '../../../machinery/object.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { Service, ServicePort, ServiceSpec } from '../../../machinery/types/kinds.ts'
-import type { Descriptor, TenantView, Translation, Upward } from '../../types.ts'
+import type { Descriptor, TenantView, Translation, TenantUpdate } from '../../types.ts'
 import { labels } from '../../identity.ts'
-import { refusedIn, type Fields } from '../../policy/fields.ts'
-import { hostLabels, SOURCE_RANGES_ANNOTATION } from '../../translate/metadata.ts'
-import { servicesLabel } from '../pod/node-agent.ts'
+import { compileFieldCheck, type Fields } from '../../policy/fields.ts'
+import { translateLabels, SOURCE_RANGES_ANNOTATION } from '../../translate/metadata.ts'
+import { getServiceRoutingLabel } from '../pod/node-agent.ts'
 import { describeDroppedRestrictions, findDroppedRestrictions } from '../publishing/access-control.ts'
 import { checkLoadBalancerIp } from '../publishing/addresses.ts'
 import { translateAnnotationReferences } from '../publishing/annotation-references.ts'
@@ -36,19 +36,21 @@ type SpecField = keyof ServiceSpec
 /** A spec or a merge patch of one: the field names are checked, and a value may be null. */
 type SpecPatch = Partial<Record<SpecField, unknown>>
 
-const CARRIED = (SERVICE_FIELDS.ServiceSpec.carried.split(' ') as SpecField[]).filter((field) => field !== 'ports')
-const GIVEN = SERVICE_FIELDS.ServiceSpec.given.split(' ') as SpecField[]
-const refused = refusedIn(SERVICE_FIELDS, 'io.k8s.api.core.v1.ServiceSpec')
+const SYNCED_FIELDS = (SERVICE_FIELDS.ServiceSpec.carried.split(' ') as SpecField[]).filter(
+  (field) => field !== 'ports',
+)
+const ALLOCATED_FIELDS = SERVICE_FIELDS.ServiceSpec.given.split(' ') as SpecField[]
+const findRejectedFields = compileFieldCheck(SERVICE_FIELDS, 'io.k8s.api.core.v1.ServiceSpec')
 
 /** Synced fields that the host defaults. If the tenant omits one, the host's value stays. */
-const DEFAULTED: ReadonlySet<string> = new Set<SpecField>([
+const DEFAULTED_FIELDS: ReadonlySet<string> = new Set<SpecField>([
   'type', 'sessionAffinity', 'externalTrafficPolicy', 'internalTrafficPolicy', 'loadBalancerClass', 'allocateLoadBalancerNodePorts',
 ]) // prettier-ignore
 
 /**
  * Fields that are never dropped when the host rejects them: the Service would behave differently or admit more clients.
  */
-const ESSENTIAL: ReadonlySet<string> = new Set<SpecField>([
+const ESSENTIAL_FIELDS: ReadonlySet<string> = new Set<SpecField>([
   'type', 'selector', 'ports', 'externalName', 'loadBalancerSourceRanges', 'loadBalancerClass',
 ]) // prettier-ignore
 
@@ -85,8 +87,8 @@ export const services: Descriptor = {
     const absent = from.type === 'LoadBalancer' ? checkLoadBalancer(service, view, host) : undefined
     if (absent !== undefined) return { absent }
     const spec: SpecPatch = {}
-    for (const field of CARRIED) if (from[field] !== undefined) spec[field] = from[field]
-    for (const field of GIVEN) if (from[field] !== undefined) spec[field] = from[field]
+    for (const field of SYNCED_FIELDS) if (from[field] !== undefined) spec[field] = from[field]
+    for (const field of ALLOCATED_FIELDS) if (from[field] !== undefined) spec[field] = from[field]
     if (from.ports !== undefined) spec.ports = from.ports
     // For other types the field applies only to `externalIPs`, which is not synced.
     if (!hasNodePorts(from.type)) delete spec.externalTrafficPolicy
@@ -95,7 +97,7 @@ export const services: Descriptor = {
     else {
       // The Amazon VPC CNI allows a cluster IP only if the Service's selector has every label of the policy's peer.
       const own = { ...tenant.placement.labels(namespace), [labels.cluster]: tenant.uid }
-      spec.selector = { ...hostLabels(view, from.selector), ...own }
+      spec.selector = { ...translateLabels(view, from.selector), ...own }
     }
     if (from.externalName !== undefined) spec.externalName = translateDnsName(view, from.externalName, namespace)
     const references = translateAnnotationReferences(view, service)
@@ -105,7 +107,7 @@ export const services: Descriptor = {
     const ranges = service.metadata.annotations?.[SOURCE_RANGES_ANNOTATION]?.trim() ?? ''
     if (from.type === 'LoadBalancer' && ranges !== '' && (from.loadBalancerSourceRanges ?? []).length === 0)
       spec.loadBalancerSourceRanges = ranges.split(',').map((range) => range.trim())
-    const told = [...refused(from, 'spec'), ...references.problems.values()]
+    const told = [...findRejectedFields(from, 'spec'), ...references.problems.values()]
     return {
       object: {
         apiVersion: 'v1',
@@ -113,7 +115,7 @@ export const services: Descriptor = {
         metadata: {
           name: tenant.placement.name(namespace, service.metadata.name!),
           namespace: tenant.placement.namespace(namespace),
-          labels: servicesLabel(view.walls, host),
+          labels: getServiceRoutingLabel(view.walls, host),
         },
         spec,
       },
@@ -125,47 +127,47 @@ export const services: Descriptor = {
   /** Values that the host allocates do not count as changes by the tenant. */
   parts({ spec }: Service) {
     const parts: SpecPatch = {}
-    for (const field of CARRIED) if (spec[field] !== undefined) parts[field] = spec[field]
+    for (const field of SYNCED_FIELDS) if (spec[field] !== undefined) parts[field] = spec[field]
     parts.ports = spec.ports?.map((port) => ({ ...port, nodePort: undefined }))
     return parts
   },
 
-  change(desired: Service, host: Service) {
-    const spec = specChange(desired.spec, host.spec)
+  buildPatch(desired: Service, host: Service) {
+    const spec = diffSpec(desired.spec, host.spec)
     const type = desired.spec.type ?? 'ClusterIP'
     const ports = mergePorts(desired.spec.ports, hasNodePorts(type) ? host.spec.ports : undefined)
     if (!equalJson(ports, host.spec.ports)) spec.ports = ports ?? null
     // An ExternalName Service has no allocated addresses to keep.
     if (host.spec.type === 'ExternalName' && type !== 'ExternalName')
-      for (const field of GIVEN) if (desired.spec[field] !== undefined) spec[field] = desired.spec[field]
+      for (const field of ALLOCATED_FIELDS) if (desired.spec[field] !== undefined) spec[field] = desired.spec[field]
     return Object.keys(spec).length === 0 ? undefined : { type: 'merge', body: { spec } }
   },
 
-  lesser(body, { status }) {
+  omitRejected(body, { status }) {
     const spec = { ...(body['spec'] as Record<string, unknown>) }
     const left: string[] = []
     for (const { field, message = '' } of status.details?.causes ?? []) {
       // Kubernetes reports no field path for the health check node port.
       const path = field ?? (message.includes('HealthCheck NodePort') ? 'spec.healthCheckNodePort' : '')
-      const dropped = /^spec\.ports\[\d+\]\.nodePort$/.test(path) ? withoutNodePorts(spec) : without(spec, path)
+      const dropped = /^spec\.ports\[\d+\]\.nodePort$/.test(path) ? dropNodePorts(spec) : dropOptionalField(spec, path)
       if (!dropped) return undefined
       left.push(`${path}: ${message}`)
     }
     return left.length === 0 ? undefined : { body: { ...body, spec }, left }
   },
 
-  toTenant(service: Service, host: Service): Upward {
+  toTenant(service: Service, host: Service): TenantUpdate {
     const out: { status?: object; patch?: object } = {}
     const same = service.spec.type === host.spec.type
     // The status does not apply while the types differ.
     if (same && !equalJson(host.status ?? {}, service.status ?? {})) out.status = host.status ?? {}
     const spec: SpecPatch = {}
     if (same && host.spec.type !== 'ExternalName') {
-      for (const field of GIVEN) {
+      for (const field of ALLOCATED_FIELDS) {
         if (host.spec[field] !== undefined && !equalJson(host.spec[field], service.spec[field]))
           spec[field] = host.spec[field]
       }
-      const ports = tenantPorts(service.spec.ports, host.spec.ports)
+      const ports = adoptNodePorts(service.spec.ports, host.spec.ports)
       if (ports !== undefined) spec.ports = ports
     }
     if (Object.keys(spec).length > 0) out.patch = { spec }
@@ -177,9 +179,9 @@ export const services: Descriptor = {
  * Returns the merge patch of the spec that gives a host Service exactly the requested values, including addresses and
  * node ports. In contrast, {@link services}.change keeps the values that the host has allocated.
  */
-export function askedChange(desired: Service, host: Service): SpecPatch {
-  const spec = specChange(desired.spec, host.spec)
-  for (const field of [...GIVEN, 'ports'] as const) {
+export function diffRequestedSpec(desired: Service, host: Service): SpecPatch {
+  const spec = diffSpec(desired.spec, host.spec)
+  for (const field of [...ALLOCATED_FIELDS, 'ports'] as const) {
     const wanted = desired.spec[field]
     if (wanted !== undefined && !equalJson(wanted, host.spec[field])) spec[field] = wanted
   }
@@ -188,11 +190,11 @@ export function askedChange(desired: Service, host: Service): SpecPatch {
 
 /** Whether two Services share a cluster IP or a node port. */
 export function collides(one: Service, other: Service): boolean {
-  const taken = claims(one.spec)
-  return [...claims(other.spec)].some((claim) => taken.has(claim))
+  const taken = listAllocations(one.spec)
+  return [...listAllocations(other.spec)].some((claim) => taken.has(claim))
 }
 
-function claims({ clusterIPs, ports, healthCheckNodePort }: ServiceSpec): Set<unknown> {
+function listAllocations({ clusterIPs, ports, healthCheckNodePort }: ServiceSpec): Set<unknown> {
   const nodePorts = ports?.map((port) => port.nodePort) ?? []
   const out = new Set<unknown>([...(clusterIPs ?? []), ...nodePorts, healthCheckNodePort])
   for (const none of ['None', '', 0, undefined]) out.delete(none)
@@ -200,12 +202,12 @@ function claims({ clusterIPs, ports, healthCheckNodePort }: ServiceSpec): Set<un
 }
 
 /** Returns the synced fields that differ, except the ports. */
-function specChange(desired: ServiceSpec, host: ServiceSpec): SpecPatch {
+function diffSpec(desired: ServiceSpec, host: ServiceSpec): SpecPatch {
   const out: SpecPatch = {}
-  for (const field of CARRIED) {
+  for (const field of SYNCED_FIELDS) {
     if (equalJson(desired[field], host[field])) continue
-    if (desired[field] === undefined && DEFAULTED.has(field)) continue
-    out[field] = field === 'selector' ? mapChange(desired[field], host[field]) : (desired[field] ?? null)
+    if (desired[field] === undefined && DEFAULTED_FIELDS.has(field)) continue
+    out[field] = field === 'selector' ? diffSelector(desired[field], host[field]) : (desired[field] ?? null)
   }
   return out
 }
@@ -213,16 +215,16 @@ function specChange(desired: ServiceSpec, host: ServiceSpec): SpecPatch {
 const hasNodePorts = (type: unknown): boolean => type === 'NodePort' || type === 'LoadBalancer'
 
 /** Deletes the optional field at `path` and returns whether it was set. `clusterIP` is deleted with `clusterIPs`. */
-function without(spec: Record<string, unknown>, path: string): boolean {
+function dropOptionalField(spec: Record<string, unknown>, path: string): boolean {
   // Kubernetes capitalizes the path of `LoadBalancerSourceRanges`.
   const field = (/^spec\.(\w+)/.exec(path)?.[1] ?? '').replace(/^L/, 'l')
-  if (ESSENTIAL.has(field) || !Object.hasOwn(spec, field)) return false
+  if (ESSENTIAL_FIELDS.has(field) || !Object.hasOwn(spec, field)) return false
   delete spec[field]
   if (field === 'clusterIPs') delete spec['clusterIP']
   return true
 }
 
-function withoutNodePorts(spec: SpecPatch): boolean {
+function dropNodePorts(spec: SpecPatch): boolean {
   const ports = spec.ports as ServicePort[]
   if (ports.every((port) => port.nodePort === undefined)) return false
   spec.ports = ports.map(({ nodePort: _nodePort, ...port }) => port)
@@ -241,7 +243,7 @@ function mergePorts(desired: ServicePort[] | undefined, host: ServicePort[] | un
 }
 
 /** Returns the tenant's ports with the host's node ports, or undefined if none differs. */
-function tenantPorts(tenant: ServicePort[] | undefined, host: ServicePort[] | undefined): ServicePort[] | undefined {
+function adoptNodePorts(tenant: ServicePort[] | undefined, host: ServicePort[] | undefined): ServicePort[] | undefined {
   const allocated = new Map((host ?? []).map((p) => [portKey(p), p.nodePort]))
   let changed = false
   const out = tenant?.map((p) => {
@@ -253,7 +255,7 @@ function tenantPorts(tenant: ServicePort[] | undefined, host: ServicePort[] | un
   return changed ? out : undefined
 }
 
-function mapChange(
+function diffSelector(
   desired: ServiceSpec['selector'],
   actual: ServiceSpec['selector'],
 ): Record<string, string | null> | null {

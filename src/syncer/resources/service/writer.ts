@@ -3,94 +3,94 @@
  * is being deleted, the writer waits, because the tenant already sees that object as gone.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ifThere } from '../../../client/errors.ts'
+import { ignoreNotFound } from '../../../client/errors.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors, isReason, StatusError } from '../../../machinery/status.ts'
 import type { Service } from '../../../machinery/types/kinds.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 import type { LegacyPods } from '../../lifecycle/pod/legacy-pods.ts'
-import { translated } from '../translation.ts'
+import { translateToHost } from '../translation.ts'
 import { hostName, type Host } from '../../host/host.ts'
-import { metadataChange } from '../../translate/last-applied.ts'
+import { diffMetadata } from '../../translate/last-applied.ts'
 import { identityOf } from '../../identity.ts'
-import { askedChange, collides } from './service.ts'
+import { diffRequestedSpec, collides } from './service.ts'
 import { keepHostAdditions } from '../../translate/merge/host-additions.ts'
-import { hostRefusal } from '../../translate/host-errors.ts'
-import type { Namespaces } from '../../host/namespaces.ts'
+import { translateHostError } from '../../translate/host-errors.ts'
+import type { HostNamespaces } from '../../host/namespaces.ts'
 import type { Session } from '../../tenant/session.ts'
 
 /** The result of one request on the host. */
-export interface Done {
+export interface HostWrite {
   readonly host: KubeObject
   /** Warnings for the tenant about what was not applied as requested. */
   readonly warnings: readonly string[]
   /** Rolls the write back. */
   undo(): Promise<unknown>
   /** Whether the host cache does not show the write yet. */
-  behind(): boolean
+  isCacheStale(): boolean
 }
 
 /** Whether a request other than the caller's is in flight for a host Service of the tenant. */
-export type Pending = (host: KubeObject) => boolean
+export type HasPendingRequest = (host: KubeObject) => boolean
 
 /** How long a write waits for a conflicting object to be deleted. */
-const LEAVING = 10_000
-const TAKEN = /already allocated/
+const DELETION_WAIT_MS = 10_000
+const ALREADY_ALLOCATED_PATTERN = /already allocated/
 /** Matches the error for a host namespace that is being deleted because it was empty. */
-const ENDING = /because it is being terminated|namespaces "[^"]*" not found/
+const NAMESPACE_TERMINATING_PATTERN = /because it is being terminated|namespaces "[^"]*" not found/
 
 export class ServiceWriter {
   readonly #host: Host
   readonly #legacyPods: LegacyPods
-  readonly #namespaces: Namespaces
-  readonly #steady: () => number
+  readonly #namespaces: HostNamespaces
+  readonly #monotonicNow: () => number
 
-  constructor(host: Host, legacyPods: LegacyPods, namespaces: Namespaces, steady: () => number) {
+  constructor(host: Host, legacyPods: LegacyPods, namespaces: HostNamespaces, steady: () => number) {
     this.#host = host
     this.#namespaces = namespaces
     this.#legacyPods = legacyPods
-    this.#steady = steady
+    this.#monotonicNow = steady
   }
 
   /** Creates the host Service for a new Service. @throws StatusError with the tenant's names */
-  async make(session: Session, service: KubeObject, pending: Pending): Promise<Done> {
-    const { object, warnings } = this.#translated(session, service)
+  async create(session: Session, service: KubeObject, pending: HasPendingRequest): Promise<HostWrite> {
+    const { object, warnings } = this.#translate(session, service)
     let attempted = false
-    const made = await this.#insist(session, service, object, pending, async () => {
+    const made = await this.#writeWithRetry(session, service, object, pending, async () => {
       // The response to an earlier attempt may have been lost.
-      const existing = attempted ? await this.#twin(object, service) : undefined
+      const existing = attempted ? await this.#getHostService(object, service) : undefined
       attempted = true
       return existing ?? this.#create(session, service, object)
     })
-    return this.#made(made, warnings)
+    return this.#describeCreation(made, warnings)
   }
 
   /** Applies an update to the host Service. @throws StatusError with the tenant's names */
-  async change(session: Session, service: KubeObject, pending: Pending): Promise<Done> {
-    const { object, warnings } = this.#translated(session, service)
+  async update(session: Session, service: KubeObject, pending: HasPendingRequest): Promise<HostWrite> {
+    const { object, warnings } = this.#translate(session, service)
     let before: KubeObject | undefined
-    const now = await this.#insist(session, service, object, pending, async () => {
-      before = await this.#twin(object, service)
+    const now = await this.#writeWithRetry(session, service, object, pending, async () => {
+      before = await this.#getHostService(object, service)
       // The Service was rejected until now, or was deleted on the host.
       if (before === undefined) return this.#create(session, service, object)
       await this.#legacyPods.relabel(session, service.metadata.namespace!)
       const { uid, resourceVersion } = before.metadata
       const merged = keepHostAdditions('Service', object, before)
-      const metadata = { ...metadataChange(merged, before, true), uid, resourceVersion }
+      const metadata = { ...diffMetadata(merged, before, true), uid, resourceVersion }
       return this.#host.patch(resources.services, before, 'merge', {
         metadata,
-        spec: askedChange(merged as Service, before as Service),
+        spec: diffRequestedSpec(merged as Service, before as Service),
       })
     })
-    if (before === undefined) return this.#made(now, warnings)
+    if (before === undefined) return this.#describeCreation(now, warnings)
     const { uid, resourceVersion, namespace, name } = now.metadata
     const back = { metadata: { uid }, spec: mergeDiff(now['spec'], before['spec']) }
     return {
       host: now,
       warnings,
       undo: () => this.#host.patch(resources.services, now, 'merge', back),
-      behind: () => {
+      isCacheStale: () => {
         const cached = this.#host.informers.Service.get(namespace!, name!)
         return Number(cached?.metadata.resourceVersion) < Number(resourceVersion)
       },
@@ -102,29 +102,32 @@ export class ServiceWriter {
     return this.#host.create(resources.services, desired)
   }
 
-  #made(host: KubeObject, warnings: readonly string[]): Done {
+  #describeCreation(host: KubeObject, warnings: readonly string[]): HostWrite {
     const { namespace, name, uid } = host.metadata
     return {
       host,
       warnings,
       undo: () => this.#host.delete(resources.services, host),
-      behind: () => this.#host.informers.Service.get(namespace!, name!)?.metadata.uid !== uid,
+      isCacheStale: () => this.#host.informers.Service.get(namespace!, name!)?.metadata.uid !== uid,
     }
   }
 
   /** Sends the write to the host as a dry run. @throws StatusError with the tenant's names */
-  async try(
+  async dryRun(
     session: Session,
     service: KubeObject,
     old: KubeObject | undefined,
-  ): Promise<Pick<Done, 'host' | 'warnings'>> {
-    const { object, warnings } = this.#translated(session, service)
+  ): Promise<Pick<HostWrite, 'host' | 'warnings'>> {
+    const { object, warnings } = this.#translate(session, service)
     const { client, informers } = this.#host
     try {
-      const before = old && (await this.#twin(object, service))
+      const before = old && (await this.#getHostService(object, service))
       if (before !== undefined) {
         const { namespace, name } = before.metadata as { namespace: string; name: string }
-        const body = { metadata: { uid: before.metadata.uid }, spec: askedChange(object as Service, before as Service) }
+        const body = {
+          metadata: { uid: before.metadata.uid },
+          spec: diffRequestedSpec(object as Service, before as Service),
+        }
         const host = await client.patch(resources.services, name, { type: 'merge', body }, { namespace, dryRun: true })
         return { host, warnings }
       }
@@ -136,18 +139,18 @@ export class ServiceWriter {
       return { host, warnings }
     } catch (error) {
       const { name: _name, ...metadata } = object.metadata
-      throw hostRefusal(error, { ...object, metadata }, service, session.tenant)
+      throw translateHostError(error, { ...object, metadata }, service, session.tenant)
     }
   }
 
-  #translated(
+  #translate(
     session: Session,
     service: KubeObject,
   ): { readonly object: KubeObject; readonly warnings: readonly string[] } {
     const { namespace, name, uid } = service.metadata as { namespace: string; name: string; uid: string }
     const cached = this.#host.find('Service', session.tenant, namespace, name)
     const host = cached && identityOf(cached)!.uid === uid ? cached : undefined
-    const { object, told: warnings } = translated(session, 'Service', service, host)
+    const { object, warnings: warnings } = translateToHost(session, 'Service', service, host)
     if (object !== undefined) {
       if (cached !== undefined) object.metadata.name = cached.metadata.name!
       return { object, warnings }
@@ -156,33 +159,33 @@ export class ServiceWriter {
   }
 
   /** Reads the host Service of a Service from the host's API server, bypassing the cache. */
-  async #twin(desired: KubeObject, service: KubeObject): Promise<KubeObject | undefined> {
-    const existing = await this.#inPlace(desired)
+  async #getHostService(desired: KubeObject, service: KubeObject): Promise<KubeObject | undefined> {
+    const existing = await this.#getByName(desired)
     return existing && identityOf(existing)?.uid === service.metadata.uid ? existing : undefined
   }
 
-  async #inPlace({ metadata }: KubeObject): Promise<KubeObject | undefined> {
-    return ifThere(this.#host.client.get(resources.services, metadata.name!, { namespace: metadata.namespace! }))
+  async #getByName({ metadata }: KubeObject): Promise<KubeObject | undefined> {
+    return ignoreNotFound(this.#host.client.get(resources.services, metadata.name!, { namespace: metadata.namespace! }))
   }
 
   /** Runs a write, and retries it while the conflicting object is being deleted. */
-  async #insist(
+  async #writeWithRetry(
     session: Session,
     service: KubeObject,
     desired: KubeObject,
-    pending: Pending,
+    pending: HasPendingRequest,
     write: () => Promise<KubeObject>,
   ): Promise<KubeObject> {
-    const end = this.#steady() + LEAVING
+    const end = this.#monotonicNow() + DELETION_WAIT_MS
     for (let pause = 10; ; pause = Math.min(pause * 2, 500)) {
       if (session.stopped) throw errors.serviceUnavailable('the virtual cluster is being stopped')
       try {
         return await write()
       } catch (error) {
         const leaving = isReason(error, 'AlreadyExists')
-          ? await this.#leavesPlace(session, service, desired, pending)
-          : await this.#passes(session, service, desired, pending, error)
-        if (!leaving || this.#steady() > end) throw hostRefusal(error, desired, service, session.tenant)
+          ? await this.#resolveNameConflict(session, service, desired, pending)
+          : await this.#resolveTransientError(session, service, desired, pending, error)
+        if (!leaving || this.#monotonicNow() > end) throw translateHostError(error, desired, service, session.tenant)
       }
       await sleep(pause)
     }
@@ -191,8 +194,13 @@ export class ServiceWriter {
   /**
    * Whether a retry can succeed after a name conflict. Deletes the host Service of an earlier Service with the name.
    */
-  async #leavesPlace(session: Session, service: KubeObject, desired: KubeObject, pending: Pending): Promise<boolean> {
-    const existing = await this.#inPlace(desired)
+  async #resolveNameConflict(
+    session: Session,
+    service: KubeObject,
+    desired: KubeObject,
+    pending: HasPendingRequest,
+  ): Promise<boolean> {
+    const existing = await this.#getByName(desired)
     const identity = existing && identityOf(existing)
     if (existing === undefined || identity?.uid === service.metadata.uid) return true
     const other = hostName('Service', session.tenant, service.metadata.namespace!, service.metadata.name!, 1)
@@ -201,7 +209,7 @@ export class ServiceWriter {
       desired.metadata.name = other
       return true
     }
-    if (identity?.tenant !== session.tenant.uid || (await lives(session, existing))) return false
+    if (identity?.tenant !== session.tenant.uid || (await existsInTenant(session, existing))) return false
     if (!pending(existing)) await this.#remove(existing)
     return true
   }
@@ -209,20 +217,25 @@ export class ServiceWriter {
   /**
    * Whether an error is transient. Deletes the tenant's orphaned host Services that hold a requested address or port.
    */
-  async #passes(
+  async #resolveTransientError(
     session: Session,
     service: KubeObject,
     desired: KubeObject,
-    pending: Pending,
+    pending: HasPendingRequest,
     error: unknown,
   ): Promise<boolean> {
     if (!(error instanceof StatusError)) return false
-    if (error.reason === 'Conflict' || ENDING.test(error.message)) return true
-    if (!TAKEN.test(error.message)) return false
+    if (error.reason === 'Conflict' || NAMESPACE_TERMINATING_PATTERN.test(error.message)) return true
+    if (!ALREADY_ALLOCATED_PATTERN.test(error.message)) return false
     let some = false
-    for (const other of this.#host.ofTenant('Service', session.tenant.uid)) {
+    for (const other of this.#host.listByTenant('Service', session.tenant.uid)) {
       const own = identityOf(other)?.uid === service.metadata.uid
-      if (own || !collides(other as Service, desired as Service) || pending(other) || (await lives(session, other)))
+      if (
+        own ||
+        !collides(other as Service, desired as Service) ||
+        pending(other) ||
+        (await existsInTenant(session, other))
+      )
         continue
       some = true
       await this.#remove(other)
@@ -239,7 +252,7 @@ export class ServiceWriter {
  * Whether the tenant still has the Service of a host Service. Reads from the API server, because the cache may be
  * stale.
  */
-async function lives({ tenant }: Session, existing: KubeObject): Promise<boolean> {
+async function existsInTenant({ tenant }: Session, existing: KubeObject): Promise<boolean> {
   const { namespace, name, uid } = identityOf(existing)!
   try {
     return (await tenant.client.get(resources.services, name, { namespace })).metadata.uid === uid

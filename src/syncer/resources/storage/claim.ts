@@ -14,17 +14,17 @@ import type {
   PersistentVolumeClaimSpec,
   PersistentVolumeClaimStatus,
 } from '../../../machinery/types/kinds.ts'
-import type { Descriptor, TenantView, Translation, Upward } from '../../types.ts'
+import type { Descriptor, TenantView, Translation, TenantUpdate } from '../../types.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
-import { refusedIn, type Fields } from '../../policy/fields.ts'
-import { tenantText } from '../event.ts'
-import { hostSource, sourceRefusal } from './data-source.ts'
+import { compileFieldCheck, type Fields } from '../../policy/fields.ts'
+import { translateMessage } from '../event.ts'
+import { translateDataSource, checkDataSource } from './data-source.ts'
 import { isBinding, matchRetained } from './matching.ts'
-import { ownVolumeOf } from './own-volumes.ts'
-import { differs, volumeView } from './mirrored-volume.ts'
-import { notOffered } from '../classes.ts'
+import { findTenantVolume } from './own-volumes.ts'
+import { needsUpdate, buildMirroredVolume } from './mirrored-volume.ts'
+import { describeUnofferedClass } from '../classes.ts'
 
-const NAMES = 'would refer to a volume on the host'
+const NAMES_HOST_VOLUME = 'would refer to a volume on the host'
 
 export const CLAIM_FIELDS = {
   PersistentVolumeClaimSpec: {
@@ -37,24 +37,24 @@ export const CLAIM_FIELDS = {
   TypedLocalObjectReference: { carried: 'apiGroup kind name' },
   TypedObjectReference: { carried: 'apiGroup kind name', offered: 'namespace' },
 } as const satisfies Fields
-const refusals = refusedIn(CLAIM_FIELDS, 'io.k8s.api.core.v1.PersistentVolumeClaimSpec')
+const findRejectedFields = compileFieldCheck(CLAIM_FIELDS, 'io.k8s.api.core.v1.PersistentVolumeClaimSpec')
 
-const CLASS = 'volume.beta.kubernetes.io/storage-class'
-const BOUND = 'pv.kubernetes.io/bind-completed'
+const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class'
+const BIND_COMPLETED_ANNOTATION = 'pv.kubernetes.io/bind-completed'
 /** Annotations that the host's binder and scheduler set on a claim, and that are copied to the tenant. */
-const TOLD = [
-  BOUND,
+const COPIED_ANNOTATIONS = [
+  BIND_COMPLETED_ANNOTATION,
   'pv.kubernetes.io/bound-by-controller',
   'volume.kubernetes.io/selected-node',
   'volume.kubernetes.io/storage-provisioner',
   'volume.beta.kubernetes.io/storage-provisioner',
 ]
 
-const isBound = ({ metadata }: KubeObject): boolean => metadata.annotations?.[BOUND] !== undefined
+const isBound = ({ metadata }: KubeObject): boolean => metadata.annotations?.[BIND_COMPLETED_ANNOTATION] !== undefined
 
 /** The class that a claim requests. undefined means the default class, and '' means no class. */
 const classOf = ({ metadata, spec }: PersistentVolumeClaim): string | undefined =>
-  metadata.annotations?.[CLASS] ?? spec.storageClassName
+  metadata.annotations?.[CLASS_ANNOTATION] ?? spec.storageClassName
 
 /** A spec or a merge patch of one: the field names are checked, and a value may be null. */
 type SpecPatch = Partial<Record<keyof PersistentVolumeClaimSpec, unknown>>
@@ -71,19 +71,21 @@ export const claims: Descriptor = {
     const className =
       host === undefined ? (classOf(claim) ?? view.defaultClass('StorageClass')) : host.spec.storageClassName
     if (host === undefined) {
-      if (ownVolumeOf(claim, view) !== undefined) return { absent: undefined }
+      if (findTenantVolume(claim, view) !== undefined) return { absent: undefined }
       const match = matchRetained('PersistentVolumeClaim', claim, view)
       // The claim takes over the host claim of a retained volume.
       if (isBinding(match)) return { absent: undefined }
       const why = isBound(claim)
-        ? LOST
-        : (match?.blocked ?? refusals(spec, 'spec')[0] ?? unoffered(claim, className, view))
+        ? LOST_MESSAGE
+        : (match?.blocked ?? findRejectedFields(spec, 'spec')[0] ?? checkProvisioning(claim, className, view))
       if (why !== undefined) return { absent: why }
     } else {
       const attributes = spec.volumeAttributesClassName
       const changed = attributes !== undefined && attributes !== host.spec.volumeAttributesClassName
       if (changed && view.classOf('VolumeAttributesClass', attributes) !== 'host')
-        return { refused: notOffered(view, 'VolumeAttributesClass', 'volumeAttributesClassName', attributes) }
+        return {
+          refused: describeUnofferedClass(view, 'VolumeAttributesClass', 'volumeAttributesClassName', attributes),
+        }
     }
     const wanted: SpecPatch = {
       accessModes: spec.accessModes,
@@ -95,7 +97,7 @@ export const claims: Descriptor = {
     for (const field of ['dataSource', 'dataSourceRef'] as const) {
       const source = spec[field]
       if (source === undefined) continue
-      wanted[field] = host === undefined ? hostSource(source, namespace, view) : host.spec[field]
+      wanted[field] = host === undefined ? translateDataSource(source, namespace, view) : host.spec[field]
       if (host === undefined && wanted[field] === undefined)
         return { absent: `spec.${field}: the ${source.kind} "${source.name}" does not exist or is not on the host yet` }
     }
@@ -104,7 +106,7 @@ export const claims: Descriptor = {
         apiVersion: 'v1',
         kind: 'PersistentVolumeClaim',
         metadata: {
-          name: placement.sealed(namespace, claim.metadata.name!),
+          name: placement.sealedName(namespace, claim.metadata.name!),
           namespace: placement.namespace(namespace),
         },
         spec: wanted,
@@ -118,7 +120,7 @@ export const claims: Descriptor = {
     return { resources: requested, ...(attributes !== undefined && { volumeAttributesClassName: attributes }) }
   },
 
-  change(desired: PersistentVolumeClaim, host: PersistentVolumeClaim, touched = () => true) {
+  buildPatch(desired: PersistentVolumeClaim, host: PersistentVolumeClaim, touched = () => true) {
     const spec: SpecPatch = {}
     const requests = { ...desired.spec.resources?.requests }
     if (isShrinking(desired, host)) requests.storage = host.spec.resources.requests!.storage!
@@ -130,12 +132,12 @@ export const claims: Descriptor = {
     return Object.keys(spec).length === 0 ? undefined : { type: 'merge', body: { spec } }
   },
 
-  toTenant(claim: PersistentVolumeClaim, host: PersistentVolumeClaim, view): Upward {
+  toTenant(claim: PersistentVolumeClaim, host: PersistentVolumeClaim, view): TenantUpdate {
     const out: { status?: object; patch?: object; annotations?: StringMap; volume?: KubeObject } = {}
-    const status = statusOf(claim, host, view)
+    const status = translateStatus(claim, host, view)
     if (!equalJson(status, claim.status ?? {})) out.status = status
     const annotations: StringMap = {}
-    for (const key of TOLD) {
+    for (const key of COPIED_ANNOTATIONS) {
       const value = host.metadata.annotations?.[key]
       if (value !== undefined && value !== claim.metadata.annotations?.[key]) annotations[key] = value
     }
@@ -144,8 +146,8 @@ export const claims: Descriptor = {
     if (classOf(claim) === undefined && host.spec.storageClassName !== undefined)
       spec.storageClassName = host.spec.storageClassName
     if (isBound(host) && host.status?.phase === 'Bound') {
-      const volume = volumeView(claim, host, view.class('StorageClass', host.spec.storageClassName ?? ''))
-      if (differs(view.volume(volume.metadata.name!), volume)) out.volume = volume
+      const volume = buildMirroredVolume(claim, host, view.class('StorageClass', host.spec.storageClassName ?? ''))
+      if (needsUpdate(view.volume(volume.metadata.name!), volume)) out.volume = volume
       if (claim.spec.volumeName === undefined) {
         spec.volumeName = volume.metadata.name!
         // Clients wait for the phase Bound and then read the volume name, so the status follows in the next sync.
@@ -156,9 +158,9 @@ export const claims: Descriptor = {
     return out
   },
 
-  lost: (claim: PersistentVolumeClaim, view) =>
+  buildLostStatus: (claim: PersistentVolumeClaim, view) =>
     isBound(claim) &&
-    ownVolumeOf(claim, view) === undefined &&
+    findTenantVolume(claim, view) === undefined &&
     claim.status?.phase !== 'Lost' &&
     !isBinding(matchRetained('PersistentVolumeClaim', claim, view))
       ? { ...claim.status, phase: 'Lost' }
@@ -179,27 +181,31 @@ function isShrinking(claim: PersistentVolumeClaim, host: PersistentVolumeClaim):
   return capacity === undefined || requested <= bytesOf(capacity)
 }
 
-const LOST =
+const LOST_MESSAGE =
   'the volume of this claim no longer exists on the host, and its data is lost: delete the claim and create it again'
 
 /** Returns why the host cannot provision a volume for a claim, or undefined if it can. */
-function unoffered(claim: PersistentVolumeClaim, className: string | undefined, view: TenantView): string | undefined {
+function checkProvisioning(
+  claim: PersistentVolumeClaim,
+  className: string | undefined,
+  view: TenantView,
+): string | undefined {
   const { volumeName, dataSource, dataSourceRef, volumeAttributesClassName: attributes } = claim.spec
   if (volumeName !== undefined)
-    return `spec.volumeName ${NAMES}: set spec.storageClassName instead, or name a retained volume of this virtual cluster`
+    return `spec.volumeName ${NAMES_HOST_VOLUME}: set spec.storageClassName instead, or name a retained volume of this virtual cluster`
   for (const [kind, field, name] of [
     ['StorageClass', 'storageClassName', className],
     ['VolumeAttributesClass', 'volumeAttributesClassName', attributes],
   ] as const) {
     if (kind !== 'StorageClass' && name === undefined) continue
     if (name !== undefined && view.classOf(kind, name) === 'host') continue
-    return notOffered(view, kind, field, name)
+    return describeUnofferedClass(view, kind, field, name)
   }
   const source = dataSourceRef ?? dataSource
-  return source === undefined ? undefined : sourceRefusal(source, claim.metadata.namespace!, view)
+  return source === undefined ? undefined : checkDataSource(source, claim.metadata.namespace!, view)
 }
 
-function statusOf(
+function translateStatus(
   claim: PersistentVolumeClaim,
   host: PersistentVolumeClaim,
   { tenant }: TenantView,
@@ -209,7 +215,7 @@ function statusOf(
   if (isShrinking(claim, host))
     status.allocatedResources = { ...status.allocatedResources, storage: host.spec.resources.requests!.storage! }
   if (conditions === undefined) return status
-  const text = (message: string): string => tenantText(message, host, claim, tenant)
+  const text = (message: string): string => translateMessage(message, host, claim, tenant)
   return {
     ...status,
     conditions: conditions.map((one) => (one.message === undefined ? one : { ...one, message: text(one.message) })),

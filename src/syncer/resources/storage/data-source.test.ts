@@ -30,7 +30,7 @@ test('the source of a volume populator is translated to its host name', () => {
 
 test("dataSourceRef may name the claim's own namespace", () => {
   const { placement } = tenantView().tenant
-  const name = placement.sealed('default', 'monday')
+  const name = placement.sealedName('default', 'monday')
   assert.deepEqual(carried({ ...SNAPSHOT, namespace: 'default' }), { ...SNAPSHOT, name })
 })
 
@@ -52,7 +52,7 @@ test('dataSourceRef may name another namespace only in placement single and with
   const { placement } = tenantView({ mode: 'single' }).tenant
   assert.deepEqual(carried(source, { mode: 'single', rules, grants: [grant({})] }), {
     ...SNAPSHOT,
-    name: placement.sealed('shop', 'monday'),
+    name: placement.sealedName('shop', 'monday'),
   })
   for (const grants of [[], [grant({ name: 'tuesday' })], [grant({ group: '' })]])
     assert.match(

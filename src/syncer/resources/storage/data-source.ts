@@ -4,27 +4,28 @@
  */
 import type { TenantView } from '../../types.ts'
 import { isOffered } from '../custom-resource.ts'
-import { offersGateways } from '../../policy/host-rules.ts'
+import { allowsGateways } from '../../policy/host-rules.ts'
 import { resolveHostName } from './references.ts'
-import { SNAPSHOTS } from './snapshot-api.ts'
+import { SNAPSHOT_API_GROUP } from './snapshot-api.ts'
 
 /** The value of `dataSource` or `dataSourceRef`. */
-export interface Source {
+export interface DataSource {
   readonly apiGroup?: string | null
   readonly kind: string
   readonly name: string
   readonly namespace?: string
 }
 
-const isClaim = ({ apiGroup, kind }: Source): boolean => (apiGroup ?? '') === '' && kind === 'PersistentVolumeClaim'
-const isSnapshot = ({ apiGroup, kind }: Source): boolean => apiGroup === SNAPSHOTS && kind === 'VolumeSnapshot'
+const isClaim = ({ apiGroup, kind }: DataSource): boolean => (apiGroup ?? '') === '' && kind === 'PersistentVolumeClaim'
+const isSnapshot = ({ apiGroup, kind }: DataSource): boolean =>
+  apiGroup === SNAPSHOT_API_GROUP && kind === 'VolumeSnapshot'
 
 /**
  * Returns a source under its name on the host, or undefined while that name is unknown.
  *
  * @param own the namespace of the claim
  */
-export function hostSource(source: Source, own: string, view: TenantView): object | undefined {
+export function translateDataSource(source: DataSource, own: string, view: TenantView): object | undefined {
   const { apiGroup, kind, name, namespace } = source
   const of = namespace || own
   const hostName =
@@ -35,19 +36,19 @@ export function hostSource(source: Source, own: string, view: TenantView): objec
 }
 
 /** Returns why the host cannot provision from a source, or undefined if it can. @param own the claim's namespace */
-export function sourceRefusal(source: Source, own: string, view: TenantView): string | undefined {
+export function checkDataSource(source: DataSource, own: string, view: TenantView): string | undefined {
   const { kind, name, namespace } = source
-  if (!isCarried(source, view)) {
+  if (!isSyncedSource(source, view)) {
     const what = isClaim(source) || isSnapshot(source) ? 'dataSource' : 'dataSourceRef'
     return `spec.${what} is a ${kind}, which the host does not support as a data source for this virtual cluster: use a PersistentVolumeClaim or a VolumeSnapshot, or ask the host administrator to offer the kind`
   }
   if (!namespace || namespace === own) return undefined
   const field = 'spec.dataSourceRef.namespace'
   // In placement `single` all namespaces share one host namespace, so only the tenant's grants separate them.
-  if (view.tenant.placement.mode !== 'single' || !offersGateways(view.rules))
+  if (view.tenant.placement.mode !== 'single' || !allowsGateways(view.rules))
     return `${field} is ${namespace}, but the host supports data sources only in the claim's own namespace: create the claim in ${namespace}`
   const group = source.apiGroup ?? ''
-  const granted = view.granted(
+  const granted = view.isGranted(
     { group: '', kind: 'PersistentVolumeClaim', namespace: own },
     { group, kind, namespace, name },
   )
@@ -57,7 +58,7 @@ export function sourceRefusal(source: Source, own: string, view: TenantView): st
 }
 
 /** Whether sources of this kind are synced to the host. */
-function isCarried(source: Source, { rules, tenant }: TenantView): boolean {
+function isSyncedSource(source: DataSource, { rules, tenant }: TenantView): boolean {
   if (isClaim(source)) return true
   if (isSnapshot(source)) return rules.volumeSnapshotClasses.length > 0
   return Object.entries(rules.customResources).some(

@@ -70,7 +70,7 @@ export class HostStorage {
     if (existing !== undefined) return existing.metadata.name!
     return this.#isUsualNameTaken(kind, tenant, namespace, name)
       ? createFallbackName(tenant, namespace, name, uid)
-      : tenant.placement.sealed(namespace, name)
+      : tenant.placement.sealedName(namespace, name)
   }
 
   forTenant(tenant: Tenant): TenantStorage {
@@ -83,7 +83,7 @@ export class HostStorage {
         const host = this.find(kind, tenant, namespace, name)
         if (host !== undefined) return identityOf(host)!.uid === uid ? host.metadata.name : undefined
         const taken = this.#isUsualNameTaken(kind, tenant, namespace, name)
-        return taken ? undefined : tenant.placement.sealed(namespace, name)
+        return taken ? undefined : tenant.placement.sealedName(namespace, name)
       },
       listByVolume: (kind, volumeName) => list(kind, VOLUME_INDEX, `${tenant.uid}/${volumeName}`),
       listRetained: (kind) => list(kind, RETAINED_INDEX, tenant.uid),
@@ -91,12 +91,14 @@ export class HostStorage {
   }
 
   #isUsualNameTaken(kind: StorageKind, { placement }: Tenant, namespace: string, name: string): boolean {
-    return this.#informers[kind].get(placement.namespace(namespace), placement.sealed(namespace, name)) !== undefined
+    return (
+      this.#informers[kind].get(placement.namespace(namespace), placement.sealedName(namespace, name)) !== undefined
+    )
   }
 }
 
 const createFallbackName = ({ placement }: Tenant, namespace: string, name: string, uid: string): string =>
-  placement.made(namespace, `${name}-${uid.slice(0, 8)}`)
+  placement.generatedName(namespace, `${name}-${uid.slice(0, 8)}`)
 
 /** Whether a host object is where the syncer put it. A copy that carries the same identity is not. */
 function isGenuine(tenant: Tenant, host: KubeObject): boolean {
@@ -108,7 +110,7 @@ function isGenuine(tenant: Tenant, host: KubeObject): boolean {
   return (
     host.metadata.namespace === placement.namespace(namespace) &&
     (hostName === host.metadata.annotations![HOST_NAME_ANNOTATION] ||
-      hostName === placement.sealed(namespace, name) ||
+      hostName === placement.sealedName(namespace, name) ||
       hostName === placement.name(namespace, name) ||
       hostName === createFallbackName(tenant, namespace, name, uid))
   )

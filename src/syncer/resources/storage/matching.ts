@@ -1,12 +1,12 @@
 /** Decides which retained volume or snapshot content a claim or snapshot binds to, by the rules of Kubernetes. Pure. */
-import { findVolume, mismatch } from '../../../controllers/volumes/matching.ts'
+import { findVolume, findMismatch } from '../../../controllers/volumes/matching.ts'
 import type { Claim, Volume } from '../../../controllers/volumes/objects.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { TenantView, StorageKind } from '../../types.ts'
 import { identityOf } from '../../identity.ts'
 import { getVolumeName, isRetained } from './host-storage.ts'
 import { ownerOf } from './mirrored-volume.ts'
-import { isView } from '../classes.ts'
+import { isMirrored } from '../classes.ts'
 
 export interface Binding {
   /** The mirrored volume or content whose host object stores the data. */
@@ -28,7 +28,7 @@ function matchVolume(claim: KubeObject, view: TenantView): Match {
   const name = claim['spec'].volumeName as string | undefined
   if (name === undefined) return matchAvailableVolume(claim, view)
   const volume = view.volume(name)
-  if (volume === undefined || !isView(volume)) return undefined
+  if (volume === undefined || !isMirrored(volume)) return undefined
   const block = (why: string): Match => ({ blocked: `spec.volumeName: the PersistentVolume ${name} ${why}` })
   const hosts = view.storage.listByVolume('PersistentVolumeClaim', name)
   if (hosts.length === 0) return block('has no data on the host any more: create the claim without spec.volumeName')
@@ -41,7 +41,7 @@ function matchVolume(claim: KubeObject, view: TenantView): Match {
     const patch = `kubectl patch pv ${name} -p '{"spec":{"claimRef":null}}'`
     return block(`still refers to the claim ${ownerName}: clear its spec.claimRef with ${patch}`)
   }
-  const why = mismatch(withAttributesOf(claim, volume), claim as Claim)
+  const why = findMismatch(withAttributesOf(claim, volume), claim as Claim)
   return why === undefined ? { volume, target: volume } : block(`does not fit the claim (${why}): recreate the claim with the class, size and modes of the volume`) // prettier-ignore
 }
 
@@ -51,7 +51,7 @@ function matchAvailableVolume(claim: KubeObject, view: TenantView): Match {
   const candidates: Volume[] = []
   for (const host of view.storage.listRetained('PersistentVolumeClaim')) {
     const volume = view.volume(getVolumeName('PersistentVolumeClaim', host))
-    if (volume === undefined || !isView(volume)) continue
+    if (volume === undefined || !isMirrored(volume)) continue
     if ((dataSourceRef ?? dataSource) !== undefined && !isReservedFor(volume, claim)) continue
     // The phase follows spec.claimRef with a delay, and the claim must not get an empty volume in that time.
     candidates.push({ ...withAttributesOf(claim, volume), status: { phase: 'Available' } })
@@ -75,8 +75,8 @@ export function isReservedFor(volume: KubeObject, { metadata }: KubeObject): boo
 
 /** Returns the mirrored content that a content is, or that it names by `spec.source.snapshotHandle`. */
 export function resolveContent(content: KubeObject, view: Pick<TenantView, 'volume'>): KubeObject | undefined {
-  const mirrored = isView(content) ? content : view.volume(content['spec']?.source?.snapshotHandle ?? '')
-  return mirrored !== undefined && isView(mirrored) && ownerOf(mirrored).kind === 'VolumeSnapshot'
+  const mirrored = isMirrored(content) ? content : view.volume(content['spec']?.source?.snapshotHandle ?? '')
+  return mirrored !== undefined && isMirrored(mirrored) && ownerOf(mirrored).kind === 'VolumeSnapshot'
     ? mirrored
     : undefined
 }

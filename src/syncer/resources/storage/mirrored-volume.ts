@@ -7,14 +7,14 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { parseQuantity } from '../../../machinery/quantity.ts'
 import { annotations } from '../../identity.ts'
 import { getVolumeName } from './host-storage.ts'
-import { SNAPSHOTS } from './snapshot-api.ts'
-import { isView } from '../classes.ts'
+import { SNAPSHOT_API_GROUP } from './snapshot-api.ts'
+import { isMirrored } from '../classes.ts'
 
 /** The placeholder for a provisioner whose name is not a valid CSI driver name. */
-const DRIVER = 'host.tenantry.dev'
+const PLACEHOLDER_DRIVER = 'host.tenantry.dev'
 
 /** The name that a provisioner would give to the volume of a tenant's claim. */
-export const viewName = ({ metadata }: KubeObject): string => `pvc-${metadata.uid!}`
+export const getDefaultVolumeName = ({ metadata }: KubeObject): string => `pvc-${metadata.uid!}`
 
 /**
  * Builds the mirrored PersistentVolume of a claim.
@@ -22,7 +22,11 @@ export const viewName = ({ metadata }: KubeObject): string => `pvc-${metadata.ui
  * @param host the bound host claim
  * @param storageClass the class as the tenant sees it
  */
-export function volumeView(claim: KubeObject, host: KubeObject, storageClass: KubeObject | undefined): KubeObject {
+export function buildMirroredVolume(
+  claim: KubeObject,
+  host: KubeObject,
+  storageClass: KubeObject | undefined,
+): KubeObject {
   const { accessModes, capacity } = host['status']
   const provisioner = String(storageClass?.['provisioner'] ?? '')
   const name = getVolumeName('PersistentVolumeClaim', host)
@@ -50,7 +54,7 @@ export function volumeView(claim: KubeObject, host: KubeObject, storageClass: Ku
         uid: claim.metadata.uid!,
       },
       csi: {
-        driver: /^[a-z0-9]([-.a-z0-9]{0,61}[a-z0-9])?$/.test(provisioner) ? provisioner : DRIVER,
+        driver: /^[a-z0-9]([-.a-z0-9]{0,61}[a-z0-9])?$/.test(provisioner) ? provisioner : PLACEHOLDER_DRIVER,
         volumeHandle: name,
       },
     },
@@ -68,7 +72,7 @@ export const contentName = ({ metadata }: KubeObject): string => `snapcontent-${
  * @param snapshotClass the class as the tenant sees it
  * @param claim the source claim, if it still exists
  */
-export function contentView(
+export function buildMirroredContent(
   snapshot: KubeObject,
   host: KubeObject,
   snapshotClass: KubeObject | undefined,
@@ -78,16 +82,18 @@ export function contentView(
   const name = getVolumeName('VolumeSnapshot', host)
   const { uid, namespace, name: of } = snapshot.metadata
   return {
-    apiVersion: `${SNAPSHOTS}/v1`,
+    apiVersion: `${SNAPSHOT_API_GROUP}/v1`,
     kind: 'VolumeSnapshotContent',
     metadata: { name, annotations: { [annotations.view]: 'host' } },
     spec: {
       deletionPolicy: snapshotClass?.['deletionPolicy'] ?? 'Delete',
-      driver: snapshotClass?.['driver'] ?? DRIVER,
+      driver: snapshotClass?.['driver'] ?? PLACEHOLDER_DRIVER,
       source:
-        claim === undefined ? { snapshotHandle: name } : { volumeHandle: claim['spec'].volumeName ?? viewName(claim) },
+        claim === undefined
+          ? { snapshotHandle: name }
+          : { volumeHandle: claim['spec'].volumeName ?? getDefaultVolumeName(claim) },
       ...(snapshotClass !== undefined && { volumeSnapshotClassName: snapshotClass.metadata.name! }),
-      volumeSnapshotRef: { apiVersion: `${SNAPSHOTS}/v1`, kind: 'VolumeSnapshot', namespace, name: of, uid },
+      volumeSnapshotRef: { apiVersion: `${SNAPSHOT_API_GROUP}/v1`, kind: 'VolumeSnapshot', namespace, name: of, uid },
     },
     status: {
       readyToUse,
@@ -110,9 +116,9 @@ export function ownerOf({ spec }: KubeObject) {
 }
 
 /** Whether a mirrored volume or content must be created or updated. One that the tenant created is never updated. */
-export function differs(existing: KubeObject | undefined, view: KubeObject): boolean {
+export function needsUpdate(existing: KubeObject | undefined, view: KubeObject): boolean {
   if (existing === undefined) return true
-  if (!isView(existing)) return false
+  if (!isMirrored(existing)) return false
   const same = Object.entries(view['status'] as object).every(([field, value]) =>
     equalJson(existing['status']?.[field], value),
   )

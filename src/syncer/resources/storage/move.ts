@@ -9,7 +9,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { errors, isReason } from '../../../machinery/status.ts'
 import type { Tenant } from '../../types.ts'
 import type { Host } from '../../host/host.ts'
-import { marks } from '../../identity.ts'
+import { buildIdentityMetadata } from '../../identity.ts'
 import { createRetainedAnnotations, getVolumeName } from './host-storage.ts'
 
 const { persistentvolumeclaims, persistentvolumes } = resources
@@ -56,8 +56,8 @@ async function createTarget(
   const { placement } = tenant
   const volumeName = getVolumeName('PersistentVolumeClaim', source)
   const namespace = placement.namespace(claim.metadata.namespace!)
-  const name = placement.made(claim.metadata.namespace!, volumeName)
-  const { labels, annotations } = marks(claim, tenant)
+  const name = placement.generatedName(claim.metadata.namespace!, volumeName)
+  const { labels, annotations } = buildIdentityMetadata(claim, tenant)
   const { accessModes, storageClassName, volumeMode, volumeAttributesClassName, capacity } = volume['spec']
   const target: KubeObject = {
     apiVersion: 'v1',

@@ -7,29 +7,31 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { TenantView } from '../../types.ts'
 import { POD_FIELDS } from '../pod/fields.ts'
 import { resolveContent } from './matching.ts'
-import { isView } from '../classes.ts'
+import { isMirrored } from '../classes.ts'
 
-type Operator = Pick<TenantView, 'rules' | 'walls'>
+type VolumePolicy = Pick<TenantView, 'rules' | 'walls'>
 
-const BOUND = 'pv.kubernetes.io/bind-completed'
-const SOURCES = [...POD_FIELDS['Volume']!.offered!.split(' '), 'hostPath', 'flexVolume', 'local']
+const BIND_COMPLETED_ANNOTATION = 'pv.kubernetes.io/bind-completed'
+const VOLUME_SOURCES = [...POD_FIELDS['Volume']!.offered!.split(' '), 'hostPath', 'flexVolume', 'local']
 /** Fields that an inline volume lacks, or that have another meaning in one. */
-const ELSEWHERE = ['secretRef', 'secretNamespace', 'endpointsNamespace']
+const NON_INLINE_FIELDS = ['secretRef', 'secretNamespace', 'endpointsNamespace']
 
 /** Returns the tenant-created volume that a claim is bound to, if any. */
-export function ownVolumeOf({ metadata, spec }: KubeObject, view: TenantView): KubeObject | undefined {
-  if (metadata.annotations?.[BOUND] === undefined) return undefined
+export function findTenantVolume({ metadata, spec }: KubeObject, view: TenantView): KubeObject | undefined {
+  if (metadata.annotations?.[BIND_COMPLETED_ANNOTATION] === undefined) return undefined
   const volume = view.volume((spec as KubeObject['spec']).volumeName ?? '')
-  return volume !== undefined && !isView(volume) && volume['spec'].claimRef?.uid === metadata.uid ? volume : undefined
+  return volume !== undefined && !isMirrored(volume) && volume['spec'].claimRef?.uid === metadata.uid
+    ? volume
+    : undefined
 }
 
 /** Converts a PersistentVolume to an inline volume source, or returns why no pod may use it. */
-export function inlineOf(
+export function toInlineSource(
   { metadata, spec }: KubeObject,
-  { rules, walls }: Operator,
+  { rules, walls }: VolumePolicy,
 ): { readonly source: Record<string, object> } | { readonly refused: string } {
   const { nodeAffinity, mountOptions, ...body } = spec as KubeObject['spec']
-  const kind = SOURCES.find((one) => body[one] !== undefined) ?? 'csi'
+  const kind = VOLUME_SOURCES.find((one) => body[one] !== undefined) ?? 'csi'
   const offered =
     kind === 'hostPath' ? walls.podSecurity === 'privileged' : kind !== 'csi' && rules.volumes.includes(kind)
   const of = `of the volume ${metadata.name!}`
@@ -37,7 +39,7 @@ export function inlineOf(
     const all = rules.volumes.length === 0 ? 'no volume type is offered' : `offered: ${rules.volumes.join(', ')}`
     return { refused: `spec.${kind} ${of} names storage that the host administrator does not offer: use a claim with an offered StorageClass; ${all}` } // prettier-ignore
   }
-  const field = ELSEWHERE.find((one) => body[kind][one] !== undefined)
+  const field = NON_INLINE_FIELDS.find((one) => body[kind][one] !== undefined)
   const left = field !== undefined ? `${kind}.${field}` : nodeAffinity !== undefined ? 'nodeAffinity' : mountOptions !== undefined ? 'mountOptions' : undefined // prettier-ignore
   if (left !== undefined)
     return { refused: `spec.${left} ${of} is not synced to the host: recreate the volume without it` }
@@ -45,12 +47,15 @@ export function inlineOf(
 }
 
 /** Returns why a tenant-created volume or snapshot content is unusable, or undefined if it is usable. */
-export function uselessness(volume: KubeObject, policy: Operator & Pick<TenantView, 'volume'>): string | undefined {
+export function checkTenantVolume(
+  volume: KubeObject,
+  policy: VolumePolicy & Pick<TenantView, 'volume'>,
+): string | undefined {
   if (volume.kind === 'VolumeSnapshotContent')
     return resolveContent(volume, policy) === undefined
       ? 'no snapshot can bind to this content: spec.source.snapshotHandle must be the handle of a retained VolumeSnapshotContent of this virtual cluster; or create a VolumeSnapshot of a claim'
       : undefined
-  const inline = inlineOf(volume, policy)
+  const inline = toInlineSource(volume, policy)
   return 'refused' in inline ? `no pod can use this volume: ${inline.refused}` : undefined
 }
 
@@ -60,7 +65,7 @@ export function uselessness(volume: KubeObject, policy: Operator & Pick<TenantVi
  *
  * @param spec modified in place
  */
-export function useOwnVolumes(
+export function inlineTenantVolumes(
   spec: KubeObject['spec'],
   namespace: string,
   view: TenantView,
@@ -69,12 +74,12 @@ export function useOwnVolumes(
     const { claimName, readOnly } = volume.persistentVolumeClaim ?? {}
     const claim = claimName === undefined ? undefined : view.claim(namespace, claimName as string)
     if (claim === undefined) continue
-    const own = ownVolumeOf(claim, view)
+    const own = findTenantVolume(claim, view)
     if (own === undefined) {
-      if (waits(claim, view)) return { absent: `spec.volumes: the claim ${claimName} has no volume yet` }
+      if (needsTenantVolume(claim, view)) return { absent: `spec.volumes: the claim ${claimName} has no volume yet` }
       continue
     }
-    const inline = inlineOf(own, view)
+    const inline = toInlineSource(own, view)
     if ('refused' in inline) return inline
     delete volume.persistentVolumeClaim
     for (const [kind, source] of Object.entries(inline.source))
@@ -84,7 +89,7 @@ export function useOwnVolumes(
 }
 
 /** Whether a claim can only bind to a tenant-created volume, provided that the rules allow such volumes. */
-function waits({ spec }: KubeObject, view: TenantView): boolean {
+function needsTenantVolume({ spec }: KubeObject, view: TenantView): boolean {
   if (view.rules.volumes.length === 0 && view.walls.podSecurity !== 'privileged') return false
   const { volumeName, storageClassName } = spec as KubeObject['spec']
   if (volumeName !== undefined && view.volume(volumeName) === undefined) return false

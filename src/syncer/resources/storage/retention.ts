@@ -8,13 +8,13 @@
  * Invariant: a host object is deleted only after the tenant's API server, not a cache, has confirmed that nothing retains it.
  */
 import type { InformerEvent } from '../../../client/contract.ts'
-import { ifThere } from '../../../client/errors.ts'
+import { ignoreNotFound } from '../../../client/errors.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason, StatusError } from '../../../machinery/status.ts'
-import type { Complaint } from '../../engine/warning-events.ts'
+import type { EventReason } from '../../engine/warning-events.ts'
 import type { Host } from '../../host/host.ts'
-import type { Namespaces } from '../../host/namespaces.ts'
-import { annotations, identityOf, marks } from '../../identity.ts'
+import type { HostNamespaces } from '../../host/namespaces.ts'
+import { annotations, identityOf, buildIdentityMetadata } from '../../identity.ts'
 import type { Queues } from '../../engine/queues.ts'
 import { BlockedError, delayed, REPLACING, type Blocker } from '../../engine/pending/blocker.ts'
 import type { Session } from '../../tenant/session.ts'
@@ -23,16 +23,16 @@ import { isBinding, isReservedFor, matchRetained, type Binding } from './matchin
 import { moveVolume } from './move.ts'
 import { ownerOf } from './mirrored-volume.ts'
 import { deleteVolume, getVolumeResource, recordBinding, setPhase } from './volumes.ts'
-import { isView } from '../classes.ts'
+import { isMirrored } from '../classes.ts'
 import type { StorageKind } from '../../types.ts'
 
 export interface RetentionOptions {
   readonly host: Host
-  readonly namespaces: Namespaces
+  readonly namespaces: HostNamespaces
   readonly queues: Queues
   /** By tenant. */
   readonly sessions: ReadonlyMap<string, Session>
-  readonly complain: (session: Session, object: KubeObject, reason: Complaint, message: string) => void
+  readonly complain: (session: Session, object: KubeObject, reason: EventReason, message: string) => void
 }
 
 const DATA_LOST = 'The host no longer stores the data of this volume. Delete the volume to free its quota.'
@@ -67,7 +67,7 @@ export class Retention {
     const current = host.find(kind, session.tenant, namespace, name)
     const retryOnConflict = (error: unknown): undefined => {
       if (!isReason(error, 'Conflict')) throw error
-      queues.edited(session, kind, namespace, name)
+      queues.addEdited(session, kind, namespace, name)
     }
     if (current !== undefined && identityOf(current)!.uid !== object?.metadata.uid)
       return this.#release(session, kind, current).then(() => object && REPLACING, retryOnConflict)
@@ -90,17 +90,17 @@ export class Retention {
       for (const object of session.storage.listByVolume(kind, name)) {
         const { namespace, name: ownerName, uid } = identityOf(object)!
         const inUse = session.get(kind, namespace, ownerName)?.metadata.uid === uid
-        queues.object(inUse ? 'up' : 'down', session, kind, namespace, ownerName)
+        queues.addObject(inUse ? 'up' : 'down', session, kind, namespace, ownerName)
         bound ||= inUse
       }
     const volume = session.volume(name)
     if (bound || volume === undefined) return
     const { kind, uid } = ownerOf(volume)
     this.#enqueueUnbound(session, kind)
-    if (!isView(volume) || hasOwner(session, volume)) return
+    if (!isMirrored(volume) || hasOwner(session, volume)) return
     try {
       if (!isKept(session, volume)) await deleteVolume(session, volume)
-      else if (host.knows(kind) && session.storage.listByVolume(kind, name).length === 0) {
+      else if (host.isCacheAuthoritative(kind) && session.storage.listByVolume(kind, name).length === 0) {
         this.#options.complain(session, volume, 'NotSynced', DATA_LOST)
         await setPhase(session, volume, 'Failed', DATA_LOST)
       } else await setPhase(session, volume, uid ? 'Released' : 'Available')
@@ -117,12 +117,12 @@ export class Retention {
     const volumeName = getVolumeName(kind, object)
     const kept =
       isKept(session, session.volume(volumeName)) ||
-      isKept(session, await ifThere(session.tenant.client.get(getVolumeResource(kind), volumeName)))
+      isKept(session, await ignoreNotFound(session.tenant.client.get(getVolumeResource(kind), volumeName)))
     if (!kept) return host.delete(host.resource(kind), object, { unchanged: true })
     if (isRetained(object)) return
     const { name, uid, resourceVersion } = object.metadata
     const retained = { ...createRetainedAnnotations(volumeName, name!), [annotations.owner]: null }
-    await ifThere(host.patch(host.resource(kind), object, 'merge', { metadata: { uid, resourceVersion, annotations: retained } })) // prettier-ignore
+    await ignoreNotFound(host.patch(host.resource(kind), object, 'merge', { metadata: { uid, resourceVersion, annotations: retained } })) // prettier-ignore
   }
 
   /** Gives a retained host object the identity of the claim or snapshot that binds to its volume or content. */
@@ -150,7 +150,10 @@ export class Retention {
     const object = inPlace ? sources[0]! : await this.#move(session, owner, sources)
     const metadata = {
       uid: object.metadata.uid,
-      annotations: { ...marks(owner, tenant).annotations, [annotations.revision]: owner.metadata.resourceVersion },
+      annotations: {
+        ...buildIdentityMetadata(owner, tenant).annotations,
+        [annotations.revision]: owner.metadata.resourceVersion,
+      },
     }
     await host.patch(host.resource(kind), object, 'merge', { metadata })
     return undefined
@@ -177,12 +180,13 @@ export class Retention {
     const identity = identityOf(event.object)
     const session = identity && sessions.get(identity.tenant)
     if (session === undefined) return
-    if (event.type === 'delete' || isRetained(event.object)) queues.volume(session, getVolumeName(kind, event.object))
+    if (event.type === 'delete' || isRetained(event.object))
+      queues.addVolume(session, getVolumeName(kind, event.object))
     const previous = event.type === 'update' ? identityOf(event.old) : undefined
     if (previous?.name === identity!.name) return
     // The host name of this claim or snapshot has changed, for the previous identity and for the new one.
     for (const { namespace, name } of previous === undefined ? [identity!] : [previous, identity!]) {
-      if (previous !== undefined) queues.object('down', session, kind, namespace, name)
+      if (previous !== undefined) queues.addObject('down', session, kind, namespace, name)
       this.#enqueueDependents(session, namespace, name)
     }
   }
@@ -192,11 +196,11 @@ export class Retention {
     const { queues } = this.#options
     for (const { metadata, spec } of session.informers.Pod.list(namespace))
       if (mountsClaim(metadata.name!, spec.volumes ?? [], name))
-        queues.object('down', session, 'Pod', namespace, metadata.name!)
+        queues.addObject('down', session, 'Pod', namespace, metadata.name!)
     for (const kind of STORAGE_KINDS)
       for (const { metadata, spec } of session.informers[kind].list())
         if ((spec?.source?.persistentVolumeClaimName ?? (spec?.dataSourceRef ?? spec?.dataSource)?.name) === name)
-          queues.object('down', session, kind, metadata.namespace!, metadata.name!)
+          queues.addObject('down', session, kind, metadata.namespace!, metadata.name!)
   }
 
   /** Enqueues the claims or snapshots that could bind to a volume or content. */
@@ -206,7 +210,7 @@ export class Retention {
     for (const { metadata } of session.informers[kind].list()) {
       const current = host.find(kind, session.tenant, metadata.namespace!, metadata.name!)
       if (current === undefined || (kind === 'PersistentVolumeClaim' && current['spec'].volumeName === undefined))
-        queues.object('down', session, kind, metadata.namespace!, metadata.name!)
+        queues.addObject('down', session, kind, metadata.namespace!, metadata.name!)
     }
   }
 }
@@ -229,7 +233,7 @@ function hasOwner(session: Session, volume: KubeObject): boolean {
 
 /** Whether the data of a mirrored volume or content has to stay. As in Kubernetes, `Delete` applies only to a released one. */
 function isKept(session: Session, volume: KubeObject | undefined): boolean {
-  if (volume === undefined || !isView(volume)) return false
+  if (volume === undefined || !isMirrored(volume)) return false
   if (hasOwner(session, volume)) return true
   const { persistentVolumeReclaimPolicy, deletionPolicy } = volume['spec']
   const retains = (persistentVolumeReclaimPolicy ?? deletionPolicy) === 'Retain' || !ownerOf(volume).uid

@@ -1,16 +1,16 @@
 /** The VolumeSnapshot API. A cluster serves it only if its CRDs are installed. */
 import type { Resource } from '../../../client/contract.ts'
 
-export const SNAPSHOTS = 'snapshot.storage.k8s.io'
+export const SNAPSHOT_API_GROUP = 'snapshot.storage.k8s.io'
 
-const of = (resource: string, kind: string, namespaced: boolean): Resource => ({
-  group: SNAPSHOTS,
+const defineResource = (resource: string, kind: string, namespaced: boolean): Resource => ({
+  group: SNAPSHOT_API_GROUP,
   version: 'v1',
   resource,
   kind,
   namespaced,
 })
 
-export const volumeSnapshots = of('volumesnapshots', 'VolumeSnapshot', true)
-export const volumeSnapshotClasses = of('volumesnapshotclasses', 'VolumeSnapshotClass', false)
-export const volumeSnapshotContents = of('volumesnapshotcontents', 'VolumeSnapshotContent', false)
+export const volumeSnapshots = defineResource('volumesnapshots', 'VolumeSnapshot', true)
+export const volumeSnapshotClasses = defineResource('volumesnapshotclasses', 'VolumeSnapshotClass', false)
+export const volumeSnapshotContents = defineResource('volumesnapshotcontents', 'VolumeSnapshotContent', false)

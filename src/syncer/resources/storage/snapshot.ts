@@ -6,22 +6,22 @@
  */
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import type { Descriptor, TenantView, Translation, Upward } from '../../types.ts'
+import type { Descriptor, TenantView, Translation, TenantUpdate } from '../../types.ts'
 import { getVolumeName } from './host-storage.ts'
 import { isBinding, matchRetained } from './matching.ts'
 import { resolveHostName } from './references.ts'
 import { volumeSnapshots } from './snapshot-api.ts'
-import { contentView, differs } from './mirrored-volume.ts'
-import { tenantText } from '../event.ts'
-import { notOffered } from '../classes.ts'
+import { buildMirroredContent, needsUpdate } from './mirrored-volume.ts'
+import { translateMessage } from '../event.ts'
+import { describeUnofferedClass } from '../classes.ts'
 
 interface Spec {
   readonly source: { readonly persistentVolumeClaimName?: string; readonly volumeSnapshotContentName?: string }
   readonly volumeSnapshotClassName?: string
 }
 
-const LOST = 'this snapshot no longer exists on the host: delete it and take a new snapshot'
-const DEFAULT = 'snapshot.storage.kubernetes.io/is-default-class'
+const LOST_MESSAGE = 'this snapshot no longer exists on the host: delete it and take a new snapshot'
+const DEFAULT_CLASS_ANNOTATION = 'snapshot.storage.kubernetes.io/is-default-class'
 
 const specOf = (snapshot: KubeObject): Spec => snapshot['spec'] as Spec
 const isBound = (snapshot: KubeObject): boolean => snapshot['status']?.boundVolumeSnapshotContentName !== undefined
@@ -43,26 +43,26 @@ export const snapshots: Descriptor = {
       if (isBinding(match)) return { absent: undefined }
       if (className !== undefined && view.classOf('VolumeSnapshotClass', className) === 'own')
         return { absent: undefined }
-      if (isBound(snapshot)) return { absent: LOST }
+      if (isBound(snapshot)) return { absent: LOST_MESSAGE }
       if (claim === undefined)
         return {
           absent:
             match?.blocked ??
             'spec.source.volumeSnapshotContentName would refer to a snapshot on the host: name a claim, or a retained content of this virtual cluster',
         }
-      className ??= defaultClass(view, namespace, claim)
+      className ??= findDefaultClass(view, namespace, claim)
       if (hostClaim === undefined || (className === undefined && view.claim(namespace, claim) === undefined))
         return {
           absent: `spec.source.persistentVolumeClaimName is ${JSON.stringify(claim)}, which does not exist or is not on the host yet`,
         }
       if (className === undefined || view.classOf('VolumeSnapshotClass', className) !== 'host')
-        return { absent: notOffered(view, 'VolumeSnapshotClass', 'volumeSnapshotClassName', className) }
+        return { absent: describeUnofferedClass(view, 'VolumeSnapshotClass', 'volumeSnapshotClassName', className) }
     }
     return {
       object: {
         kind: 'VolumeSnapshot',
         metadata: {
-          name: placement.sealed(namespace, snapshot.metadata.name!),
+          name: placement.sealedName(namespace, snapshot.metadata.name!),
           namespace: placement.namespace(namespace),
         },
         spec: {
@@ -74,9 +74,9 @@ export const snapshots: Descriptor = {
   },
 
   // The source and class are immutable.
-  change: () => undefined,
+  buildPatch: () => undefined,
 
-  toTenant(snapshot, host, view): Upward {
+  toTenant(snapshot, host, view): TenantUpdate {
     const out: { status?: object; patch?: object; volume?: KubeObject } = {}
     const className = specOf(host).volumeSnapshotClassName
     if (specOf(snapshot).volumeSnapshotClassName === undefined && className !== undefined)
@@ -89,36 +89,36 @@ export const snapshots: Descriptor = {
       ...(restoreSize !== undefined && { restoreSize }),
       ...(creationTime !== undefined && { creationTime }),
       ...(error !== undefined && {
-        error: { ...error, message: tenantText(error.message ?? '', host, snapshot, view.tenant) },
+        error: { ...error, message: translateMessage(error.message ?? '', host, snapshot, view.tenant) },
       }),
       ...(isBound(host) && { boundVolumeSnapshotContentName: contentName }),
     }
     if (!equalJson(status, snapshot['status'] ?? {})) out.status = status
     if (isBound(host)) {
       const of = view.claim(snapshot.metadata.namespace!, specOf(snapshot).source.persistentVolumeClaimName ?? '')
-      const content = contentView(snapshot, host, view.class('VolumeSnapshotClass', className ?? ''), of)
+      const content = buildMirroredContent(snapshot, host, view.class('VolumeSnapshotClass', className ?? ''), of)
       // A content that the tenant created with this handle has the policy that the tenant wants.
       content['spec'].deletionPolicy =
         view.volume(contentName)?.['spec'].deletionPolicy ?? content['spec'].deletionPolicy
-      if (differs(view.volume(content.metadata.name!), content)) out.volume = content
+      if (needsUpdate(view.volume(content.metadata.name!), content)) out.volume = content
     }
     return out
   },
 
-  lost: (snapshot, view) =>
+  buildLostStatus: (snapshot, view) =>
     isBound(snapshot) &&
     !isBinding(matchRetained('VolumeSnapshot', snapshot, view)) &&
-    snapshot['status'].error?.message !== LOST
-      ? { ...snapshot['status'], readyToUse: false, error: { message: LOST } }
+    snapshot['status'].error?.message !== LOST_MESSAGE
+      ? { ...snapshot['status'], readyToUse: false, error: { message: LOST_MESSAGE } }
       : undefined,
 }
 
 /** Returns the default snapshot class for the claim's driver. Each driver has its own default. */
-function defaultClass(view: TenantView, namespace: string, claimName: string): string | undefined {
+function findDefaultClass(view: TenantView, namespace: string, claimName: string): string | undefined {
   const storageClass = view.claim(namespace, claimName)?.['spec'].storageClassName ?? view.defaultClass('StorageClass')
   const driver = view.class('StorageClass', storageClass ?? '')?.['provisioner']
   return view.offered('VolumeSnapshotClass').find((name) => {
     const known = view.class('VolumeSnapshotClass', name)
-    return known?.['driver'] === driver && known?.metadata.annotations?.[DEFAULT] === 'true'
+    return known?.['driver'] === driver && known?.metadata.annotations?.[DEFAULT_CLASS_ANNOTATION] === 'true'
   })
 }

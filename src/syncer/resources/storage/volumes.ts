@@ -12,7 +12,7 @@ export const getVolumeResource = (kind: StorageKind): Resource =>
   kind === 'VolumeSnapshot' ? volumeSnapshotContents : resources.persistentvolumes
 
 /** Creates a mirrored volume or content, or updates its capacity and status. The tenant owns the policy. */
-export async function showVolume(session: Session, view: KubeObject): Promise<void> {
+export async function applyMirroredVolume(session: Session, view: KubeObject): Promise<void> {
   const { client } = session.tenant
   const name = view.metadata.name!
   const resource = getVolumeResource(ownerOf(view).kind)

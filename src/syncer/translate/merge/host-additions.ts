@@ -13,7 +13,7 @@ import { mergeThreeWay, takeFingerprint } from './three-way.ts'
 type Body = Record<string, unknown>
 
 /** The descriptors of these kinds write single fields only, and know themselves which of them the tenant changed. */
-const UNTRACKED: ReadonlySet<string> = new Set<SyncedKind>([
+const UNTRACKED_KINDS: ReadonlySet<string> = new Set<SyncedKind>([
   'Pod',
   'PersistentVolumeClaim',
   'VolumeSnapshot',
@@ -22,20 +22,21 @@ const UNTRACKED: ReadonlySet<string> = new Set<SyncedKind>([
 /** All annotations of an object share 256 KiB. The fingerprint of a larger body describes fewer levels. */
 const MAX_FINGERPRINT_CHARS = 48 * 1024
 const DEPTHS = [16, 6, 4, 3, 2, 1]
-const NOT_BODY: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata', 'status'])
-const ALLOCATED = SERVICE_FIELDS.ServiceSpec.given.split(' ')
+const NON_BODY_FIELDS: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata', 'status'])
+const ALLOCATED_SERVICE_FIELDS = SERVICE_FIELDS.ServiceSpec.given.split(' ')
 
 /** Custom resources are handed to operators of the host, which may change any value in them. */
 const tracksValues = (kind: SyncedKind): boolean => !Object.hasOwn(descriptors, kind)
 
 /** Adds the fingerprint annotation to a translated object. */
 export function recordFields(kind: SyncedKind, desired: KubeObject): void {
-  if (!UNTRACKED.has(kind)) desired.metadata.annotations![FIELDS_ANNOTATION] = formatRecord(kind, bodyOf(kind, desired))
+  if (!UNTRACKED_KINDS.has(kind))
+    desired.metadata.annotations![FIELDS_ANNOTATION] = formatRecord(kind, bodyOf(kind, desired))
 }
 
 /** Returns the desired object with the additions of the host. */
 export function keepHostAdditions(kind: SyncedKind, desired: KubeObject, host: KubeObject): KubeObject {
-  if (UNTRACKED.has(kind)) return desired
+  if (UNTRACKED_KINDS.has(kind)) return desired
   const stored = parseRecord(host)
   // An object of an earlier release has no fingerprint. While it is unchanged, the desired body is the one written last.
   const record = stored ?? (isApplied(desired, host) ? parseRecord(desired) : undefined)
@@ -76,15 +77,17 @@ function parseRecord({ metadata }: KubeObject): readonly [depth: number, fingerp
 
 /** Omits a Service's addresses and node ports. They are synced in both directions, by the rules of its descriptor. */
 function bodyOf(kind: SyncedKind, object: KubeObject): Body {
-  const body = Object.fromEntries(Object.entries(object).filter(([key]) => !NOT_BODY.has(key))) as Body
+  const body = Object.fromEntries(Object.entries(object).filter(([key]) => !NON_BODY_FIELDS.has(key))) as Body
   if (kind !== 'Service') return body
-  const spec = Object.fromEntries(Object.entries(object['spec']).filter(([key]) => !ALLOCATED.includes(key)))
+  const spec = Object.fromEntries(
+    Object.entries(object['spec']).filter(([key]) => !ALLOCATED_SERVICE_FIELDS.includes(key)),
+  )
   spec['ports'] = object['spec'].ports?.map(({ nodePort: _nodePort, ...port }: Body) => port)
   return { spec }
 }
 
 function restoreAllocated(spec: Body, desired: KubeObject['spec']): void {
-  for (const field of ALLOCATED) if (desired[field] !== undefined) spec[field] = desired[field]
+  for (const field of ALLOCATED_SERVICE_FIELDS) if (desired[field] !== undefined) spec[field] = desired[field]
   const keyOf = ({ port, protocol = 'TCP' }: Body): string => JSON.stringify([port, protocol])
   const nodePorts = new Map(((desired.ports ?? []) as Body[]).map((port) => [keyOf(port), port['nodePort']]))
   if (spec['ports'] !== undefined)
