@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { HttpsClient } from '../src/client/https.ts'
 import { parseKubeconfig } from '../src/client/kubeconfig.ts'
 import type * as Tenantry from '../src/index.ts'
-import { findChildByTitle } from '../test/support/titled.ts'
+import { findChildByTitle } from '../test/support/process-title.ts'
 import { pause, percentile, report, readRss } from './report.ts'
 
 const ROUNDS = Number(process.argv[2] ?? 10)

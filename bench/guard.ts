@@ -24,8 +24,8 @@ import {
 } from '../src/index.ts'
 import { shrinkDecoded } from '../src/store/decoded.ts'
 import { StoredRange, type Transaction } from '../src/store/range.ts'
-import { findChildByTitle } from '../test/support/titled.ts'
-import { deploy } from './place.ts'
+import { findChildByTitle } from '../test/support/process-title.ts'
+import { deploy } from './pod-target.ts'
 import { pause, readRss } from './report.ts'
 
 /** By what is measured and how. */

@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import type { Readable, Writable } from 'node:stream'
 import { open, type Connection } from './neighbours/connection.ts'
-import { startBaseline } from './neighbours/floor.ts'
+import { startBaseline } from './neighbours/baseline.ts'
 import { pause, percentile, report } from './report.ts'
 
 const ROUNDS = Number(process.argv[2] ?? 5)

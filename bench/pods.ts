@@ -9,7 +9,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createCluster, createVirtualCluster, resources, type TestVirtualCluster } from '../src/index.ts'
-import { deploy, PodTarget, waitForServiceAccount } from './place.ts'
+import { deploy, PodTarget, waitForServiceAccount } from './pod-target.ts'
 import { cpuSince, mean, pause, percentile, report } from './report.ts'
 
 async function tenants(count: number, prefix: string): Promise<TestVirtualCluster[]> {

@@ -22,7 +22,7 @@ import { labels } from '../src/syncer/identity.ts'
 import { startControlPlane } from '../test/support/control-plane.ts'
 import { kubernetesDir } from '../test/support/kubernetes.ts'
 import { end, Tenantry } from '../test/support/tenantry.ts'
-import { PodTarget, waitForServiceAccount, type PodTargetOptions } from './place.ts'
+import { PodTarget, waitForServiceAccount, type PodTargetOptions } from './pod-target.ts'
 import { mean, pause, percentile, report } from './report.ts'
 
 const NODES = 100

@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { HttpsClient } from '../src/client/https.ts'
 import { parseKubeconfig } from '../src/client/kubeconfig.ts'
 import { createCluster, createVirtualCluster, resources, type HostCluster, type VirtualCluster } from '../src/index.ts'
-import { PodTarget } from './place.ts'
+import { PodTarget } from './pod-target.ts'
 import { cpuSince, pause, report, settledRss } from './report.ts'
 
 const [TENANTS = 100, PODS = 100, IDLE = 10_000] = process.argv.slice(2).map(Number)

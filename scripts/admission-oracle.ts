@@ -9,7 +9,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runScenarios } from '../test/server/admission/run.ts'
 import { scenarios } from '../test/server/admission/scenario.ts'
-import { createRawSender } from '../test/support/ask.ts'
+import { createRawSender } from '../test/support/raw-request.ts'
 import { startControlPlane } from '../test/support/control-plane.ts'
 import { kubernetesDir } from '../test/support/kubernetes.ts'
 

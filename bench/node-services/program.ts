@@ -6,9 +6,9 @@
  */
 import { systemClock } from '../../src/client/clock.ts'
 import { openHost } from '../../src/cli/host.ts'
-import { NetworkNamespace } from '../../src/dataplane/namespace.ts'
-import { NodeAgent } from '../../src/dataplane/node-services.ts'
-import type { Sandbox } from '../../src/dataplane/place.ts'
+import { NetworkNamespace } from '../../src/dataplane/network-namespace.ts'
+import { NodeAgent } from '../../src/dataplane/node-agent.ts'
+import type { Sandbox } from '../../src/dataplane/sandbox.ts'
 
 const [kubeconfig, ...processes] = process.argv.slice(2) as [string, ...string[]]
 const host = await openHost({ words: [], options: { kubeconfig }, rest: [] })

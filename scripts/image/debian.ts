@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import xz from 'xz-decompress'
-import { readCached, writeCached, sha256 } from './kept.ts'
+import { readCached, writeCached, sha256 } from './cache.ts'
 import { readTar, type Entry } from './tar.ts'
 
 export const ARCHITECTURES = ['amd64', 'arm64'] as const

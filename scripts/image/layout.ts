@@ -1,7 +1,7 @@
 /** Writes an image as one archive for registry tools, containerd and Docker: an OCI layout plus a Docker manifest. */
 import { gzip } from 'pako'
 import pako from 'pako/package.json' with { type: 'json' }
-import { readCached, writeCached, sha256 } from './kept.ts'
+import { readCached, writeCached, sha256 } from './cache.ts'
 import { writeTar, type Entry } from './tar.ts'
 import type { Layer } from './layers.ts'
 

@@ -5,7 +5,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { readCached, writeCached } from './kept.ts'
+import { readCached, writeCached } from './cache.ts'
 import { readTar, type Entry } from './tar.ts'
 
 interface Locked {

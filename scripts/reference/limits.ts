@@ -1,6 +1,6 @@
 /** The rows of the limits reference page. The numbers come from the code that enforces them. */
-import { DEFAULT_CALL_LIMITS } from '../../src/apiserver/dial/lanes.ts'
-import { DEFAULT_MEMORY_LIMITS } from '../../src/apiserver/dial/meter.ts'
+import { DEFAULT_CALL_LIMITS } from '../../src/apiserver/dial/call-limiter.ts'
+import { DEFAULT_MEMORY_LIMITS } from '../../src/apiserver/dial/memory-limiter.ts'
 import { FAIR_SHARE_DEFAULTS } from '../../src/apiserver/fairshare/fairshare.ts'
 import { MAX_BODY_BYTES } from '../../src/apiserver/http/verbs.ts'
 import { EVENT_SHARE } from '../../src/apiserver/registry/store-limit.ts'

@@ -10,10 +10,10 @@ import {
   LEASE_PERMISSIONS,
   MANAGER_PERMISSIONS,
   type Permission,
-} from '../../src/install/rights.ts'
+} from '../../src/install/permissions.ts'
 import { EVENT_REASONS, REASONS } from '../../src/manager/api/reasons.ts'
 import type { KubeObject } from '../../src/machinery/object.ts'
-import { controlPlaneCrds } from '../../src/manager/cluster-api/definitions.ts'
+import { controlPlaneCrds } from '../../src/manager/cluster-api/crds.ts'
 import { virtualClusterCrd } from '../../src/manager/api/crd.ts'
 import { CLAIM_FIELDS } from '../../src/syncer/resources/storage/claim.ts'
 import { RESOURCE_CLAIM_FIELDS } from '../../src/syncer/resources/resource-claim.ts'
@@ -23,7 +23,7 @@ import { NETWORK_POLICY_FIELDS } from '../../src/syncer/resources/network-policy
 import { POD_FIELDS } from '../../src/syncer/resources/pod/fields.ts'
 import { SERVICE_FIELDS } from '../../src/syncer/resources/service/service.ts'
 import type { Fields } from '../../src/syncer/policy/fields.ts'
-import { SYNCER_EVENT_REASONS } from '../../src/syncer/engine/warning-events.ts'
+import { SYNCER_EVENT_REASONS } from '../../src/syncer/work/warning-events.ts'
 import { limits } from './limits.ts'
 import { ofClusters, ofProcess, type Metric } from './metrics.ts'
 

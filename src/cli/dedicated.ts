@@ -14,7 +14,7 @@ const ordered = new Promise<Assignment>((resolve) => process.once('message', res
 grantedMemory.listen()
 void runAndSetExitCode(async () => {
   if (process.argv.includes('--ahead')) {
-    const { warmUp: rehearse } = await import('./serving/rehearsal.ts')
+    const { warmUp: rehearse } = await import('./serving/warm-up.ts')
     setOptimizing(false)
     await rehearse()
     process.title = 'tenantry spare'

@@ -1,6 +1,6 @@
 /** Selects and opens the host cluster that a command acts on. */
 import { delimiter, resolve } from 'node:path'
-import { trustSystemCas } from '../client/credentials/authorities.ts'
+import { trustSystemCas } from '../client/credentials/system-cas.ts'
 import type { Connection, ContextSource } from '../client/connection.ts'
 import type { Client } from '../client/contract.ts'
 import { isUnavailable } from '../client/errors.ts'
@@ -13,7 +13,7 @@ import { CliError, exitCodes } from './errors.ts'
 import { printMessage } from './output.ts'
 import { readState } from './state.ts'
 import { TenantCheckWire } from './tenant-check.ts'
-import { SlowRequestWire } from './told.ts'
+import { SlowRequestWire } from './slow-request-notice.ts'
 
 export interface OpenHost extends AsyncDisposable {
   readonly client: Client

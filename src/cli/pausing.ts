@@ -7,7 +7,7 @@ import { CliError, exitCodes, toCliError } from './errors.ts'
 import { openHost } from './host.ts'
 import { resolveNamespace } from './namespace.ts'
 import { printMessage } from './output.ts'
-import { checkManagerLease } from './silence.ts'
+import { checkManagerLease } from './manager-liveness.ts'
 import { getVirtualCluster, waitFor, type Host } from './virtual-clusters.ts'
 
 /** A pause waits for the pods, whose grace period the manager limits to 600 s. */

@@ -1,7 +1,7 @@
 /** The fair work queue: deficit round robin over flows, with one heap and one timer for all delayed keys. */
 import { systemClock, type Clock } from './clock.ts'
 import type { FairQueue, Taken } from './queue.ts'
-import { DeficitRoundRobin, type RoundsFlow, type RoundsKey } from './rounds.ts'
+import { DeficitRoundRobin, type RoundsFlow, type RoundsKey } from './round-robin.ts'
 
 export interface FairQueueOptions {
   /** @default the system clock */

@@ -1,7 +1,7 @@
 /** The connection pools of one credential for one server. */
 import { createSecureContext } from 'node:tls'
 import type { Dispatcher, Pool } from 'undici'
-import { KEY_GROUPS } from '../machinery/pki/groups.ts'
+import { KEY_GROUPS } from '../machinery/pki/key-exchange-groups.ts'
 import type { Connection } from './connection.ts'
 import type { Credential } from './credentials/credentials.ts'
 import { undici } from './undici.ts'

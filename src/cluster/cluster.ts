@@ -9,7 +9,7 @@
  * never waits for other clusters to start.
  */
 import type { Readable } from 'node:stream'
-import { buildAuthenticationData } from '../apiserver/aggregation/trust.ts'
+import { buildAuthenticationData } from '../apiserver/aggregation/authentication-configmap.ts'
 import { legacyToken } from '../apiserver/authn/legacy-token.ts'
 import { tokenKey } from '../apiserver/authn/jwt.ts'
 import { bootstrapEntries, DEFAULT_SERVICE_CIDR } from '../apiserver/bootstrap/entries.ts'

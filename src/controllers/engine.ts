@@ -3,7 +3,7 @@ import type { Client } from '../client/contract.ts'
 import { systemClock, type Clock } from '../client/clock.ts'
 import { createFairQueue } from '../client/fair-queue.ts'
 import type { FairQueue, Taken } from '../client/queue.ts'
-import { TimeBudget } from '../client/stretches.ts'
+import { TimeBudget } from '../client/time-budget.ts'
 import { StatusError } from '../machinery/status.ts'
 import type { Controller, ControllerContext, ControllerFactory, Log } from './contract.ts'
 

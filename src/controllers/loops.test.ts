@@ -6,7 +6,7 @@ import { FACTS, loopCluster, type LoopCluster } from './fixture.ts'
 import { annotation } from './meta.ts'
 import { isReady } from './pods.ts'
 import type { Deployment, Pod, ReplicaSet } from './objects.ts'
-import { hostControllers } from './sets.ts'
+import { hostControllers } from './controller-sets.ts'
 
 const host = (nodes = 3): Promise<LoopCluster> => loopCluster(hostControllers({ ...FACTS, nodes }))
 

@@ -2,7 +2,7 @@
  * Taints nodes according to their conditions and `spec.unschedulable`, which keeps pods off unhealthy or cordoned
  * nodes.
  */
-import { isMirroredNode } from '../apiserver/home.ts'
+import { isMirroredNode } from '../apiserver/mixed-nodes.ts'
 import { resources } from '../client/resources.ts'
 import type { Controller, ControllerContext } from './contract.ts'
 import { sameValue } from './meta.ts'

@@ -7,7 +7,7 @@ import type { BatchResult } from './batches.ts'
 import { forEachLimited, slowStart } from './batches.ts'
 import type { Expectations } from './expectations.ts'
 import type { Pod } from './objects.ts'
-import { isTerminating, messageOf } from './problems.ts'
+import { isTerminating, messageOf } from './errors.ts'
 import type { EventRecorder } from './recorder.ts'
 
 export interface PodOwner {

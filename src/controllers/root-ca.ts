@@ -1,7 +1,7 @@
 /** Every namespace has the ConfigMap `kube-root-ca.crt` with the CA that pods need to trust the API server. */
 import { resources } from '../client/resources.ts'
 import type { KubeObject } from '../machinery/object.ts'
-import type { CertificateAuthority } from './authority.ts'
+import type { CertificateAuthority } from './certificate-authority.ts'
 import type { ControllerFactory } from './contract.ts'
 import { annotation, sameValue } from './meta.ts'
 import type { Namespace } from './objects.ts'

@@ -1,6 +1,6 @@
 /** Renders rules for `iptables-restore` or `ip6tables-restore`, which replaces the nat and filter tables. */
 import { ROUTING_PROBE, isIPv6, type Rules } from './contract.ts'
-import { selectEndpoints } from './sticky.ts'
+import { selectEndpoints } from './session-affinity.ts'
 
 /** @param client identifies the pod for session affinity */
 export function renderIptables(rules: Rules, client: string, family: 4 | 6): string {

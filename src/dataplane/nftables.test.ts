@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { getRuleKey, type Rule, type Rules } from './contract.ts'
-import { diffRules } from './difference.ts'
+import { diffRules } from './diff.ts'
 import { renderNftables, renderNftablesDiff } from './nftables.ts'
 
 const rule = (address: string, endpoints: readonly string[], more: Partial<Rule> = {}): Rule => ({

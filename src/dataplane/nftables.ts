@@ -3,8 +3,8 @@
  * changed. `nft` applies each input atomically.
  */
 import { ROUTING_PROBE, isIPv6, type Rule, type Rules } from './contract.ts'
-import type { RulesDiff } from './difference.ts'
-import { selectEndpoints } from './sticky.ts'
+import type { RulesDiff } from './diff.ts'
+import { selectEndpoints } from './session-affinity.ts'
 
 const TABLE = 'inet tenantry'
 

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { test } from 'node:test'
 import { buildHostService, buildHostSlice } from './fixture.ts'
 import { ServiceModel } from './model.ts'
-import { NetworkNamespace } from './namespace.ts'
+import { NetworkNamespace } from './network-namespace.ts'
 import { parseService, parseSlice } from './objects.ts'
 
 const able =

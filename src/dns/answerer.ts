@@ -1,6 +1,6 @@
 /** Answers one cluster's queries from the cache, the cluster's own objects, or upstream resolvers. */
 import type { HttpLog } from '../apiserver/http/contract.ts'
-import { createUsage, type RateLimiter } from './allowance.ts'
+import { createUsage, type RateLimiter } from './rate-limiter.ts'
 import type { CacheEntry, ReplyCache, CachePartition } from './cache.ts'
 import { NotSyncedError, type ZoneSource } from './contract.ts'
 import { encode } from './encode.ts'
@@ -10,7 +10,7 @@ import { CODE } from './record.ts'
 import { readAnswers, getResponseCode } from './reply.ts'
 import { ClusterView } from './view.ts'
 import { FLAG } from './wire.ts'
-import type { BlockedZones } from './withheld.ts'
+import type { BlockedZones } from './blocked-zones.ts'
 import { Zone, type Answer } from './zone.ts'
 
 /** State shared by all clusters in the process. */

@@ -3,9 +3,9 @@
  * cluster's unanswered queries do not delay another's.
  */
 import { randomInt } from 'node:crypto'
-import { CallLimiter, type CallLimiterOptions } from '../apiserver/dial/lanes.ts'
+import { CallLimiter, type CallLimiterOptions } from '../apiserver/dial/call-limiter.ts'
 import type { HttpLog } from '../apiserver/http/contract.ts'
-import { queryOverTcp, queryOverUdp, type UpstreamQuery } from './ask.ts'
+import { queryOverTcp, queryOverUdp, type UpstreamQuery } from './upstream-query.ts'
 import type { Resolver } from './contract.ts'
 import { encode, encodeQuery } from './encode.ts'
 import { ROOT, type Name } from './name.ts'

@@ -1,10 +1,10 @@
 /** One virtual cluster's DNS server, which listens on the same port for UDP and TCP. */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { createServer, isIPv6, type Server, type Socket as Stream } from 'node:net'
-import { createUsage, type RateLimiter } from './allowance.ts'
+import { createUsage, type RateLimiter } from './rate-limiter.ts'
 import type { Answerer } from './answerer.ts'
 import type { CacheEntry } from './cache.ts'
-import { Connection } from './connection.ts'
+import { Connection } from './tcp-connection.ts'
 import { readQuery, type Query } from './query.ts'
 import { encodeRejection, render } from './reply.ts'
 

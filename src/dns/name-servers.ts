@@ -1,12 +1,12 @@
 /** The DNS servers of all virtual clusters in a process, which share resolvers, a cache and two timers. */
 import type { HttpLog } from '../apiserver/http/contract.ts'
-import { RateLimiter, type RateLimiterOptions } from './allowance.ts'
+import { RateLimiter, type RateLimiterOptions } from './rate-limiter.ts'
 import { Answerer, type SharedState } from './answerer.ts'
 import { ReplyCache } from './cache.ts'
 import type { Resolver, ZoneSource } from './contract.ts'
 import { Forwarder, type ForwarderOptions } from './forwarder.ts'
 import { NameServer } from './name-server.ts'
-import { BlockedZones } from './withheld.ts'
+import { BlockedZones } from './blocked-zones.ts'
 
 export interface NameServersOptions extends RateLimiterOptions, Pick<ForwarderOptions, 'timeout' | 'lanes'> {
   /** The upstream resolvers. @default the current entries of `/etc/resolv.conf` */

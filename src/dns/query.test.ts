@@ -5,7 +5,7 @@ import { encode } from './encode.ts'
 import { formatName } from './name.ts'
 import { readQuery, type Query } from './query.ts'
 import { readAnswers, encodeRejection, render, createReply, readSpans } from './reply.ts'
-import { buildQuery, formatMessage } from './told.ts'
+import { buildQuery, formatMessage } from './message-fixture.ts'
 import { MalformedMessageError } from './wire.ts'
 
 const seed = 20_260_101

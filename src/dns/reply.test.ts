@@ -5,7 +5,7 @@ import { encodeLabel } from './name.ts'
 import { readQuery, type Query } from './query.ts'
 import type { DnsRecord } from './record.ts'
 import { render, type RenderOptions } from './reply.ts'
-import { buildQuery, formatMessage, type QueryOptions } from './told.ts'
+import { buildQuery, formatMessage, type QueryOptions } from './message-fixture.ts'
 
 function reply(count: number, options: QueryOptions & Partial<RenderOptions> = {}, additional = 0): string[] {
   const asked = buildQuery('wEb.x', 'A', options)

@@ -6,7 +6,7 @@ import { encode } from './encode.ts'
 import { createZoneCluster, type ZoneCluster } from './fixture.ts'
 import { readQuery, type Query } from './query.ts'
 import { render } from './reply.ts'
-import { buildQuery, formatMessage } from './told.ts'
+import { buildQuery, formatMessage } from './message-fixture.ts'
 import { ClusterView } from './view.ts'
 import { Zone } from './zone.ts'
 

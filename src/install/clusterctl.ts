@@ -5,7 +5,7 @@
 import { dump } from 'js-yaml'
 import type { KubeObject } from '../machinery/object.ts'
 import { CLUSTER_API, kinds } from '../manager/cluster-api/contract.ts'
-import { infrastructureCrds } from '../manager/cluster-api/definitions.ts'
+import { infrastructureCrds } from '../manager/cluster-api/crds.ts'
 import { KUBERNETES_VERSION } from '../cluster/version.ts'
 import type { VirtualClusterSpec } from '../manager/api/virtual-cluster.ts'
 import { renderObjects } from './objects.ts'

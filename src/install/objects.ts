@@ -1,7 +1,7 @@
 /** All objects of an installation, in creation order. */
 import type { KubeObject } from '../machinery/object.ts'
 import { CLUSTER_API, kinds } from '../manager/cluster-api/contract.ts'
-import { controlPlaneCrds, infrastructureCrds } from '../manager/cluster-api/definitions.ts'
+import { controlPlaneCrds, infrastructureCrds } from '../manager/cluster-api/crds.ts'
 import { formatCelLiteral } from '../manager/escalation/defaults.ts'
 import {
   BINDING_SPEC,
@@ -16,14 +16,14 @@ import { MANAGER_LEASE_NAME } from '../manager/leader-election/elector.ts'
 import { virtualClusterCrd } from '../manager/api/crd.ts'
 import type { Options } from './values.ts'
 import { readManagerDefaults } from './manager-defaults.ts'
-import { nodeAgentDaemonSet, NODE_AGENT_NAME, priorityQuota } from './node-services.ts'
+import { nodeAgentDaemonSet, NODE_AGENT_NAME, priorityQuota } from './node-agent.ts'
 import {
   CLUSTER_API_PERMISSIONS,
   NODE_AGENT_PERMISSIONS,
   LEASE_PERMISSIONS,
   MANAGER_PERMISSIONS,
   type Permission,
-} from './rights.ts'
+} from './permissions.ts'
 import {
   all,
   each,

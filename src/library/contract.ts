@@ -3,7 +3,7 @@
  * `execFileSync` of kubectl) and can use any Node version and test runner.
  */
 import type { Limit } from '../apiserver/admission/limit-ranger.ts'
-import type { ReachOptions } from '../apiserver/dial/reach.ts'
+import type { ReachOptions } from '../apiserver/dial/egress-policy.ts'
 import type {
   DeleteQuery,
   Informer,

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Connection } from '../client/connection.ts'
 import type { Client, Resource } from '../client/contract.ts'
-import { waitForObjects } from '../client/informer/found.ts'
+import { waitForObjects } from '../client/informer/wait.ts'
 import { requestOf } from '../machinery/pki/new-request.ts'
 import type { User } from './contract.ts'
 

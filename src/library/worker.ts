@@ -1,7 +1,7 @@
 /** The child process that runs a test's clusters. It serves requests until the test's process disconnects. */
 import { SYNCER_USER } from '../apiserver/authn/engine.ts'
 import { HttpsClient } from '../client/https.ts'
-import { waitForDefaultServiceAccount } from '../client/informer/found.ts'
+import { waitForDefaultServiceAccount } from '../client/informer/wait.ts'
 import { formatKubeconfig, loadKubeconfig, parseKubeconfig } from '../client/kubeconfig.ts'
 import type { Connection } from '../client/connection.ts'
 import { Transport, type TransportOptions } from '../client/transport.ts'

@@ -1,5 +1,5 @@
 /** The manager runs a virtual cluster for each VirtualCluster on the host. This file starts, connects and stops its parts. */
-import type { ReachOptions } from '../apiserver/dial/reach.ts'
+import type { ReachOptions } from '../apiserver/dial/egress-policy.ts'
 import { every, type Clock } from '../client/clock.ts'
 import type { Client, Informer } from '../client/contract.ts'
 import { createEventRecorder } from '../client/events.ts'

@@ -1,7 +1,7 @@
 /** The manager's own metrics: how long the syncer's work waits, and how much data virtual clusters store. */
 import type { Registry } from '../apiserver/metrics/registry.ts'
 import type { Tenant } from '../syncer/types.ts'
-import type { Direction } from '../syncer/engine/queues.ts'
+import type { Direction } from '../syncer/work/queues.ts'
 import type { MemoryBudget } from './memory/budget.ts'
 
 const WAIT_BUCKETS_SECONDS = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10, 30, 60]

@@ -12,7 +12,7 @@ import {
   type Write,
 } from './contract.ts'
 import { StoreError } from './error.ts'
-import { RangeSnapshot } from './frozen.ts'
+import { RangeSnapshot } from './snapshot.ts'
 import { compareKeys } from './key.ts'
 import type { StoreOptions } from './memory.ts'
 

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path'
-import { Semaphore } from '../machinery/turns.ts'
+import { Semaphore } from '../machinery/semaphore.ts'
 import type { Entry, OpenOptions, Range, Store } from './contract.ts'
 import { RenderCache } from './base.ts'
 import { copyBytes } from './bytes.ts'

@@ -1,4 +1,4 @@
-import { withMember, withoutMember, type SmallSet } from '../machinery/few.ts'
+import { withMember, withoutMember, type SmallSet } from '../machinery/small-set.ts'
 import type { StoreEvent } from './contract.ts'
 import { bucketOf } from './key.ts'
 

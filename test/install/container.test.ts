@@ -5,7 +5,7 @@ import { createServer, type AddressInfo, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, suite, test } from 'node:test'
-import { Contained, skipWithoutContainers } from '../support/contained.ts'
+import { Contained, skipWithoutContainers } from '../support/container.ts'
 import { freePort } from '../support/processes.ts'
 
 const MIB = 1 << 20

@@ -11,10 +11,10 @@ import { after, before, suite, test } from 'node:test'
 import { rootCertificates } from 'node:tls'
 import { gunzipSync } from 'node:zlib'
 import { debianPackages, pins } from '../../scripts/image/debian.ts'
-import { readCached } from '../../scripts/image/kept.ts'
+import { readCached } from '../../scripts/image/cache.ts'
 import { fullName } from '../../scripts/image/name.ts'
 import { createCluster, resources, type VirtualCluster } from '../../src/index.ts'
-import { Contained, skipWithoutContainers, type UnpackedImage } from '../support/contained.ts'
+import { Contained, skipWithoutContainers, type UnpackedImage } from '../support/container.ts'
 import { eventually } from '../support/eventually.ts'
 
 interface Descriptor {

@@ -4,7 +4,7 @@ import { after, before, suite, test } from 'node:test'
 import { silentLog } from '../../src/cluster/log.ts'
 import { ControllerEngine } from '../../src/controllers/engine.ts'
 import { workloads } from '../../src/controllers/resources.ts'
-import { joiningNodes } from '../../src/controllers/sets.ts'
+import { joiningNodes } from '../../src/controllers/controller-sets.ts'
 import { createCluster, createVirtualCluster, resources, type HostCluster, type KubeObject, type TestVirtualCluster } from '../../src/index.ts' // prettier-ignore
 import { at, podOf } from '../support/chain.ts'
 import { eventually } from '../support/eventually.ts'

@@ -18,7 +18,7 @@ import {
   defineCertificates,
   skipWithoutClusterApi,
 } from '../support/clusterctl.ts'
-import { REPOSITORY } from '../support/earlier.ts'
+import { REPOSITORY } from '../support/earlier-commit.ts'
 import { eventually } from '../support/eventually.ts'
 import { Kubectl } from '../support/kubectl.ts'
 import { kubernetesDir, skipWithout } from '../support/kubernetes.ts'

@@ -11,7 +11,7 @@ import { createCluster } from '../../src/index.ts'
 import type { Answer } from './admission/run.ts'
 import { runScenarios } from './admission/run.ts'
 import { scenarios } from './admission/scenario.ts'
-import { createRawSender } from '../support/ask.ts'
+import { createRawSender } from '../support/raw-request.ts'
 
 const recorded = JSON.parse(readFileSync(join(import.meta.dirname, 'admission/answers.json'), 'utf8')) as Record<
   string,

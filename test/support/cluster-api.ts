@@ -9,7 +9,7 @@ import {
   type ControlPlane,
   type ControlPlaneSpec,
 } from '../../src/manager/cluster-api/contract.ts'
-import { controlPlaneCrds, infrastructureCrds } from '../../src/manager/cluster-api/definitions.ts'
+import { controlPlaneCrds, infrastructureCrds } from '../../src/manager/cluster-api/crds.ts'
 import { eventually } from './eventually.ts'
 
 export const CLUSTER_API_VERSION = `${CLUSTER_API.group}/${CLUSTER_API.version}`

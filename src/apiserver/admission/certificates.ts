@@ -9,7 +9,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import { equalJson, equalMembers } from '../../machinery/equality.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
-import { admissionDenied } from './refusal.ts'
+import { admissionDenied } from './errors.ts'
 
 const GROUP = 'certificates.k8s.io'
 const isRequest = (info: { group: string; resource: string }): boolean =>

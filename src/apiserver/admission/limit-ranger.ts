@@ -5,7 +5,7 @@ import { formatQuantity, parseQuantity, quantityOf } from '../../machinery/quant
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
 import type { Quantities } from '../../machinery/pod-resources.ts'
 import { podLimits, podRequests, quantities } from '../../machinery/pod-resources.ts'
-import { aggregate, admissionDenied } from './refusal.ts'
+import { aggregate, admissionDenied } from './errors.ts'
 
 type Amounts = Record<string, string>
 

@@ -4,7 +4,7 @@
  */
 import { errors } from '../../machinery/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
-import { admissionDenied } from './refusal.ts'
+import { admissionDenied } from './errors.ts'
 
 const IMMORTAL: ReadonlySet<string> = new Set(['default', 'kube-system', 'kube-public'])
 

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { compareQuantities, parseQuantity } from '../../machinery/quantity.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { AdmissionPlugin } from './contract.ts'
-import { admissionDenied } from './refusal.ts'
+import { admissionDenied } from './errors.ts'
 
 interface Container {
   readonly restartPolicy?: string

@@ -2,7 +2,7 @@
  * Labels and taints nodes that join a virtual cluster with mixed nodes, so that only pods that select them run there.
  */
 import { SYNCER_USER } from '../authn/engine.ts'
-import { NODES_LABEL, OWN_NODES } from '../home.ts'
+import { NODES_LABEL, OWN_NODES } from '../mixed-nodes.ts'
 import type { AdmissionPlugin } from './contract.ts'
 
 const TAINT = { key: NODES_LABEL, value: OWN_NODES, effect: 'NoSchedule' }

@@ -9,10 +9,10 @@ import {
   podCertificateSigning,
   clusterTrustBundleAttest,
 } from './certificates.ts'
-import type { QuotaLedger } from '../allowance/ledger.ts'
-import { clusterQuotaPlugin } from '../allowance/plugin.ts'
+import type { QuotaLedger } from '../cluster-quota/ledger.ts'
+import { clusterQuotaPlugin } from '../cluster-quota/plugin.ts'
 import type { Dialer } from '../dial/contract.ts'
-import { runsOnOwnNodes } from '../home.ts'
+import { runsOnOwnNodes } from '../mixed-nodes.ts'
 import type { AdmissionPlugin } from './contract.ts'
 import { defaultIngressClass } from './defaults/ingress-class.ts'
 import { defaultStorageClass } from './defaults/storage-class.ts'
@@ -55,7 +55,7 @@ export interface PluginOptions {
   readonly podGuard?: () => PodGuard | undefined
   /** What the cluster may use as a whole. @default its own quotas decide */
   readonly ledger?: QuotaLedger
-  /** Whether nodes of the cluster's own are beside those of its host, see ../home.ts. @default false */
+  /** Whether nodes of the cluster's own are beside those of its host, see ../mixed-nodes.ts. @default false */
   readonly mixed?: boolean
   /** Milliseconds since the epoch. @default the system's clock */
   readonly now?: () => number

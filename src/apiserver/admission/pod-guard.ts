@@ -3,10 +3,10 @@
  * policies.
  */
 import type { KubeObject } from '../../machinery/object.ts'
-import type { ClusterQuota } from '../allowance/contract.ts'
+import type { ClusterQuota } from '../cluster-quota/contract.ts'
 import { warn } from '../registry/core.ts'
 import type { AdmissionPlugin } from './contract.ts'
-import { admissionDenied } from './refusal.ts'
+import { admissionDenied } from './errors.ts'
 
 export interface PodGuard {
   /** Why a pod, or a pod with these debug containers, may not be: what comes after "is forbidden: ". */

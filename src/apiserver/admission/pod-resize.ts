@@ -5,7 +5,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { podRequests, quantities } from '../../machinery/pod-resources.ts'
 import { compareQuantities, quantityMilli, quantityOf, quantityValue } from '../../machinery/quantity.ts'
 import type { AdmissionPlugin } from './contract.ts'
-import { admissionDenied } from './refusal.ts'
+import { admissionDenied } from './errors.ts'
 
 const OS = 'kubernetes.io/os'
 

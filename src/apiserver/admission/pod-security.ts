@@ -9,7 +9,7 @@ import { evaluate, violationText } from '../../machinery/podsecurity/evaluate.ts
 import { compareLevels, policyOf, standardText, type Standard } from '../../machinery/podsecurity/policy.ts'
 import type { PodRequest } from '../metrics/admission.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
-import { aggregate, admissionDenied } from './refusal.ts'
+import { aggregate, admissionDenied } from './errors.ts'
 
 /** Where a resource has the template of its pods. */
 const TEMPLATES: ReadonlyMap<string, (object: KubeObject) => KubeObject['template']> = new Map([

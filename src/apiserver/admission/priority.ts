@@ -1,7 +1,7 @@
 /** Priority: a pod's priority and preemption policy come from its class; only one class may be the default. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { AdmissionPlugin, AdmissionRequest, ClusterState } from './contract.ts'
-import { admissionDenied } from './refusal.ts'
+import { admissionDenied } from './errors.ts'
 
 const GROUP = 'scheduling.k8s.io'
 const CLASSES = 'priorityclasses'

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import { compareQuantities, parseQuantity, quantityOf } from '../../machinery/quantity.ts'
 import type { Quantity } from '../../machinery/quantity.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
-import { admissionDenied } from './refusal.ts'
+import { admissionDenied } from './errors.ts'
 
 const CLASS_BETA = 'volume.beta.kubernetes.io/storage-class'
 

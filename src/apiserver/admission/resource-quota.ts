@@ -3,11 +3,11 @@
  * exceed a limit.
  */
 import type { KubeObject } from '../../machinery/object.ts'
-import { isMirroredFromHost } from '../allowance/contract.ts'
+import { isMirroredFromHost } from '../cluster-quota/contract.ts'
 import { charge } from '../../machinery/quota/charge.ts'
 import { evaluatorFor } from '../../machinery/quota/usage.ts'
 import type { AdmissionPlugin, AdmissionRequest, SideWrite } from './contract.ts'
-import { admissionDenied } from './refusal.ts'
+import { admissionDenied } from './errors.ts'
 
 const NOTHING: readonly SideWrite[] = []
 

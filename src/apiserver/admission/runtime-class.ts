@@ -2,7 +2,7 @@
 import { equalJson } from '../../machinery/equality.ts'
 import { errors } from '../../machinery/status.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
-import { admissionDenied } from './refusal.ts'
+import { admissionDenied } from './errors.ts'
 
 interface Toleration {
   key?: string

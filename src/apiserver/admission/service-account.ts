@@ -5,7 +5,7 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import { generateName } from '../../machinery/names.ts'
 import type { AdmissionPlugin, AdmissionRequest } from './contract.ts'
-import { admissionDenied } from './refusal.ts'
+import { admissionDenied } from './errors.ts'
 
 const MIRROR = 'kubernetes.io/config.mirror'
 const ENFORCE = 'kubernetes.io/enforce-mountable-secrets'

@@ -8,7 +8,7 @@ import { runSteps } from '../registry/steps.ts'
 import type { RemoteService } from './apiservice.ts'
 import { serviceKey } from './apiservice.ts'
 import type { Backends } from './backend.ts'
-import { convertSpec, type ConvertedSpec } from './converted.ts'
+import { convertSpec, type ConvertedSpec } from './converted-openapi.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
 
 const TIMEOUT = 10_000

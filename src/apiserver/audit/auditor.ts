@@ -7,7 +7,7 @@
  */
 import type { Attributes } from '../contract.ts'
 import type { Exchange } from '../exchange.ts'
-import { createHighResolutionClock } from './fine-clock.ts'
+import { createHighResolutionClock } from './high-resolution-clock.ts'
 import { LEVELS, policyEvaluator, type AuditConfig, type AuditPolicy, type Level } from './policy.ts'
 import { AuditRecord, type AuditOutput } from './record.ts'
 

@@ -11,7 +11,7 @@ import {
   type Binding,
   type KeyedObject,
   type RoleRef,
-} from './book.ts'
+} from './role-index.ts'
 import { ruleAllows, type PolicyRule } from './rule.ts'
 
 /** Members may do everything, regardless of roles. */

@@ -1,6 +1,6 @@
 /** The bootstrap roles and bindings as API objects, built once per process. */
 import { aggregatedRules } from '../authz/aggregation.ts'
-import { RBAC_GROUP, prefixes, type KeyedObject } from '../authz/book.ts'
+import { RBAC_GROUP, prefixes, type KeyedObject } from '../authz/role-index.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { bindings, roles, type BindingDefinition } from './bindings.ts'
 import { clusterRoles } from './clusterroles.ts'

@@ -3,9 +3,9 @@ import { offeredProtocols } from '../authn/websocket-token.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
 import type { Connection, Connector } from '../http/contract.ts'
-import { isBoundToOwnNodes, isMirroredNode } from '../home.ts'
+import { isBoundToOwnNodes, isMirroredNode } from '../mixed-nodes.ts'
 import { PROTOCOL } from './channels.ts'
-import { resolveServiceOnHost, buildStreamPath, type HostPodAccess } from './elsewhere.ts'
+import { resolveServiceOnHost, buildStreamPath, type HostPodAccess } from './host-pods.ts'
 import { serveLog, type LogSource } from './logs.ts'
 import { escapePath, joinPath } from './paths.ts'
 import {
@@ -19,7 +19,7 @@ import {
   type ObjectLookup,
   type OnNode,
   type ConnectLocation,
-} from './place.ts'
+} from './location.ts'
 import { dialLocation, hostOf, forwardRequest, isUpgradeRequest, withConnection, type ProxyContext } from './proxy.ts'
 import { translateToSpdy, type StreamOptions } from './translate.ts'
 import { offersTunnel, tunnelSpdy } from './tunnel.ts'
@@ -31,7 +31,7 @@ export interface ConnectorOptions extends ProxyContext {
   readonly absent?: (node: KubeObject | undefined) => string | undefined
   /** Where the pods of this cluster are, if they are pods of another one. @default on its own nodes */
   readonly elsewhere?: HostPodAccess
-  /** With `elsewhere`: whether some pods run on the tenant's own nodes, see ../home.ts. @default false */
+  /** With `elsewhere`: whether some pods run on the tenant's own nodes, see ../mixed-nodes.ts. @default false */
   readonly mixed?: boolean
   /** A number in [0, 1). */
   random(): number

@@ -23,7 +23,7 @@ import type { Address, TunnelDialer } from '../dial/contract.ts'
 import { joinHostPort } from '../dial/secure.ts'
 import type { ReadyEndpoint } from '../dial/services.ts'
 import type { Reply } from '../http/reply.ts'
-import { nodeNameOf, findPodByAddress, type ObjectLookup } from './place.ts'
+import { nodeNameOf, findPodByAddress, type ObjectLookup } from './location.ts'
 
 /** Tunnels of one node; the oldest goes when there is one more. */
 const EACH = 4

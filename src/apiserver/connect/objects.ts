@@ -3,7 +3,7 @@ import type { KubeObject } from '../../machinery/object.ts'
 import type { Range } from '../../store/contract.ts'
 import { objectOf } from '../contract.ts'
 import { rangeServices } from '../dial/services.ts'
-import type { ObjectLookup } from './place.ts'
+import type { ObjectLookup } from './location.ts'
 
 export function rangeObjects(range: Range): ObjectLookup {
   const find = (key: string, ...names: readonly string[]): KubeObject | undefined => {

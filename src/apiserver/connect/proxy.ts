@@ -11,7 +11,7 @@ import type { Reply } from '../http/reply.ts'
 import { rewrittenBody } from './html.ts'
 import { escapePath, joinPath, throughProxy, type Mount } from './paths.ts'
 import type { NodeTunnels } from './node-tunnels.ts'
-import type { ConnectLocation } from './place.ts'
+import type { ConnectLocation } from './location.ts'
 
 export interface ProxyContext {
   readonly dialler: Dialer

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { TestContext } from 'node:test'
-import { DialPools } from '../dial/dialler.ts'
+import { DialPools } from '../dial/dialer.ts'
 import { eventually } from '../../../test/support/eventually.ts'
 import { httpsServer } from '../dial/fixture.ts'
 import { testServer } from '../http/fixture.ts'

@@ -3,7 +3,7 @@
  * pluggable, because the pods of a virtual cluster run on the host.
  *
  * A request releases its seat while it waits for a response (`Seat.without`) and reacquires it through its tenant's
- * queue. All clusters of a process share call slots (`lanes.ts`) and memory (`meter.ts`), and each cluster has a
+ * queue. All clusters of a process share call slots (`call-limiter.ts`) and memory (`memory-limiter.ts`), and each cluster has a
  * reserved part. When a cluster's queue is full, further calls fail immediately. Names are resolved without the thread
  * pool that the database needs. A tenant whose webhooks hang or respond endlessly therefore affects no other tenant.
  * Redirects are not followed.

@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import type { KubeObject } from '../../machinery/object.ts'
-import { CallLimiter } from './lanes.ts'
+import { CallLimiter } from './call-limiter.ts'
 import { createLookup } from './lookup.ts'
-import { MemoryLimiter } from './meter.ts'
-import { createEgressPolicy } from './reach.ts'
+import { MemoryLimiter } from './memory-limiter.ts'
+import { createEgressPolicy } from './egress-policy.ts'
 import { endpointResolver } from './services.ts'
 
 test('sensitive addresses are denied in every notation', () => {

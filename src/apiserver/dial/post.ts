@@ -7,7 +7,7 @@ import { decodeJsonBytes, jsonTypeOf } from '../../machinery/codec/json.ts'
 import { StatusError } from '../../machinery/status.ts'
 import type { Status } from '../../machinery/status.ts'
 import type { Destination, Dialer } from './contract.ts'
-import { addressOf } from './dialler.ts'
+import { addressOf } from './dialer.ts'
 
 export interface PostOptions {
   readonly destination: Destination

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { checkServerIdentity, connect } from 'node:tls'
 import type { ConnectionOptions, SecureContext, TLSSocket } from 'node:tls'
-import { certificateFailure, connectFailure } from './failure.ts'
+import { certificateFailure, connectFailure } from './errors.ts'
 
 export interface Target {
   readonly address: string

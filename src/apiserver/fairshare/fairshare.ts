@@ -8,14 +8,14 @@
  * proxied bodies and compression (on one thread per CPU, minus one). A step that overruns its slice makes the tenant
  * wait longer, except for 20 ms per second, because garbage collection can hit any tenant. A response has one 64 KiB
  * chunk in flight to TLS, and chunks are reused (`http/chunks.ts`). Large bodies on many connections are interleaved
- * (`transport/pace.ts`). A request does not hold a seat while it waits for a slow client. `bench/neighbours.ts`
+ * (`transport/throttle.ts`). A request does not hold a seat while it waits for a slow client. `bench/neighbours.ts`
  * measures the result.
  */
 import { availableParallelism } from 'node:os'
 import { errors, type StatusError } from '../../machinery/status.ts'
 import type { Seat } from '../contract.ts'
-import { SeatScheduler } from './rounds.ts'
-import { TimeSlicer } from './turns.ts'
+import { SeatScheduler } from './seat-scheduler.ts'
+import { TimeSlicer } from './time-slicer.ts'
 
 export interface FairShareOptions {
   /** Requests (by cost) that run at a time in this process. @default 64 */

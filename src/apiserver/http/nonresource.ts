@@ -2,7 +2,7 @@
 import { StatusError, errors } from '../../machinery/status.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import type { UserInfo } from '../contract.ts'
-import { authorizeRequest } from './allow.ts'
+import { authorizeRequest } from './authorize.ts'
 import type { HandlerOptions } from './contract.ts'
 import { pathRoute } from './metrics/counting.ts'
 import { serveHealth } from './health.ts'

@@ -7,8 +7,8 @@ import { WireType, WireWriter } from '../../machinery/codec/wire.ts'
 import { parseApiVersion } from '../../machinery/object.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import type { TypeInfo } from '../../machinery/types/table.ts'
-import type { Item, ListForm, Piece } from './form.ts'
-import { ManyItem } from './many.ts'
+import type { Item, ListForm, Piece } from './list-formats.ts'
+import { ManyItem } from './large-objects.ts'
 
 interface Typed {
   readonly kind?: string

@@ -24,7 +24,7 @@ import { forbidden } from '../authz/forbidden.ts'
 import { errors } from '../../machinery/status.ts'
 import type { Registry } from '../registry/api.ts'
 import { SubscriptionHub } from './hub.ts'
-import { copyInput } from './own.ts'
+import { copyInput } from './copy-input.ts'
 import { RangeInformer } from './informer.ts'
 import { watchIterator } from './watch.ts'
 

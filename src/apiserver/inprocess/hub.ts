@@ -1,5 +1,5 @@
 /** One subscription to a resource's prefix for all informers of a client. */
-import { listMembers, hasMember, withMember, withoutMember, type SmallSet } from '../../machinery/few.ts'
+import { listMembers, hasMember, withMember, withoutMember, type SmallSet } from '../../machinery/small-set.ts'
 import type { Range, StoreEvent } from '../../store/contract.ts'
 
 export class SubscriptionHub {

@@ -5,7 +5,7 @@
 import type { ServedResource, Target } from '../contract.ts'
 import { objectOf } from '../contract.ts'
 import type { CachedState, Informer, InformerEvent, InformerOptions } from '../../client/contract.ts'
-import { listMembers, hasMember, withMember, withoutMember, type SmallSet } from '../../machinery/few.ts'
+import { listMembers, hasMember, withMember, withoutMember, type SmallSet } from '../../machinery/small-set.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Entry, Range, StoreEvent } from '../../store/contract.ts'
 import { getCachedView } from '../registry/versions/convert.ts'

@@ -9,7 +9,7 @@
  * fairly among tenants. Conversion webhooks and admission policies process such objects on the event loop.
  *
  * JavaScript enumerates all keys of an object at once, so the keys of very wide objects are cached while parsing
- * (`codec/wide.ts`), and such an object cannot gain keys. The objects that the registry modifies (the root, metadata,
+ * (`codec/key-cache.ts`), and such an object cannot gain keys. The objects that the registry modifies (the root, metadata,
  * labels and similar) stay extensible. Errors that quote megabytes are also serialized in steps.
  */
 import type { Emptied } from '../../machinery/codec/normalize.ts'

@@ -1,5 +1,5 @@
 /** Copying and comparing JSON values. Keys may be anything, also `__proto__`. */
-import { keysOf } from '../../machinery/codec/wide.ts'
+import { keysOf } from '../../machinery/codec/key-cache.ts'
 import { equalJson } from '../../machinery/equality.ts'
 import type { Steps } from '../../machinery/schema/index.ts'
 

@@ -8,8 +8,8 @@ import type { Encoded, Entry, Write } from '../../store/contract.ts'
 import type { KubeObject, ObjectMeta } from '../../machinery/object.ts'
 import type { SideWrite } from '../admission/contract.ts'
 import { managersText } from '../../machinery/apply/index.ts'
-import { takeText } from '../../machinery/text.ts'
-import { stringifyLarge as stepwise } from '../large/many.ts'
+import { takeText } from '../../machinery/json-text-cache.ts'
+import { stringifyLarge as stepwise } from '../large/offload.ts'
 import { prefixOf } from './key.ts'
 
 /** The same object with the members in stored order. Shallow. */

@@ -9,7 +9,7 @@ import { approval } from './approval.ts'
 import { binding } from './binding.ts'
 import { eviction } from './eviction.ts'
 import { finalize } from './finalize.ts'
-import { ephemeralContainers, resize } from './pod-parts.ts'
+import { ephemeralContainers, resize } from './pod-updates.ts'
 import { scale } from './scale.ts'
 import { status } from './status.ts'
 

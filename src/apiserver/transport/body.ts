@@ -1,7 +1,7 @@
 /** Reads a whole request body within a size limit and a timeout. */
 import type { Readable } from 'node:stream'
 import { errors, type StatusError } from '../../machinery/status.ts'
-import { cancelResume, exceedsTickBudget, resumeLater } from './pace.ts'
+import { cancelResume, exceedsTickBudget, resumeLater } from './throttle.ts'
 
 /** A body that is being read. */
 export interface BodyRead {

@@ -1,8 +1,8 @@
 /** One client connection, independent of the HTTP version. */
-import type { ClientCas } from './authorities.ts'
+import type { ClientCas } from './client-cas.ts'
 import type { Limits } from './limits.ts'
 import type { OpenExchange } from './request.ts'
-import type { Sweepable } from './sweep.ts'
+import type { Sweepable } from './timeout-sweeper.ts'
 
 export interface Connection extends Sweepable {
   /** Takes no new requests; running ones end in their own time. */

@@ -7,9 +7,9 @@ import type { ResponseStream } from '../exchange.ts'
 import { readBody, type BodyRead } from './body.ts'
 import type { Connection, ConnectionContext } from './connection.ts'
 import type { Limits } from './limits.ts'
-import { NodeResponseStream } from './pieces.ts'
+import { NodeResponseStream } from './response-stream.ts'
 import { OpenExchange, bodiless, peerOf, sizeOf, type Peer, type RequestHead } from './request.ts'
-import { registerForSweep, monotonic } from './sweep.ts'
+import { registerForSweep, monotonic } from './timeout-sweeper.ts'
 
 const connections = new WeakMap<Duplex, Http1Connection>()
 /** Not imported: Node reads every export of an imported module, and one of this one's loads 24 ms of what is not used. */

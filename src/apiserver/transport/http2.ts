@@ -8,12 +8,12 @@ import type { Connection, ConnectionContext } from './connection.ts'
 import { CODE, ConnectionError } from './http2/error.ts'
 import { Http2Exchange, type StreamConnection } from './http2/exchange.ts'
 import { FLAG, FRAME, HEADER, MAX_WINDOW, SETTING, TYPE, WINDOW, readNumber, writeNumber } from './http2/frame.ts'
-import { parseRequestHeaders } from './http2/head.ts'
+import { parseRequestHeaders } from './http2/request-headers.ts'
 import { HpackDecoder } from './http2/hpack.ts'
-import { SendQueue } from './http2/outbox.ts'
-import { exceedsTickBudget, resumeLater } from './pace.ts'
+import { SendQueue } from './http2/send-queue.ts'
+import { exceedsTickBudget, resumeLater } from './throttle.ts'
 import { peerOf, type Peer } from './request.ts'
-import { registerForSweep, monotonic } from './sweep.ts'
+import { registerForSweep, monotonic } from './timeout-sweeper.ts'
 
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
 /** Bytes of a body that a client may send before the handler reads them. */

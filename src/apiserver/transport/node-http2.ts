@@ -9,9 +9,9 @@ import type { ResponseStream } from '../exchange.ts'
 import { readBody, type BodyRead } from './body.ts'
 import type { Connection, ConnectionContext } from './connection.ts'
 import type { Limits } from './limits.ts'
-import { NodeResponseStream } from './pieces.ts'
+import { NodeResponseStream } from './response-stream.ts'
 import { OpenExchange, bodiless, peerOf, sizeOf, type Peer } from './request.ts'
-import { registerForSweep, monotonic } from './sweep.ts'
+import { registerForSweep, monotonic } from './timeout-sweeper.ts'
 
 /** Loaded at the first connection, because most processes never use it. */
 const loadHttp2 = (): typeof import('node:http2') => process.getBuiltinModule('node:http2')

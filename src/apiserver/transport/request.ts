@@ -2,10 +2,10 @@
 import type { Readable } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
 import type { ResponseStream, Exchange } from '../exchange.ts'
-import { signedBy, type ClientCas } from './authorities.ts'
+import { signedBy, type ClientCas } from './client-cas.ts'
 import { bodyTimeout, tooLarge, type BodyRead } from './body.ts'
 import type { Limits } from './limits.ts'
-import { monotonic } from './sweep.ts'
+import { monotonic } from './timeout-sweeper.ts'
 
 /** The other end of a connection, found out once. */
 export interface Peer {

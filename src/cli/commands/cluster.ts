@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
-import type { HostControllerSet } from '../../controllers/sets.ts'
+import type { HostControllerSet } from '../../controllers/controller-sets.ts'
 import { isCidr, parsePrefix } from '../../machinery/ip.ts'
 import type { PodGuard } from '../../apiserver/admission/pod-guard.ts'
 import type { ClusterFacts } from '../../cluster/contract.ts'
@@ -18,7 +18,7 @@ import { CliError, exitCodes } from '../errors.ts'
 import { createStderrLog } from '../output.ts'
 import { makeDataDir } from '../paths.ts'
 import { grantedMemory } from '../serving/granted-memory.ts'
-import { readEgressFlags, egressOptions } from '../serving/reach.ts'
+import { readEgressFlags, egressOptions } from '../serving/egress.ts'
 import { waitForSignal, waitForParentExit } from '../signals.ts'
 import { applyHttp2Option, runOptions } from '../serving/run-options.ts'
 import { parseJson } from '../../machinery/codec/json.ts'
@@ -182,10 +182,10 @@ export const command: Command = {
       import('../../cluster/cluster.ts'),
       import('../../cluster/contract.ts'),
       import('../../cluster/runtime/runtime.ts'),
-      import('../../controllers/sets.ts'),
+      import('../../controllers/controller-sets.ts'),
       import('../../cluster/simulated.ts'),
     ])
-    const child = process.send === undefined ? undefined : await import('../serving/child.ts')
+    const child = process.send === undefined ? undefined : await import('../serving/manager-channel.ts')
     const runtime = new Runtime({ log: createStderrLog('warn'), store: await opening })
     const manager = tenants ? child?.connectToManager() : undefined
     let optimizes = manager === undefined

@@ -9,7 +9,7 @@ import { resolveNamespace } from '../namespace.ts'
 import { createOnHost } from '../new-cluster.ts'
 import { print, printMessage } from '../output.ts'
 import { printOnSignal } from '../signals.ts'
-import { checkManagerLease } from '../silence.ts'
+import { checkManagerLease } from '../manager-liveness.ts'
 import { createUnknownFieldsError, parseUnknownFields } from '../unknown-fields.ts'
 import { summarizeCluster, waitFor, type Host } from '../virtual-clusters.ts'
 

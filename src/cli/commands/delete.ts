@@ -8,7 +8,7 @@ import { openHost, type OpenHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
 import { printMessage } from '../output.ts'
 import { printOnSignal } from '../signals.ts'
-import { checkManagerLease } from '../silence.ts'
+import { checkManagerLease } from '../manager-liveness.ts'
 import { getVirtualCluster, waitFor } from '../virtual-clusters.ts'
 
 export const command: Command = {

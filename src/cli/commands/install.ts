@@ -8,7 +8,7 @@ import { buildClusterctlConfig, buildClusterctlFiles } from '../../install/clust
 import { isEscalationPolicy, formatObjectRef } from '../../install/kinds.ts'
 import { readManagerDefaults } from '../../install/manager-defaults.ts'
 import { renderObjects, type InstallTarget } from '../../install/objects.ts'
-import { readMinorVersion, listServedApis } from '../../install/served.ts'
+import { readMinorVersion, listServedApis } from '../../install/discovery.ts'
 import type { Options } from '../../install/values.ts'
 import { waitForManager } from '../../install/wait.ts'
 import type { KubeObject } from '../../machinery/object.ts'

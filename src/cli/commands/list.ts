@@ -8,7 +8,7 @@ import { exitCodes, toCliError } from '../errors.ts'
 import { openHost } from '../host.ts'
 import { listVirtualClusters } from '../namespace.ts'
 import { print, printMessage, formatTable } from '../output.ts'
-import { checkManagerLease } from '../silence.ts'
+import { checkManagerLease } from '../manager-liveness.ts'
 import { age, summarizeCluster } from '../virtual-clusters.ts'
 
 const FORMATS = ['table', 'wide', 'name', 'json', 'yaml']

@@ -4,13 +4,13 @@ import { formatKubeconfig, parseKubeconfig } from '../../client/kubeconfig.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { DEFAULT_SERVICE_CIDR } from '../../apiserver/bootstrap/entries.ts'
-import { configuredPodCidr } from '../../controllers/nodes/ranges.ts'
+import { configuredPodCidr } from '../../controllers/nodes/pod-cidrs.ts'
 import { isReason } from '../../machinery/status.ts'
 import { hostOptions, readSeconds, readString, type Command } from '../command.ts'
 import { openTenant } from '../connect/tenant.ts'
 import { CliError, exitCodes, toCliError } from '../errors.ts'
 import { openHost } from '../host.ts'
-import { ADD_ONS, installAddOns } from '../joining/add-ons/bring.ts'
+import { ADD_ONS, installAddOns } from '../joining/add-ons/install.ts'
 import {
   CLUSTER_INFO,
   formatEndpoint,

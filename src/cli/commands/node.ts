@@ -30,7 +30,7 @@ export const command: Command = {
 
   async run(input) {
     if (input.options['wait'] === true) {
-      const { waitForRules } = await import('../../dataplane/gate.ts')
+      const { waitForRules } = await import('../../dataplane/wait-for-rules.ts')
       await waitForRules(() =>
         printMessage('this pod cannot reach Services yet: waiting for the node agent ("tenantry node") on its node'),
       )
@@ -40,8 +40,8 @@ export const command: Command = {
     const node = readString(input, 'node') ?? process.env['NODE_NAME'] ?? hostname()
     await using host = await openHost(input)
     const [{ findSandboxes }, { NodeAgent }] = await Promise.all([
-      import('../../dataplane/find.ts'),
-      import('../../dataplane/node-services.ts'),
+      import('../../dataplane/find-sandboxes.ts'),
+      import('../../dataplane/node-agent.ts'),
     ])
     const log = createStderrLog('info')
     const services = new NodeAgent({ client: host.client, node, clock: systemClock, log, find: findSandboxes })

@@ -9,13 +9,13 @@ import { BackupError, formatTrailer, formatHeader, formatItem, type BackupHeader
 import { isReason } from '../../machinery/status.ts'
 import { TRANSFER_ANNOTATION, type VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import { readSummaries, type Summary } from '../backup/summary.ts'
-import { connectToBackupServer, cancelTransfer, createTicket, type Ticket } from '../backup/way.ts'
+import { connectToBackupServer, cancelTransfer, createTicket, type Ticket } from '../backup/client.ts'
 import { hostOptions, readSeconds, readString, type Command, type Input } from '../command.ts'
 import { CliError, exitCodes, toCliError, isUnserved } from '../errors.ts'
 import { openHost, type OpenHost } from '../host.ts'
 import { createOnHost } from '../new-cluster.ts'
 import { printMessage } from '../output.ts'
-import { checkManagerLease } from '../silence.ts'
+import { checkManagerLease } from '../manager-liveness.ts'
 import { waitFor } from '../virtual-clusters.ts'
 
 export const command: Command = {

@@ -11,7 +11,7 @@ import { openHost } from '../host.ts'
 import { resolveNamespace } from '../namespace.ts'
 import { print, printMessage, formatTable } from '../output.ts'
 import { formatCount } from '../plural.ts'
-import { checkManagerLease } from '../silence.ts'
+import { checkManagerLease } from '../manager-liveness.ts'
 import { age, getVirtualCluster, summarizeCluster } from '../virtual-clusters.ts'
 
 export const command: Command = {

@@ -5,8 +5,8 @@ import { parseKubeconfig } from '../../client/kubeconfig.ts'
 import type { VirtualCluster } from '../../manager/api/virtual-cluster.ts'
 import type { OpenHost } from '../host.ts'
 import { readAdminKubeconfig } from '../virtual-clusters.ts'
-import { openPortForward } from './over-host.ts'
-import { resolveConnection } from './way.ts'
+import { openPortForward } from './port-forward.ts'
+import { resolveConnection } from './route.ts'
 
 /** Connects directly or through a port-forward. @param cleanup the caller disposes of it after closing the client */
 export async function openTenant(

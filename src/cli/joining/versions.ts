@@ -1,5 +1,5 @@
 /** The version skew policy of Kubernetes, for nodes that join a virtual cluster. */
-import { isMirroredNode } from '../../apiserver/home.ts'
+import { isMirroredNode } from '../../apiserver/mixed-nodes.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 
 /** A kubelet may be this many minor versions older than its API server, and never newer. */

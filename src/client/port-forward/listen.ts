@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { StatusError } from '../../machinery/status.ts'
 import type { Connection } from '../connection.ts'
 import { Streams } from '../streams/streams.ts'
-import { Relay } from './carried.ts'
+import { Relay } from './relay.ts'
 import { Forwarder, type ForwardTarget } from './forward.ts'
 
 export interface ListenOptions {

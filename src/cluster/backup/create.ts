@@ -2,7 +2,7 @@
 import type { Readable } from 'node:stream'
 import { bootstrapEntries } from '../../apiserver/bootstrap/entries.ts'
 import type { Entry, Range, Store } from '../../store/contract.ts'
-import { RangeSnapshot } from '../../store/frozen.ts'
+import { RangeSnapshot } from '../../store/snapshot.ts'
 import { compareKeys } from '../../store/key.ts'
 import { openRange } from '../storage/keyspace.ts'
 import { compressBackup } from './file.ts'

@@ -1,6 +1,6 @@
 /** Restores claims, volumes and snapshot contents. A restore cannot take the host's storage back in time. */
-import { isMirroredFromHost } from '../../apiserver/allowance/contract.ts'
-import { RETAINABLE, type Retainable } from '../../apiserver/allowance/retained.ts'
+import { isMirroredFromHost } from '../../apiserver/cluster-quota/contract.ts'
+import { RETAINABLE, type Retainable } from '../../apiserver/cluster-quota/retained.ts'
 import { prefixOf } from '../../apiserver/registry/key.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { parseQuantity } from '../../machinery/quantity.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { virtualControllers } from '../../controllers/sets.ts'
+import { virtualControllers } from '../../controllers/controller-sets.ts'
 import { resources } from '../../client/resources.ts'
 import { memoryStore } from '../../store/memory.ts'
 import type { Cluster } from '../contract.ts'

@@ -5,7 +5,7 @@
  */
 import { isIP } from 'node:net'
 import { BOOTSTRAP_NAMESPACES } from '../../apiserver/bootstrap/entries.ts'
-import { AUTHENTICATION_CONFIGMAP } from '../../apiserver/aggregation/trust.ts'
+import { AUTHENTICATION_CONFIGMAP } from '../../apiserver/aggregation/authentication-configmap.ts'
 import { rootCaMap } from '../../controllers/root-ca.ts'
 import { mayBeEndpoint } from '../../machinery/kinds/core/endpoint-ip.ts'
 import type { KubeObject, ObjectMeta } from '../../machinery/object.ts'

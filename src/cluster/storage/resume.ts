@@ -7,7 +7,7 @@
  * running. Running this twice is harmless: the syncer binds a pod again if its host pod exists.
  */
 import { objectOf } from '../../apiserver/contract.ts'
-import { isBoundToOwnNodes } from '../../apiserver/home.ts'
+import { isBoundToOwnNodes } from '../../apiserver/mixed-nodes.ts'
 import { prefixOf } from '../../apiserver/registry/key.ts'
 import { createEncoder } from '../../apiserver/registry/stored.ts'
 import type { Pod, PodStatus } from '../../controllers/objects.ts'

@@ -19,9 +19,9 @@ import { createRecorder, type EventRecorder } from '../recorder.ts'
 import { workloads } from '../resources.ts'
 import type { Autoscaler, AutoscalerStatus, MetricSpec, MetricStatus, Scale } from './objects.ts'
 import { MetricError, proposeReplicas, type Proposal, type MetricsClient } from './proposal.ts'
-import { createMetricsClient } from './readings.ts'
+import { createMetricsClient } from './metrics-client.ts'
 import { limitReplicas, newHistory, recordRescale, type History } from './stabilization.ts'
-import type { Tolerance } from './usage.ts'
+import type { Tolerance } from './replica-calculator.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 /** Milliseconds between metric queries. */

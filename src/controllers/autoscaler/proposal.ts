@@ -2,8 +2,15 @@
 import { formatQuantity } from '../../machinery/quantity.ts'
 import type { LabelSelectorObject, Pod } from '../objects.ts'
 import type { MetricIdentifier, MetricSpec, MetricStatus, MetricTarget, ObjectRef } from './objects.ts'
-import { byAmount, byRequests, milliOf, replicasOfPods, replicasOfShare, replicasOfValue } from './usage.ts'
-import type { PodMetrics, Tolerance } from './usage.ts'
+import {
+  byAmount,
+  byRequests,
+  milliOf,
+  replicasOfPods,
+  replicasOfShare,
+  replicasOfValue,
+} from './replica-calculator.ts'
+import type { PodMetrics, Tolerance } from './replica-calculator.ts'
 
 /** The source of metrics. Each method rejects with an error that describes the failure. */
 export interface MetricsClient {

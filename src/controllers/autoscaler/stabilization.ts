@@ -1,6 +1,6 @@
 /** Stabilization windows and scaling policies of an autoscaler. Pure except for the history that it updates. */
 import type { Autoscaler, ScalingRules } from './objects.ts'
-import { MAX_REPLICAS } from './usage.ts'
+import { MAX_REPLICAS } from './replica-calculator.ts'
 
 interface Sample {
   readonly replicas: number

@@ -4,7 +4,7 @@ import { FACTS, loopCluster, type LoopCluster } from '../fixture.ts'
 import type { Job } from '../job/objects.ts'
 import { controllerOf } from '../meta.ts'
 import { workloads } from '../resources.ts'
-import { hostControllers } from '../sets.ts'
+import { hostControllers } from '../controller-sets.ts'
 import type { CronJob } from './timing.ts'
 
 function cron(name: string, command: string[], spec: object = {}): object {

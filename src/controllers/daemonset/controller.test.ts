@@ -5,7 +5,7 @@ import { FACTS, loopCluster, type LoopCluster } from '../fixture.ts'
 import type { Pod } from '../objects.ts'
 import type { Revision } from '../history.ts'
 import { workloads } from '../resources.ts'
-import { hostControllers } from '../sets.ts'
+import { hostControllers } from '../controller-sets.ts'
 import type { DaemonSet } from './objects.ts'
 
 const host = (nodes: number): Promise<LoopCluster> => loopCluster(hostControllers({ ...FACTS, nodes }))

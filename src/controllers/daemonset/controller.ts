@@ -1,10 +1,10 @@
 /** The DaemonSet controller: one pod on each node that the set is for. */
-import { NODES_LABEL, OWN_NODES } from '../../apiserver/home.ts'
+import { NODES_LABEL, OWN_NODES } from '../../apiserver/mixed-nodes.ts'
 import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
-import { claimObjects } from '../claim.ts'
+import { claimObjects } from '../adoption.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { Expectations } from '../expectations.ts'
 import { findRevisionsToPrune, REVISION_HASH, RevisionHistory, type Revision } from '../history.ts'

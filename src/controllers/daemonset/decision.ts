@@ -1,5 +1,5 @@
 /** What a DaemonSet does next: pods that are missing, too many or outdated; and its status. Pure. */
-import { scaledValue } from '../deployment/maths.ts'
+import { scaledValue } from '../deployment/replica-math.ts'
 import { label } from '../meta.ts'
 import type { Node, Pod } from '../objects.ts'
 import { isAvailable, isReady } from '../pods.ts'

@@ -1,5 +1,5 @@
 /** Decides which nodes should run a DaemonSet pod, and builds the pod. Pure. */
-import { NODES_LABEL, OWN_NODES } from '../../apiserver/home.ts'
+import { NODES_LABEL, OWN_NODES } from '../../apiserver/mixed-nodes.ts'
 import { REVISION_HASH } from '../history.ts'
 import { annotation, controllerReference, label, parseTime } from '../meta.ts'
 import type { Node, NodeSelectorTerm, Pod, PodSpec, Toleration } from '../objects.ts'

@@ -9,7 +9,7 @@ import {
   parseRevision,
   REVISION,
   REVISION_HISTORY,
-} from './maths.ts'
+} from './replica-math.ts'
 
 /** Not copied from the Deployment to its ReplicaSets. */
 const OWN: ReadonlySet<string> = new Set([

@@ -4,13 +4,13 @@ import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
 import { isEverything, labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
 import { isReason } from '../../machinery/status.ts'
-import { claimObjects } from '../claim.ts'
+import { claimObjects } from '../adoption.ts'
 import { findCondition, withCondition } from '../conditions.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { annotation, controllerOf, controllerReference, keyOf, sameValue, splitKey } from '../meta.ts'
 import type { Deployment, DeploymentStatus, Pod, PodTemplate, ReplicaSet } from '../objects.ts'
 import { BY_CONTROLLER, indexPods, isTerminal } from '../pods.ts'
-import { isTerminating } from '../problems.ts'
+import { isTerminating } from '../errors.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import { indexSets, ORPHAN_SETS, SETS_BY_CONTROLLER } from '../replicaset/controller.ts'
 import { annotationsOf, revisionAnnotations, sizeAnnotations } from './annotations.ts'
@@ -30,7 +30,7 @@ import {
   replicasOf,
   REVISION,
   shrinkOldSets,
-} from './maths.ts'
+} from './replica-math.ts'
 import {
   condition,
   countStatus,

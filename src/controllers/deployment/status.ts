@@ -2,7 +2,7 @@
 import { findCondition, withCondition, withoutCondition } from '../conditions.ts'
 import { parseTime } from '../meta.ts'
 import type { Condition, Deployment, DeploymentStatus, ReplicaSet } from '../objects.ts'
-import { availableOf, desiredReplicas, maxUnavailable, replicasOf, sum } from './maths.ts'
+import { availableOf, desiredReplicas, maxUnavailable, replicasOf, sum } from './replica-math.ts'
 import { timestamp } from '../../machinery/codec/times.ts'
 
 export const PROGRESSING = 'Progressing'

@@ -1,6 +1,6 @@
 /** What a PodDisruptionBudget allows, from the pods that it selects. Pure. */
 import { findCondition, withCondition } from '../conditions.ts'
-import { scaledValue } from '../deployment/maths.ts'
+import { scaledValue } from '../deployment/replica-math.ts'
 import { parseTime } from '../meta.ts'
 import type { Condition, LabelSelectorObject, Pod } from '../objects.ts'
 import { isReady, isTerminal } from '../pods.ts'

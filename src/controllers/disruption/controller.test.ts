@@ -4,7 +4,7 @@ import { resources } from '../../client/resources.ts'
 import { StatusError } from '../../machinery/status.ts'
 import { FACTS, loopCluster, type LoopCluster } from '../fixture.ts'
 import type { Pod } from '../objects.ts'
-import { hostControllers } from '../sets.ts'
+import { hostControllers } from '../controller-sets.ts'
 import type { Budget } from './budget.ts'
 
 function deployment(name: string, replicas: number): object {

@@ -1,5 +1,5 @@
 /** The EndpointSlice controller. */
-import { isBoundToOwnNodes } from '../../apiserver/home.ts'
+import { isBoundToOwnNodes } from '../../apiserver/mixed-nodes.ts'
 import { resources } from '../../client/resources.ts'
 import type { Controller, ControllerContext } from '../contract.ts'
 import { label, splitKey } from '../meta.ts'

@@ -1,5 +1,5 @@
 /** Computes the EndpointSlices of a Service and the fewest writes that produce them. Pure. */
-import { NODES_LABEL } from '../../apiserver/home.ts'
+import { NODES_LABEL } from '../../apiserver/mixed-nodes.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { controllerReference, sameValue } from '../meta.ts'
 import type { Pod, Service } from '../objects.ts'

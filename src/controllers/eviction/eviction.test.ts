@@ -6,7 +6,7 @@ import { findCondition } from '../conditions.ts'
 import { FACTS, loopCluster } from '../fixture.ts'
 import type { Node, Pod, Taint, Toleration } from '../objects.ts'
 import { isReady } from '../pods.ts'
-import { hostControllers } from '../sets.ts'
+import { hostControllers } from '../controller-sets.ts'
 import { noExecuteTaints, toleratedFor } from './toleration.ts'
 
 const taint = (key: string, effect = 'NoExecute'): Taint => ({ key, value: 'yes', effect })

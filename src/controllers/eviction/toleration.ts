@@ -1,6 +1,6 @@
 /** How long pods tolerate the `NoExecute` taints of their nodes. Pure. */
 import type { Node, Taint, Toleration } from '../objects.ts'
-import { isHostTaint } from './given.ts'
+import { isHostTaint } from './host-taints.ts'
 import { tolerates } from '../scheduler/node-affinity.ts'
 
 /** The taints that drive pods away here. The same empty list when there are none. */

@@ -4,7 +4,7 @@ import { resources } from '../../client/resources.ts'
 import { FACTS, loopCluster, type LoopCluster } from '../fixture.ts'
 import type { Pod } from '../objects.ts'
 import { workloads } from '../resources.ts'
-import { hostControllers } from '../sets.ts'
+import { hostControllers } from '../controller-sets.ts'
 import { isTracked, type Job } from './objects.ts'
 
 const host = (): Promise<LoopCluster> => loopCluster(hostControllers({ ...FACTS, nodes: 2 }))

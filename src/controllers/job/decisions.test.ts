@@ -10,7 +10,7 @@ import { planFor } from './plan.ts'
 import { metSuccessPolicy } from './success-policy.ts'
 import { finished, settle, track } from './tracking.ts'
 import { jobPod } from './template.ts'
-import { summarizeJob } from './view.ts'
+import { summarizeJob } from './summary.ts'
 
 const NOW = Date.parse('2026-01-02T00:00:00Z')
 const ago = (seconds: number): string => `${new Date(NOW - seconds * 1000).toISOString().slice(0, 19)}Z`

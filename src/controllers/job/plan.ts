@@ -5,7 +5,7 @@ import { podsToDelete } from '../replicaset/ranking.ts'
 import { remainingBackoff, remainingBackoffForIndex } from './backoff.ts'
 import { isIndexed, isSuspended, replacesFailedOnly } from './objects.ts'
 import { indexOf } from './pods.ts'
-import type { JobSummary } from './view.ts'
+import type { JobSummary } from './summary.ts'
 
 /** Maximum pods created or deleted per reconcile. */
 const BURST = 500

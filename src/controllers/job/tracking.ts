@@ -7,7 +7,7 @@ import { matchFailurePolicy } from './failure-policy.ts'
 import type { Indexes } from './indexes.ts'
 import { isFailed, isIndexed, isTracked, type JobStatus } from './objects.ts'
 import { indexOf, validIndexOf } from './pods.ts'
-import { jobCondition, type JobSummary } from './view.ts'
+import { jobCondition, type JobSummary } from './summary.ts'
 
 /** Maximum pods added to `uncountedTerminatedPods` per reconcile, which keeps the status small. */
 const MOST_NOTED = 500

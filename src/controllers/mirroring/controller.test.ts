@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { resources } from '../../client/resources.ts'
 import { FACTS, loopCluster, type LoopCluster } from '../fixture.ts'
 import { controllerOf } from '../meta.ts'
-import { hostControllers } from '../sets.ts'
+import { hostControllers } from '../controller-sets.ts'
 import type { MirrorSlice } from './slices.ts'
 
 const slicesOf = async (cluster: LoopCluster, name: string): Promise<MirrorSlice[]> =>

@@ -8,10 +8,10 @@ import type { Controller, ControllerContext } from '../contract.ts'
 import { discover, type DiscoveredResource } from '../discovery.ts'
 import { parseTime } from '../meta.ts'
 import { type Findings, namespaceConditions } from './conditions.ts'
-import { QuietPeriod } from './lull.ts'
+import { QuietPeriod } from './quiet-period.ts'
 import type { Namespace, Pod } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
-import { messageOf } from '../problems.ts'
+import { messageOf } from '../errors.ts'
 
 const FINALIZER = 'kubernetes'
 /** Serves the events of the core group once more: who deletes both at once finds what the other has not deleted yet. */

@@ -5,7 +5,7 @@ import { FACTS, loopCluster } from '../fixture.ts'
 import { controllerOf } from '../meta.ts'
 import type { Pod, ReplicaSet } from '../objects.ts'
 import { workloads } from '../resources.ts'
-import { hostControllers } from '../sets.ts'
+import { hostControllers } from '../controller-sets.ts'
 
 test('a ReplicationController creates, adopts, releases and deletes pods', async () => {
   await using cluster = await loopCluster(hostControllers({ ...FACTS, nodes: 1 }))

@@ -4,7 +4,7 @@ import { resources } from '../../client/resources.ts'
 import { StatusError } from '../../machinery/status.ts'
 import { FACTS, loopCluster, type LoopCluster } from '../fixture.ts'
 import { workloads } from '../resources.ts'
-import { hostControllers } from '../sets.ts'
+import { hostControllers } from '../controller-sets.ts'
 
 const host = (): Promise<LoopCluster> => loopCluster(hostControllers({ ...FACTS, nodes: 1 }))
 

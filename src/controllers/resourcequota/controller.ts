@@ -2,7 +2,7 @@
  * The ResourceQuota controller: recomputes usage from all objects. Admission charges each write; this controller
  * releases the usage of deleted and finished objects and computes the initial usage of a new quota.
  */
-import { isMirroredFromHost } from '../../apiserver/allowance/contract.ts'
+import { isMirroredFromHost } from '../../apiserver/cluster-quota/contract.ts'
 import type { Informer, Resource } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'

@@ -5,7 +5,7 @@ import { findCondition } from '../conditions.ts'
 import { FACTS, loopCluster } from '../fixture.ts'
 import type { Pod } from '../objects.ts'
 import { isReady } from '../pods.ts'
-import { hostControllers } from '../sets.ts'
+import { hostControllers } from '../controller-sets.ts'
 
 function pod(name: string, priority: number, cpu: string, more: object = {}): object {
   const containers = [{ name: 'main', image: 'nginx', resources: { requests: { cpu } } }]

@@ -1,5 +1,5 @@
 /** The scheduler: gives pods their nodes. */
-import { runsOnOwnNodes } from '../../apiserver/home.ts'
+import { runsOnOwnNodes } from '../../apiserver/mixed-nodes.ts'
 import type { Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { labelSelectorOf } from '../../machinery/selector/labels.ts'
@@ -8,16 +8,16 @@ import type { Controller, ControllerContext, ControllerFactory } from '../contra
 import { keyOf, sameValue, splitKey } from '../meta.ts'
 import type { Node, Pod } from '../objects.ts'
 import { isTerminal } from '../pods.ts'
-import { isTerminating } from '../problems.ts'
+import { isTerminating } from '../errors.ts'
 import { claimsOf } from '../protection/uses.ts'
 import { createRecorder, type EventRecorder } from '../recorder.ts'
 import type { Budget } from '../disruption/budget.ts'
 import { evict } from '../eviction/evict.ts'
 import { chooseNode, type Choice, type SchedulingContext } from './decision.ts'
-import { failed, SchedulingQueue, type QueuedPod } from './line.ts'
+import { failed, SchedulingQueue, type QueuedPod } from './queue.ts'
 import { NodeState } from './node-state.ts'
-import { requestedOwnResources, OWN_RESOURCES, ownResourcesOf } from './own-resources.ts'
-import { getPodInfo, type PodInfo } from './pod-facts.ts'
+import { requestedOwnResources, OWN_RESOURCES, ownResourcesOf } from './tenant-resources.ts'
+import { getPodInfo, type PodInfo } from './pod-info.ts'
 import { unschedulable } from './unschedulable.ts'
 import { Volumes } from './volumes.ts'
 import { type Guard, planPreemption, mayPreempt, type Nomination, type Preemption } from './preemption.ts'
@@ -29,7 +29,7 @@ export interface SchedulerOptions {
   readonly bindings?: number
   /**
    * Whether a host schedules all volumes, and all pods except those that request resources unknown to it: see
-   * own-resources.ts. @default false
+   * tenant-resources.ts. @default false
    */
   readonly besideHost?: boolean
   /** Whether the cluster also has its own nodes, for the pods that select them. @default false */

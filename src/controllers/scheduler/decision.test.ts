@@ -4,7 +4,7 @@ import { slowness } from '../../machinery/time-fixture.ts'
 import type { Node, Pod, PodSpec } from '../objects.ts'
 import { chooseNode } from './decision.ts'
 import { NodeState } from './node-state.ts'
-import { getPodInfo } from './pod-facts.ts'
+import { getPodInfo } from './pod-info.ts'
 
 interface NodeShape {
   readonly cpu?: string

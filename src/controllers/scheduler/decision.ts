@@ -2,7 +2,7 @@
 import { isCordoned, preference, findUntoleratedTaint, selectsNode, tolerates } from './node-affinity.ts'
 import type { Node } from '../objects.ts'
 import type { NodeState } from './node-state.ts'
-import type { PodInfo } from './pod-facts.ts'
+import type { PodInfo } from './pod-info.ts'
 import { type NamespaceLabels, topologyView, type TopologyView } from './topology.ts'
 
 export type Choice =

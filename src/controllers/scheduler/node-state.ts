@@ -1,8 +1,8 @@
 /** A node and what is on it, kept up to date pod by pod. */
 import type { Node } from '../objects.ts'
 import { type Amounts, amountsOf } from './amounts.ts'
-import { ownResourcesOf } from './own-resources.ts'
-import { conflict, type HostPort, type PodInfo } from './pod-facts.ts'
+import { ownResourcesOf } from './tenant-resources.ts'
+import { conflict, type HostPort, type PodInfo } from './pod-info.ts'
 
 const UNTOLD = ['pods', 'cpu', 'memory', 'ephemeral-storage']
 

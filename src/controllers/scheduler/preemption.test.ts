@@ -5,7 +5,7 @@ import { labelSelectorOf } from '../../machinery/selector/labels.ts'
 import type { Pod, PodSpec } from '../objects.ts'
 import { chooseNode, type SchedulingContext } from './decision.ts'
 import { NodeState } from './node-state.ts'
-import { getPodInfo } from './pod-facts.ts'
+import { getPodInfo } from './pod-info.ts'
 import { type Guard, planPreemption, mayPreempt } from './preemption.ts'
 
 interface Shape {

@@ -11,7 +11,7 @@ import { findCondition } from '../conditions.ts'
 import { parseTime } from '../meta.ts'
 import { problemsOf, rivalsOf, type SchedulingContext, unsuitable } from './decision.ts'
 import type { NodeState } from './node-state.ts'
-import type { PodInfo } from './pod-facts.ts'
+import type { PodInfo } from './pod-info.ts'
 import { topologyView } from './topology.ts'
 
 /** What of a PodDisruptionBudget counts here. Budgets are kept where possible, and broken rather than nothing done. */

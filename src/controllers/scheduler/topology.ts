@@ -3,7 +3,7 @@ import type { StringMap } from '../../machinery/object.ts'
 import { matchesLabels } from '../../machinery/selector/labels.ts'
 import { findUntoleratedTaint, selectsNode } from './node-affinity.ts'
 import type { NodeState } from './node-state.ts'
-import { type PodInfo, type PodTerm, type SpreadConstraint, termMatches } from './pod-facts.ts'
+import { type PodInfo, type PodTerm, type SpreadConstraint, termMatches } from './pod-info.ts'
 
 export type NamespaceLabels = (namespace: string) => StringMap | undefined
 

@@ -4,7 +4,7 @@
  * A simulated kubelet rejects what wants a port that another pod of the node holds, at most about once a second for a
  * pod that is made again and again.
  */
-import { conflict, type HostPort } from '../scheduler/pod-facts.ts'
+import { conflict, type HostPort } from '../scheduler/pod-info.ts'
 
 export class HostPorts {
   /** By node, then by uid of the pod; only nodes and pods with such ports. */

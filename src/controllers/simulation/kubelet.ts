@@ -13,7 +13,7 @@ import { isSimulatedBy, podRangeOf, type Simulator } from './annotations.ts'
 import { ConfigWaits, isWaiting } from './config-waits.ts'
 import { HostPorts } from './host-ports.ts'
 import { type Placement, rejected, statusAt, stopped, terminationTime } from './status.ts'
-import { hostPortsOf } from '../scheduler/pod-facts.ts'
+import { hostPortsOf } from '../scheduler/pod-info.ts'
 
 /** Milliseconds before a pod is rejected: who makes it again and again does so about once a second. */
 const REJECTION = 1000

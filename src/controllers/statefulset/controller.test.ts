@@ -6,7 +6,7 @@ import { controllerOf } from '../meta.ts'
 import type { Pod } from '../objects.ts'
 import { isReady } from '../pods.ts'
 import { workloads } from '../resources.ts'
-import { hostControllers } from '../sets.ts'
+import { hostControllers } from '../controller-sets.ts'
 import type { StatefulSet } from './objects.ts'
 
 const host = (): Promise<LoopCluster> => loopCluster(hostControllers({ ...FACTS, nodes: 2 }))

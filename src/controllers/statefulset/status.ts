@@ -1,5 +1,5 @@
 /** The status of a StatefulSet, and which pods a roll-out takes next. Pure. */
-import { scaledValue } from '../deployment/maths.ts'
+import { scaledValue } from '../deployment/replica-math.ts'
 import type { Pod } from '../objects.ts'
 import { isAvailable, isReady } from '../pods.ts'
 import type { StatefulSet, StatefulSetStatus } from './objects.ts'

@@ -2,7 +2,7 @@
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { isReason } from '../../machinery/status.ts'
-import type { CertificateAuthority } from '../authority.ts'
+import type { CertificateAuthority } from '../certificate-authority.ts'
 import type { ControllerFactory } from '../contract.ts'
 import { keyOf, splitKey } from '../meta.ts'
 

@@ -1,6 +1,6 @@
 /** Binds claims to volumes, and requests provisioning when no volume matches. Upstream: persistentvolume-binder. */
 import { findNewestDefault } from '../../apiserver/admission/defaults/class.ts'
-import { VIEW_ANNOTATION } from '../../apiserver/allowance/contract.ts'
+import { VIEW_ANNOTATION } from '../../apiserver/cluster-quota/contract.ts'
 import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { FACTS, loopCluster, type LoopCluster } from '../fixture.ts'
-import { hostControllers } from '../sets.ts'
+import { hostControllers } from '../controller-sets.ts'
 
 const { persistentvolumeclaims, persistentvolumes, storageclasses } = resources
 

@@ -1,6 +1,6 @@
 /** Whether a value fits its schema, in upstream's words. */
 import { elementText, indexElement } from './element.ts'
-import { goPlain, goSyntax, goTypeName, isMap } from './gotext.ts'
+import { goPlain, goSyntax, goTypeName, isMap } from './go-format.ts'
 import type { ListSchema, MapSchema, Scalar, Schema } from './schema.ts'
 import { elementOf } from './schema.ts'
 import type { TypedProblem } from './walk.ts'

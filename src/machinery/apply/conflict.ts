@@ -4,7 +4,7 @@ import type { StatusCause, StatusError } from '../status.ts'
 import { pathText } from './element.ts'
 import type { FieldSet } from './fieldset/fieldset.ts'
 import { goQuote } from '../quote.ts'
-import { compareText } from './gotext.ts'
+import { compareText } from './go-format.ts'
 import type { Manager } from './managed.ts'
 
 /** What one manager manages of what would change. */

@@ -2,7 +2,7 @@
 import type { SchemaProps } from '../schema/index.ts'
 import { builtinSchema } from './builtin.ts'
 import { fieldElement } from './element.ts'
-import { isMap } from './gotext.ts'
+import { isMap } from './go-format.ts'
 import type { FieldSchema, ListSchema, MapSchema, Schema } from './schema.ts'
 import { ANY_SCALAR, BOOLEAN, DEDUCED, NUMERIC, STRING, UNTYPED, structSchema } from './schema.ts'
 

@@ -1,6 +1,6 @@
 /** One step of a field path: a field, the keys of a list item, a value of a set, or an index. */
 import { goQuote } from '../quote.ts'
-import { compareText, goJson, isMap, isScalar } from './gotext.ts'
+import { compareText, goJson, isMap, isScalar } from './go-format.ts'
 import { parseJson } from '../codec/json.ts'
 
 /** The keys of a list item by name, in order. */

@@ -5,7 +5,7 @@
 import type { FieldSet } from './fieldset/fieldset.ts'
 import type { FieldsV1 } from './fieldset/fields-v1.ts'
 import { decodeFields, encodeFields, fieldsText, sharedFields } from './fieldset/fields-v1.ts'
-import { compareText, isMap } from './gotext.ts'
+import { compareText, isMap } from './go-format.ts'
 
 export type Operation = 'Apply' | 'Update'
 

@@ -1,7 +1,7 @@
 /** Takes fields out of a value, or all but some. */
 import { setOwn } from '../codec/exact.ts'
 import type { FieldSet } from './fieldset/fieldset.ts'
-import { isMap } from './gotext.ts'
+import { isMap } from './go-format.ts'
 import type { ListSchema, MapSchema, Schema } from './schema.ts'
 import { UNTYPED, elementOf, fieldSchema } from './schema.ts'
 import { elementAt, formOf } from './walk.ts'

@@ -3,13 +3,13 @@
  * have the same shape, so creating any of them owns the same fields. Recognizing a shape takes one walk and no
  * allocation.
  *
- * Other caches exploit templates too: a pod spec is validated once (`kinds/pod/accepted.ts`), an update of values that
- * the writer already owns changes only the manager's timestamp (`steady.ts`), and field sets are encoded once. Without
+ * Other caches exploit templates too: a pod spec is validated once (`kinds/pod/valid-spec-cache.ts`), an update of values that
+ * the writer already owns changes only the manager's timestamp (`value-only-update.ts`), and field sets are encoded once. Without
  * them, a create would cost twice as much and a status patch 1.5 times as much. For the same reason, all pods of a
  * service account get the same token volume name: their specs then serialize identically.
  */
 import { equalJson } from '../equality.ts'
-import { isMap, isScalar } from './gotext.ts'
+import { isMap, isScalar } from './go-format.ts'
 import type { ListSchema, MapSchema, Schema } from './schema.ts'
 import { UNTYPED, fieldSchema } from './schema.ts'
 import { hasForms, listOf, mapOf, member } from './walk.ts'

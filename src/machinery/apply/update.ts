@@ -3,10 +3,10 @@ import { fieldSetOf } from './fieldset/fieldset.ts'
 import type { FieldSet } from './fieldset/fieldset.ts'
 import type { Manager, ManagerName, Managers } from './managed.ts'
 import { compareTimes, managerId } from './managed.ts'
-import { compareText } from './gotext.ts'
+import { compareText } from './go-format.ts'
 import type { Ignored } from './ownership.ts'
 import { reconciled, removeOwnership } from './ownership.ts'
-import { detectValueOnlyUpdate } from './steady.ts'
+import { detectValueOnlyUpdate } from './value-only-update.ts'
 import type { Typed, Versions } from './versions.ts'
 
 /** Metadata fields that the server maintains and that have no manager. */

@@ -1,7 +1,7 @@
 /** Shared helpers for walking typed values: the form of a value, and the identity of list items. */
 import type { PathElement } from './element.ts'
 import { keyElement, valueElement } from './element.ts'
-import { isMap, isScalar } from './gotext.ts'
+import { isMap, isScalar } from './go-format.ts'
 import type { ListSchema, Schema } from './schema.ts'
 
 /** A value that does not fit its schema, at a path. */

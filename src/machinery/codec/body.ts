@@ -10,7 +10,7 @@ import { type Decoded, decodeJson, decodeJsonBytes, jsonTypeOf, strictProblems }
 import { BODY_MEDIA_TYPES, type BodyFormat, CUSTOM_BODY_MEDIA_TYPES, formatOf } from './media.ts'
 import { type Emptied, type JsonObject, normalize } from './normalize.ts'
 import { decodeEnvelope, decodeMessage, specOf, withoutSpec } from './protobuf.ts'
-import { specIn, withKnownSpec } from './specs.ts'
+import { specIn, withKnownSpec } from './spec-cache.ts'
 import { decodeYaml } from './yaml/read.ts'
 
 /** What a request must hold. */

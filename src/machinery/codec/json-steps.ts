@@ -5,7 +5,7 @@
  */
 import type { Steps } from '../schema/steps.ts'
 import { setOwn } from './exact.ts'
-import { WIDE_OBJECT_KEYS, sealWithKeys, keysOf } from './wide.ts'
+import { WIDE_OBJECT_KEYS, sealWithKeys, keysOf } from './key-cache.ts'
 
 /** Values or members of one step: a twentieth of a millisecond. */
 const STRIDE = 128

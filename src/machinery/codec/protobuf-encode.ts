@@ -2,10 +2,10 @@
  * Encoding to protobuf by the type table, byte for byte as upstream's generated code does: fields by number, map keys
  * sorted, every field that is not a pointer written even when it is zero. The last field is written first.
  */
-import { takeText } from '../text.ts'
+import { takeText } from '../json-text-cache.ts'
 import type { TypeInfo } from '../types/table.ts'
 import { typeTable } from '../types/index.ts'
-import { ReverseWriter } from './back-writer.ts'
+import { ReverseWriter } from './reverse-writer.ts'
 import { jsonTypeOf } from './json.ts'
 import type { JsonObject } from './normalize.ts'
 import { type Plan, type Slot, elementPlan } from './plan.ts'

@@ -2,7 +2,7 @@
 import { coreFields, metaFields } from './core-fields.ts'
 import { condition, type Fields } from './fields.ts'
 import { podFields } from './pod-fields.ts'
-import { findDescriptions } from './words/text.ts'
+import { findDescriptions } from './field-docs/text.ts'
 
 interface Described {
   readonly about: string

@@ -3,7 +3,7 @@
  * (openapiv2/OpenAPIv2.proto, openapiv3/OpenAPIv3.proto), as far as the documents here have such fields. What other
  * servers publish may be anything: values that a field cannot have are left out.
  */
-import { ReverseWriter } from '../codec/back-writer.ts'
+import { ReverseWriter } from '../codec/reverse-writer.ts'
 import { WireType } from '../codec/wire.ts'
 
 type Value = Readonly<Record<string, unknown>>

@@ -1,5 +1,5 @@
 /** Validation by a structural schema, in the words of upstream's validator (go-openapi's, mapped to field errors). */
-import { goFloat } from '../cel/gotext.ts'
+import { goFloat } from '../cel/go-format.ts'
 import { equalJson } from '../equality.ts'
 import type { FieldError } from '../field.ts'
 import { invalid, notSupported, required, tooLong, tooMany, typeInvalid } from '../field.ts'

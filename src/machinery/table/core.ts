@@ -1,5 +1,5 @@
 /** Tables of the core group other than pods, and of discovery.k8s.io. */
-import { keysOf } from '../codec/wide.ts'
+import { keysOf } from '../codec/key-cache.ts'
 import { ageOf } from '../duration.ts'
 import type { KubeObject } from '../object.ts'
 import { quantityText } from './quantity-cell.ts'

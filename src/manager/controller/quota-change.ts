@@ -1,6 +1,6 @@
 /** Reports a quota that the host administrator has lowered below what a virtual cluster already uses. Nothing is deleted for it. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isMirroredFromHost, CLUSTER_QUOTA_NAME, type Amounts } from '../../apiserver/allowance/contract.ts'
+import { isMirroredFromHost, CLUSTER_QUOTA_NAME, type Amounts } from '../../apiserver/cluster-quota/contract.ts'
 import type { Client } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
@@ -8,7 +8,7 @@ import { equalJson } from '../../machinery/equality.ts'
 import { isReason } from '../../machinery/status.ts'
 import { quantities } from '../../machinery/pod-resources.ts'
 import { compareQuantities } from '../../machinery/quantity.ts'
-import { buildWarningEvent } from '../../syncer/engine/warning-events.ts'
+import { buildWarningEvent } from '../../syncer/work/warning-events.ts'
 
 /** The ResourceQuota that shows the usage follows a change of the quota after about half a second. */
 const POLL_MS = 250

@@ -1,7 +1,7 @@
 /** Updates the quota usage, the number of outdated pods and the sync latency in the status of each VirtualCluster. */
 import type { Client } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
-import { CLUSTER_QUOTA_NAME } from '../../apiserver/allowance/contract.ts'
+import { CLUSTER_QUOTA_NAME } from '../../apiserver/cluster-quota/contract.ts'
 import { workloads } from '../../controllers/resources.ts'
 import type { StatusWriter, UsageStatus } from './status-writer.ts'
 import type { VirtualCluster } from '../api/virtual-cluster.ts'

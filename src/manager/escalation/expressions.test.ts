@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { KubeObject } from '../../machinery/object.ts'
-import { controlPlaneCrds } from '../cluster-api/definitions.ts'
+import { controlPlaneCrds } from '../cluster-api/crds.ts'
 import { virtualClusterCrd } from '../api/crd.ts'
 import { describesDefaults, formatCelLiteral } from './defaults.ts'
 import { MATCH_CONDITIONS, VALIDATIONS, VARIABLES } from './expressions.ts'

@@ -1,5 +1,5 @@
 /** Validates and defaults `quota` and `limits` of `spec.isolation` with the rules of ResourceQuota and LimitRange. */
-import type { ClusterQuota } from '../../apiserver/allowance/contract.ts'
+import type { ClusterQuota } from '../../apiserver/cluster-quota/contract.ts'
 import type { FieldError } from '../../machinery/field.ts'
 import { limitRangeRules, resourceQuotaRules } from '../../machinery/kinds/core/limits.ts'
 import type { KindRules } from '../../machinery/kinds/contract.ts'

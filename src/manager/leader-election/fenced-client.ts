@@ -2,7 +2,7 @@
  * A client whose writes happen within the manager's tenure only.
  *
  * Who wakes from a pause writes nothing: two clocks are looked at when a request gets its connection. One of them goes
- * on while the machine sleeps, nobody sets the other (`elector.ts`). `test/manager/holders.test.ts` pauses holders at
+ * on while the machine sleeps, nobody sets the other (`elector.ts`). `test/manager/leader-election.test.ts` pauses holders at
  * random and reads the host's audit log.
  */
 import type { Client } from '../../client/contract.ts'

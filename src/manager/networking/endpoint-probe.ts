@@ -5,7 +5,7 @@
 import { isIP } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import type { Lookup } from '../../apiserver/dial/lookup.ts'
-import type { EgressPolicy } from '../../apiserver/dial/reach.ts'
+import type { EgressPolicy } from '../../apiserver/dial/egress-policy.ts'
 import { connectTls, egressDenied } from '../../apiserver/dial/secure.ts'
 import type { Clock } from '../../client/clock.ts'
 

@@ -1,7 +1,7 @@
 /** Runs the background checks of exposed virtual clusters, and derives the condition `Exposed` from their results. */
 import { isIP } from 'node:net'
 import { createLookup, type Lookup } from '../../apiserver/dial/lookup.ts'
-import { createEgressPolicy, type ReachOptions } from '../../apiserver/dial/reach.ts'
+import { createEgressPolicy, type ReachOptions } from '../../apiserver/dial/egress-policy.ts'
 import type { Clock } from '../../client/clock.ts'
 import type { Client } from '../../client/contract.ts'
 import { parseKubeconfig } from '../../client/kubeconfig.ts'

@@ -4,7 +4,7 @@
  * Proxy requests go to the address that the host reports for the pod or Service. The host's nodes cannot be reached.
  */
 import type { KubeObject } from '../../machinery/object.ts'
-import type { HostPodAccess } from '../../apiserver/connect/elsewhere.ts'
+import type { HostPodAccess } from '../../apiserver/connect/host-pods.ts'
 import type { ServiceResolver } from '../../apiserver/dial/contract.ts'
 import type { UsageSource } from '../../apiserver/usage/contract.ts'
 import type { Streams } from '../../client/streams/streams.ts'

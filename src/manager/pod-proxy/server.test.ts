@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { IncomingMessage } from 'node:http'
 import { test, type TestContext } from 'node:test'
-import type { HostPodAccess } from '../../apiserver/connect/elsewhere.ts'
+import type { HostPodAccess } from '../../apiserver/connect/host-pods.ts'
 import type { PodLog } from '../../apiserver/connect/logs.ts'
 import type { Connection } from '../../client/connection.ts'
 import { Streams } from '../../client/streams/streams.ts'

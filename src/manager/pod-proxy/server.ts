@@ -7,7 +7,7 @@
  * those of packed clusters.
  */
 import { connectOptions } from '../../apiserver/http/connect-options.ts'
-import { buildStreamPath, type HostPodAccess } from '../../apiserver/connect/elsewhere.ts'
+import { buildStreamPath, type HostPodAccess } from '../../apiserver/connect/host-pods.ts'
 import { logOptions, sendLog, type LogQuery, type LogSource } from '../../apiserver/connect/logs.ts'
 import { isUpgradeRequest, withConnection } from '../../apiserver/connect/proxy.ts'
 import type { Handler } from '../../apiserver/exchange.ts'

@@ -1,6 +1,6 @@
 /** Resolves the Services that a tenant's API server calls to the corresponding host Services, whose pods run on the host. */
 import type { Address, ServiceResolver } from '../../apiserver/dial/contract.ts'
-import { connectionRefused } from '../../apiserver/dial/failure.ts'
+import { connectionRefused } from '../../apiserver/dial/errors.ts'
 import { endpointResolver } from '../../apiserver/dial/services.ts'
 import type { Client } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'

@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads'
 import { ownFile } from '../../machinery/own-file.ts'
 import { StoreError } from '../error.ts'
-import type { WorkerLike } from './here.ts'
+import type { WorkerLike } from './in-process.ts'
 import type { DatabaseOptions, Failure, Reply, Request } from './protocol.ts'
 
 type ReplyTo<T extends Request['type']> = Extract<
@@ -58,7 +58,7 @@ export class DatabaseThread {
   ): Promise<DatabaseThread> {
     const thread = new DatabaseThread(options, loopCommits, onTrouble)
     if (loopCommits === 0) thread.#worker = thread.#newThread()
-    else thread.#worker = thread.#listen(new (await import('./here.ts')).InProcessWorker(options))
+    else thread.#worker = thread.#listen(new (await import('./in-process.ts')).InProcessWorker(options))
     try {
       await thread.#nextReply()
       return thread

@@ -1,18 +1,18 @@
 /** Periodically compares all tenant objects with the host, to find the changes that watch events have missed. */
 import { setImmediate as yieldToOthers } from 'node:timers/promises'
 import { every, type Clock } from '../../client/clock.ts'
-import { TimeBudget } from '../../client/stretches.ts'
+import { TimeBudget } from '../../client/time-budget.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { HostWatch } from './host-watch.ts'
 import type { Host } from '../host/host.ts'
-import { revisionOf, statesOf, type Revisions } from '../host/pairs.ts'
+import { revisionOf, statesOf, type Revisions } from '../host/synced-revisions.ts'
 import { identityOf } from '../identity.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import type { HostContext } from '../lifecycle/host-context.ts'
-import type { Queues } from './queues.ts'
+import type { Queues } from '../work/queues.ts'
 import { copiesCrds } from '../policy/host-rules.ts'
 import type { Session } from '../tenant/session.ts'
-import { queueRenewals, type Projected } from '../resources/projected/projected.ts'
+import { queueRenewals, type Projected } from '../lifecycle/projected/projected.ts'
 import type { HooksOf } from '../lifecycle/hooks.ts'
 
 /** Time budget of a resync in one event-loop tick, small enough not to delay other work. */

@@ -5,7 +5,7 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import type { TenantView } from '../types.ts'
 import { DOMAIN, identityOf } from '../identity.ts'
-import { toTenantEvent } from '../resources/event.ts'
+import { toTenantEvent } from '../translate/event.ts'
 import type { SyncedKind } from '../resources/registry.ts'
 import { translateLabelKey } from '../translate/metadata.ts'
 import { isOwnershipKey } from '../policy/host-keys.ts'

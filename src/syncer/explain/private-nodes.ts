@@ -4,7 +4,7 @@
  */
 import type { Client } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
-import { isMirroredNode } from '../../apiserver/home.ts'
+import { isMirroredNode } from '../../apiserver/mixed-nodes.ts'
 import { resources } from '../../client/resources.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import type { SyncedKind, Kinds } from '../resources/registry.ts'

@@ -12,7 +12,7 @@ import type { Tenant } from '../types.ts'
 import { annotations } from '../identity.ts'
 import { isOffered } from '../resources/custom-resource.ts'
 import { isMirroredTo } from './objects.ts'
-import { GATEWAY_API_GROUP } from '../resources/gateway/shape.ts'
+import { GATEWAY_API_GROUP } from '../resources/gateway/field-allowlist.ts'
 import { copiesCrds, allowsGateways, type HostRules } from '../policy/host-rules.ts'
 import {
   SNAPSHOT_API_GROUP,

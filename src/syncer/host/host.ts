@@ -11,7 +11,7 @@ import { annotations, identityOf, labels, MANAGED_SELECTOR } from '../identity.t
 import { endpointSlices } from '../resources/endpoint-slice.ts'
 import { isIsolationPolicyName } from '../resources/network-policy.ts'
 import { lacksRenamedLabels } from '../translate/metadata.ts'
-import { listExtendedResources } from '../from-host/nodes/resources.ts'
+import { listExtendedResources } from '../translate/node-resources.ts'
 import type { ConcurrencyLimiter } from '../throttle/concurrency-limiter.ts'
 import {
   descriptors,
@@ -25,7 +25,7 @@ import {
 } from '../resources/registry.ts'
 import { NodesOfPods } from './nodes-of-pods.ts'
 import { EMPTY_INFORMER, OptionalInformer } from './optional-informer.ts'
-import { statesOf } from './pairs.ts'
+import { statesOf } from './synced-revisions.ts'
 import { getReferences } from '../resources/pod/references.ts'
 import type { HostRules } from '../policy/host-rules.ts'
 import { HostStorage, isStorageKind } from '../resources/storage/host-storage.ts'

@@ -1,6 +1,6 @@
 /** Explains why an object has no translation yet, by naming what its kind depends on. */
 import type { KubeObject } from '../../machinery/object.ts'
-import { delayed, waitsFor, type Blocker } from '../engine/pending/blocker.ts'
+import { delayed, waitsFor, type Blocker } from '../work/blocker.ts'
 import { endpointSlices } from '../resources/endpoint-slice.ts'
 import { getAwaitedResources, waitsForScheduler } from '../resources/pod/binding.ts'
 import type { SyncedKind } from '../resources/registry.ts'

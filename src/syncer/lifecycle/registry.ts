@@ -1,17 +1,17 @@
 /** The lifecycle hooks of each synced kind. A kind that is not listed here needs only its translation. */
 import type { InformerEvent } from '../../client/contract.ts'
-import type { NodeWriter } from '../from-host/nodes/writer.ts'
+import type { NodeWriter } from './node-writer.ts'
 import { identityOf, type Identity } from '../identity.ts'
 import { isIsolationPolicyName } from '../resources/network-policy.ts'
 import { checkClaimLimits } from '../resources/pod/outdated.ts'
 import type { SyncedKind } from '../resources/registry.ts'
-import type { Retention } from '../resources/storage/retention.ts'
+import type { Retention } from './storage/retention.ts'
 import type { Session } from '../tenant/session.ts'
 import type { HookContext, HooksOf, LifecycleHooks } from './hooks.ts'
 import { createPodHooks } from './pod/hooks.ts'
 import type { LegacyPods } from './pod/legacy-pods.ts'
 import { createServiceHooks } from './service/hooks.ts'
-import type { ServiceRequests } from '../resources/service/requests.ts'
+import type { ServiceRequests } from './service/requests.ts'
 import type { StorageKind } from '../types.ts'
 
 /** The stateful parts that only some kinds use. */

@@ -7,7 +7,7 @@
  * Each address is checked on the host before it is synced, again when a pod acquires or releases it, and every ten
  * minutes. A rejected address is not synced and causes an event.
  */
-import { extractEmbeddedIPv4, createEgressPolicy } from '../../apiserver/dial/reach.ts'
+import { extractEmbeddedIPv4, createEgressPolicy } from '../../apiserver/dial/egress-policy.ts'
 import type { Client, Informer } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import { formatAddress, maskAddress, parseAddress, parsePrefix } from '../../machinery/ip.ts'

@@ -2,7 +2,7 @@
  * The isolation policy that the host administrator sets for one virtual cluster's pods. A tenant can tighten it but not
  * relax it.
  */
-import type { ClusterQuota } from '../../apiserver/allowance/contract.ts'
+import type { ClusterQuota } from '../../apiserver/cluster-quota/contract.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import type { Level } from '../../machinery/podsecurity/policy.ts'
 import type { Pod, PodSpec } from '../../machinery/types/generated/kinds.ts'

@@ -5,7 +5,7 @@
 import { DOMAIN, labels } from '../identity.ts'
 import { intersectBlocks, covers, subtractRanges, type IpBlock } from './ip-blocks.ts'
 import type { NetworkPolicyPeer, NetworkPolicyPort, NetworkPolicySpec } from '../../machinery/types/kinds.ts'
-import type { DeepReadonly } from '../translate/deep-readonly.ts'
+import type { DeepReadonly } from './deep-readonly.ts'
 
 type Rules<Side extends 'ingress' | 'egress'> = NonNullable<PolicySpec[Side]>
 

@@ -3,7 +3,7 @@
  * References to other objects are translated at the paths that the rule lists. All other fields are copied unchanged.
  *
  * Each rule yields an ordinary descriptor (see ./registry.ts). Secrets that the host controller generates get their own
- * host names and are copied to the tenant when the status changes (../from-host/generated-secrets.ts). The syncer then
+ * host names and are copied to the tenant when the status changes (../lifecycle/generated-secrets.ts). The syncer then
  * labels them and receives their changes through its label selector, so it does not watch all Secrets of the host.
  */
 import { copyJson } from '../../apiserver/registry/json.ts'
@@ -15,7 +15,7 @@ import { translateGenerations } from '../translate/generation.ts'
 import type { CustomRule, CustomRules } from '../policy/custom-resource-rules.ts'
 import { matches } from '../policy/host-rules.ts'
 import { isCopiedFromHost } from '../identity.ts'
-import { translateMessage } from './event.ts'
+import { translateMessage } from '../translate/event.ts'
 
 type Json = Record<string, unknown>
 

@@ -1,7 +1,7 @@
 /** Translates a tenant object of any kind: the kind's own translation, then the syncer's metadata. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { applyMetadata } from '../translate/last-applied.ts'
-import { recordFields } from '../translate/merge/host-additions.ts'
+import { recordFields } from './host-additions.ts'
 import type { TenantView } from '../types.ts'
 import { kindsOf, SYNCED_ON_REFERENCE, type SyncedKind } from './registry.ts'
 

@@ -15,7 +15,7 @@ import {
   type Kinds,
   type SyncedKind,
 } from '../resources/registry.ts'
-import { getHostNameKeys } from '../policy/ingress-hosts.ts'
+import { getHostNameKeys } from '../host/ingress-hosts.ts'
 import { EMPTY_INFORMER, OptionalInformer } from '../host/optional-informer.ts'
 import { PodsOnHost } from './pods-on-host.ts'
 import type { HostRules } from '../policy/host-rules.ts'

@@ -21,7 +21,7 @@ import {
   parseCertificateKey,
   type CertificateUse,
 } from '../resources/projected/certificate-use.ts'
-import { findTenantVolume } from '../resources/storage/own-volumes.ts'
+import { findTenantVolume } from '../resources/storage/tenant-volumes.ts'
 import { contentName, getDefaultVolumeName } from '../resources/storage/mirrored-volume.ts'
 import { parseTokenKey, tokenKey, tokenUses, type TokenUse } from '../resources/projected/token-use.ts'
 import { parseTrustKey, trustKey, trustUses, type TrustUse } from '../resources/projected/trust-use.ts'

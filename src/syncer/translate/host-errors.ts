@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors, StatusError, type Status } from '../../machinery/status.ts'
 import type { Tenant } from '../types.ts'
-import { translateMessage } from '../resources/event.ts'
+import { translateMessage } from './event.ts'
 
 /** Matches an RBAC denial, which names the manager's user on the host: `… is forbidden: User "x" cannot create …`. */
 const RBAC_DENIAL_PATTERN = /is forbidden: User "/

@@ -16,7 +16,7 @@ import { parseJson } from '../../machinery/codec/json.ts'
 
 const FORMAT_VERSION = '2'
 
-/** A fingerprint of the body that was written last: see merge/host-additions.ts. */
+/** A fingerprint of the body that was written last: see syncer/resources/host-additions.ts. */
 export const FIELDS_ANNOTATION = `${DOMAIN}/fields`
 
 /** Whether a host object is in the legacy format. The syncer does not convert such objects. */

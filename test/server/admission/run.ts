@@ -1,7 +1,7 @@
 /** Runs scenarios against a server and records its responses. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { SendRaw } from '../../support/ask.ts'
+import type { SendRaw } from '../../support/raw-request.ts'
 import { eventually } from '../../support/eventually.ts'
 import type { Policy, Request, Scenario } from './scenario.ts'
 import { slug } from './scenario.ts'

@@ -1,7 +1,7 @@
 /** Runs the webhook scenarios against any API server. answers.oracle.json holds kube-apiserver's responses. */
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { DialPools } from '../../../src/apiserver/dial/dialler.ts'
+import { DialPools } from '../../../src/apiserver/dial/dialer.ts'
 import { parseKubeconfig } from '../../../src/client/kubeconfig.ts'
 import { createCa } from '../../../src/machinery/pki/certificate.ts'
 import { eventually } from '../../support/eventually.ts'

@@ -1,6 +1,6 @@
 /** Removes the parts of a response that vary between servers and runs. */
 import { load } from 'js-yaml'
-import type { RawResponse } from '../../support/ask.ts'
+import type { RawResponse } from '../../support/raw-request.ts'
 
 const COMPARED = [
   'access-control-allow-origin',

@@ -7,7 +7,7 @@ import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
 import type { MatchResources } from './resources.ts'
 import { matchResources } from './resources.ts'
 import type { Rule } from './rules.ts'
-import { RequestView } from './view.ts'
+import { RequestView } from './request-view.ts'
 
 /** Requests that the chain of a cluster saw. */
 async function seenBy(work: (cluster: TestCluster) => Promise<unknown>): Promise<RequestView[]> {

@@ -1,7 +1,7 @@
 /** Builds the AdmissionRequest that webhooks receive and CEL expressions read, without the objects. */
 import type { ServedResource, UserInfo } from '../../contract.ts'
-import type { RequestView } from './view.ts'
-import { kindOf } from './view.ts'
+import type { RequestView } from './request-view.ts'
+import { kindOf } from './request-view.ts'
 
 /** `resource` and `matched`: the resources that `resource` and `kind` name. Empty fields are absent, as in Go. */
 export function buildAdmissionRequest(view: RequestView, resource: ServedResource, matched: ServedResource): object {

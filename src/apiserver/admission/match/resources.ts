@@ -4,7 +4,7 @@ import type { LabelSelectorObject } from '../../../machinery/selector/labels.ts'
 import type { Rule } from './rules.ts'
 import { matchRules } from './rules.ts'
 import { matchesNamespace, matchesObject } from './selectors.ts'
-import type { RequestView } from './view.ts'
+import type { RequestView } from './request-view.ts'
 
 /** As stored, with defaults. */
 export interface MatchResources {

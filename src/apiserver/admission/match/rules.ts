@@ -1,7 +1,7 @@
 /** Matches the rules of webhooks and policies against a request. */
 import type { ServedResource } from '../../contract.ts'
-import type { RequestView } from './view.ts'
-import { listEquivalentResources, isNamespaces } from './view.ts'
+import type { RequestView } from './request-view.ts'
+import { listEquivalentResources, isNamespaces } from './request-view.ts'
 
 /** A RuleWithOperations, or a NamedRuleWithOperations, as it is stored. */
 export interface Rule {

@@ -3,8 +3,8 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { LabelSelector, LabelSelectorObject } from '../../../machinery/selector/labels.ts'
 import { isEverything, labelSelectorOf, matchesLabels } from '../../../machinery/selector/labels.ts'
 import { errors } from '../../../machinery/status.ts'
-import type { RequestView } from './view.ts'
-import { isNamespaces } from './view.ts'
+import type { RequestView } from './request-view.ts'
+import { isNamespaces } from './request-view.ts'
 
 /** Stored objects are shared and never change, so that their selectors are read once. */
 const parsed = new WeakMap<LabelSelectorObject, LabelSelector>()

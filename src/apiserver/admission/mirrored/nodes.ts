@@ -2,7 +2,7 @@
 import { equalJson } from '../../../machinery/equality.ts'
 import { isExtended } from '../../../machinery/kinds/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import { VIEW_ANNOTATION } from '../../allowance/contract.ts'
+import { VIEW_ANNOTATION } from '../../cluster-quota/contract.ts'
 import { findChangedField } from './fields.ts'
 
 /** The syncer lists in these annotations, with commas, what the node has from the host. */

@@ -4,11 +4,11 @@
  */
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import { VIEW_ANNOTATION } from '../../allowance/contract.ts'
+import { VIEW_ANNOTATION } from '../../cluster-quota/contract.ts'
 import { PROCESS_USER, SYNCER_USER } from '../../authn/engine.ts'
 import { warn } from '../../registry/core.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
-import { admissionDenied } from '../refusal.ts'
+import { admissionDenied } from '../errors.ts'
 import { findChangedField } from './fields.ts'
 import { checkNodeUpdate } from './nodes.ts'
 import { checkClaimUpdate, checkVolumeDeletion, checkVolumeUpdate, isVolumeResource } from './volumes.ts'

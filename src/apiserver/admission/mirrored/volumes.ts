@@ -1,12 +1,12 @@
 /**
  * A tenant may change the metadata and the policy of a mirrored PersistentVolume or VolumeSnapshotContent, and its reference
- * once the claim or snapshot is gone. syncer/resources/storage/retention.ts acts on these changes.
+ * once the claim or snapshot is gone. syncer/lifecycle/storage/retention.ts acts on these changes.
  */
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { ResourceInfo } from '../../../machinery/types/table.ts'
-import { isMirroredFromHost, VIEW_ANNOTATION } from '../../allowance/contract.ts'
-import { RETAINABLE, type Retainable } from '../../allowance/retained.ts'
+import { isMirroredFromHost, VIEW_ANNOTATION } from '../../cluster-quota/contract.ts'
+import { RETAINABLE, type Retainable } from '../../cluster-quota/retained.ts'
 import { warn } from '../../registry/core.ts'
 import type { AdmissionRequest } from '../contract.ts'
 import { findChangedField } from './fields.ts'

@@ -2,8 +2,8 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import type { AdmissionRequest } from '../contract.ts'
-import { admissionDenied } from '../refusal.ts'
-import { isNodeAuthorized } from './ask.ts'
+import { admissionDenied } from '../errors.ts'
+import { isNodeAuthorized } from './extra-permissions.ts'
 
 const MIRROR = 'kubernetes.io/config.mirror'
 const quoted = (text: unknown): string => JSON.stringify(text ?? '')

@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { AdmissionRequest } from '../contract.ts'
-import { admissionDenied } from '../refusal.ts'
+import { admissionDenied } from '../errors.ts'
 
 /** Labels under Kubernetes' own domains that kubelets set. */
 const OWN: ReadonlySet<string> = new Set([

@@ -4,11 +4,11 @@
  */
 import type { UserInfo } from '../../contract.ts'
 import type { AdmissionPlugin, AdmissionRequest } from '../contract.ts'
-import { admissionDenied } from '../refusal.ts'
+import { admissionDenied } from '../errors.ts'
 import { checkPodCertificate } from './certificates.ts'
 import { checkNode } from './node.ts'
 import { checkEviction, checkPod, checkPodStatus } from './pod.ts'
-import { checkClaimStatus, checkCsiNode, checkLease, checkCertificateRequest, checkSlice } from './small.ts'
+import { checkClaimStatus, checkCsiNode, checkLease, checkCertificateRequest, checkSlice } from './other-kinds.ts'
 import { checkToken } from './token.ts'
 
 const PREFIX = 'system:node:'

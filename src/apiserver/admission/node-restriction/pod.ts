@@ -5,7 +5,7 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { AdmissionRequest } from '../contract.ts'
-import { admissionDenied } from '../refusal.ts'
+import { admissionDenied } from '../errors.ts'
 import { findApiReference } from './reference.ts'
 
 const MIRROR = 'kubernetes.io/config.mirror'

@@ -4,8 +4,8 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import type { AdmissionRequest } from '../contract.ts'
-import { admissionDenied } from '../refusal.ts'
-import { isNodeAuthorized } from './ask.ts'
+import { admissionDenied } from '../errors.ts'
+import { isNodeAuthorized } from './extra-permissions.ts'
 
 export function checkToken(request: AdmissionRequest, node: string): void {
   const { operation, subresource, object, namespace, state } = request

@@ -3,8 +3,8 @@ import type { KubeObject } from '../../../machinery/object.ts'
 import type { Values } from '../../../machinery/policy/evaluate.ts'
 import type { ServedResource } from '../../contract.ts'
 import { buildAdmissionRequest } from '../match/request.ts'
-import type { RequestView } from '../match/view.ts'
-import { isNamespaces } from '../match/view.ts'
+import type { RequestView } from '../match/request-view.ts'
+import { isNamespaces } from '../match/request-view.ts'
 import { authorizerValues } from './authorizer.ts'
 
 /**

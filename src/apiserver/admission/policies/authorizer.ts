@@ -6,7 +6,7 @@ import type { CelAuthorizer } from '../../../machinery/cel/contract.ts'
 import { AuthorizerValue, requestResource } from '../../../machinery/cel/library/authz.ts'
 import type { Attributes, Decision, UserInfo } from '../../contract.ts'
 import type { AdmissionRequest } from '../contract.ts'
-import type { RequestView } from '../match/view.ts'
+import type { RequestView } from '../match/request-view.ts'
 
 type Asked = Parameters<CelAuthorizer['authorize']>[0]
 

@@ -5,11 +5,11 @@ import type { Checked } from '../../../machinery/policy/evaluate.ts'
 import { BINDING_BUDGET, OutOfBudgetError, evaluate } from '../../../machinery/policy/evaluate.ts'
 import { MutationError, configurationOf, operationsOf } from '../../../machinery/policy/mutation.ts'
 import type { ServedResource } from '../../contract.ts'
-import type { RequestView } from '../match/view.ts'
+import type { RequestView } from '../match/request-view.ts'
 import { buildActivation } from './activation.ts'
 import type { CompiledMutating } from './compiled.ts'
 import { replaceObject } from './object.ts'
-import type { Pause } from './slices.ts'
+import type { Pause } from './time-slicing.ts'
 import { applyConfiguration, applyOperations } from './patch.ts'
 
 export interface MutationResult {

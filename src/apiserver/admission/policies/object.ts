@@ -15,9 +15,9 @@ import { setManagers } from '../../registry/write/managers.ts'
 import { orderFields } from '../../registry/stored.ts'
 import { applyDefaults, reshape } from '../../registry/write/strategy.ts'
 import { scale } from '../../subresources/scale.ts'
-import type { RequestView } from '../match/view.ts'
-import { kindOf } from '../match/view.ts'
-import { awaited, type Pause } from './slices.ts'
+import type { RequestView } from '../match/request-view.ts'
+import { kindOf } from '../match/request-view.ts'
+import { awaited, type Pause } from './time-slicing.ts'
 
 /**
  * Decodes `made` in the version of `served` as strictly as a request body, defaults it, and sets it as the request's

@@ -9,7 +9,7 @@ import { MutationError } from '../../../machinery/policy/mutation.ts'
 import { typeTable } from '../../../machinery/types/index.ts'
 import type { ServedResource } from '../../contract.ts'
 import { schemaOf } from '../../registry/write/managers.ts'
-import { kindOf } from '../match/view.ts'
+import { kindOf } from '../match/request-view.ts'
 
 /** The object with an apply configuration merged into it. Shares parts with both. @throws MutationError */
 export function applyConfiguration(

@@ -6,7 +6,7 @@ import type { TestCluster } from '../../registry/fixture.ts'
 import { call, pod, captureStatusError, testCluster } from '../../registry/fixture.ts'
 import { finish } from '../../../machinery/schema/steps.ts'
 import { compiledValidating } from './compiled.ts'
-import { runInTimeSlices } from './slices.ts'
+import { runInTimeSlices } from './time-slicing.ts'
 import { longestTick, slowness, spent } from '../../../machinery/time-fixture.ts'
 
 const GROUP = 'admissionregistration.k8s.io/v1'

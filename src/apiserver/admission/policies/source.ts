@@ -4,7 +4,7 @@
  * Policies are read from the store: each write compares the stored policies and bindings with those that the previous
  * write saw. A change takes effect immediately, there is no cache to lag, and a cluster without policies pays for one
  * lookup. All clusters share compiled policies by their source. Expression cost is computed as upstream does. Work that
- * takes more than a few milliseconds runs in time slices (`slices.ts`) and fails with 504 after ten seconds. Policies
+ * takes more than a few milliseconds runs in time slices (`time-slicing.ts`) and fails with 504 after ten seconds. Policies
  * and webhooks share the code for rules and selectors (`admission/match`).
  */
 import type { KubeObject } from '../../../machinery/object.ts'

@@ -6,7 +6,7 @@ import type { Outcome, Values } from '../../../machinery/policy/evaluate.ts'
 import { BINDING_BUDGET, OutOfBudgetError, evaluate } from '../../../machinery/policy/evaluate.ts'
 import type { CelBudget } from '../../../machinery/cel/contract.ts'
 import type { ServedResource } from '../../contract.ts'
-import type { RequestView } from '../match/view.ts'
+import type { RequestView } from '../match/request-view.ts'
 import { buildActivation } from './activation.ts'
 import type { CompiledValidating } from './compiled.ts'
 

@@ -4,11 +4,11 @@ import type { MatchCondition, Matched } from '../../../machinery/policy/conditio
 import type { Checked, Values } from '../../../machinery/policy/evaluate.ts'
 import type { Steps } from '../../../machinery/schema/steps.ts'
 import type { ServedResource } from '../../contract.ts'
-import type { RequestView } from '../match/view.ts'
+import type { RequestView } from '../match/request-view.ts'
 import type { HookPass } from '../../metrics/admission.ts'
 import { buildActivation } from '../policies/activation.ts'
-import { runInTimeSlices, type Pause } from '../policies/slices.ts'
-import { admissionDenied } from '../refusal.ts'
+import { runInTimeSlices, type Pause } from '../policies/time-slicing.ts'
+import { admissionDenied } from '../errors.ts'
 import type { Hook } from './hook.ts'
 
 /** Characters of expressions that are kept compiled for all clusters together. */

@@ -16,7 +16,7 @@ import { StoredConfigurations } from '../match/configured.ts'
 import type { Rule } from '../match/rules.ts'
 import { matchRules } from '../match/rules.ts'
 import { matchesNamespace, matchesObject } from '../match/selectors.ts'
-import type { RequestView } from '../match/view.ts'
+import type { RequestView } from '../match/request-view.ts'
 
 /** One webhook of a configuration. */
 export interface Hook {

@@ -1,7 +1,7 @@
 /** The AdmissionReview that a webhook is sent, as JSON. */
 import type { ServedResource } from '../../contract.ts'
 import { buildAdmissionRequest } from '../match/request.ts'
-import type { VersionedObjects, RequestView } from '../match/view.ts'
+import type { VersionedObjects, RequestView } from '../match/request-view.ts'
 
 /** JSON of objects that several webhooks are sent: of one view, until it is changed. */
 const texts = new WeakMap<VersionedObjects, string>()

@@ -2,15 +2,15 @@
 import { errors } from '../../../machinery/status.ts'
 import type { ServedResource } from '../../contract.ts'
 import type { AdmissionPlugin } from '../contract.ts'
-import { RequestView } from '../match/view.ts'
+import { RequestView } from '../match/request-view.ts'
 import type { WebhookCaller } from './call.ts'
 import { evaluateMatchConditions } from './conditions.ts'
 import { isExempt } from './exempt.ts'
 import { WebhookCallError, failedClosed } from './failure.ts'
 import type { Hook } from './hook.ts'
 import { matchByRules, matchBySelectors, getWebhooks } from './hook.ts'
-import { recordWebhookCall } from './measure.ts'
-import { isPastDeadline, TIMED_OUT } from './time.ts'
+import { recordWebhookCall } from './metrics.ts'
+import { isPastDeadline, TIMED_OUT } from './deadline.ts'
 
 const FAILED_OPEN = 'failed-open.validating.webhook.admission.k8s.io/'
 

@@ -5,7 +5,7 @@ import type { KubeObject, ObjectMeta } from '../../../machinery/object.ts'
 import { errors } from '../../../machinery/status.ts'
 import type { Definition } from '../../crd/definition.ts'
 import { terminatingDefinition } from '../../crd/status.ts'
-import { dependentsOf } from '../facts.ts'
+import { dependentsOf } from '../kind-defaults.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
 const NAMESPACES = 'core/namespaces/'

@@ -27,7 +27,7 @@ import {
   toJobTarget,
   stringifyLarge,
   isNormalized,
-} from '../../large/many.ts'
+} from '../../large/offload.ts'
 import { runOnWorker } from '../../large/thread.ts'
 import type { Core, Versioned } from '../core.ts'
 import { warn } from '../core.ts'

@@ -20,7 +20,7 @@ import {
   parseLarge,
   toJobTarget,
   stringifyLarge,
-} from '../../large/many.ts'
+} from '../../large/offload.ts'
 import { runOnWorker } from '../../large/thread.ts'
 import { type Core, type Versioned, warn } from '../core.ts'
 import { copyJson } from '../json.ts'

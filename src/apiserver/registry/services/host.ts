@@ -4,7 +4,7 @@
  *
  * The host Service is made with the uid that the tenant's will have. What the host refuses, the tenant is refused in
  * the same words. If the write fails, the host Service goes again; what a crash leaves has no twin and goes with the
- * next look. The request lends its seat, and waits in a fair queue of its own (`syncer/resources/service/requests.ts`).
+ * next look. The request lends its seat, and waits in a fair queue of its own (`syncer/lifecycle/service/requests.ts`).
  * Updates ask only for what the Service does not have yet. Dedicated virtual clusters ask over the channel to the
  * manager.
  *

@@ -6,7 +6,7 @@
  * converts, somebody waits for {@link converted} first; everything else stays synchronous and pays nothing.
  *
  * Webhooks convert in pieces of 500 objects or 1 MiB. A watch keeps its order in a line of its own
- * (`conversion-line.ts`) and ends with an ERROR event when the webhook fails. A definition is emptied, and the garbage
+ * (`conversion-queue.ts`) and ends with an ERROR event when the webhook fails. A definition is emptied, and the garbage
  * collector reads, in the storage version: neither needs the webhook.
  */
 import type { ConversionInput, CustomResource, ServedResource } from '../../contract.ts'

@@ -21,12 +21,12 @@ import { converted } from '../versions/custom-views.ts'
 import type { Core } from '../core.ts'
 import { checkNamespace } from './create.ts'
 import { committed, groupResource, outside, rulesOf, writtenRules } from '../core.ts'
-import { allowsUnconditionalUpdate, hasGeneration } from '../facts.ts'
+import { allowsUnconditionalUpdate, hasGeneration } from '../kind-defaults.ts'
 import { keyOf } from '../key.ts'
-import { entryHasManyMembers, loadLarge } from '../../large/many.ts'
+import { entryHasManyMembers, loadLarge } from '../../large/offload.ts'
 import { sameManagers, setManagers, trackWrite } from './managers.ts'
 import { isFinished } from '../delete/deletion.ts'
-import { validateOnWorker } from './problems.ts'
+import { validateOnWorker } from './validate-large.ts'
 import { runStepsForTenant } from '../steps.ts'
 import {
   addWarnings,
@@ -43,7 +43,7 @@ import {
   reshape,
 } from './strategy.ts'
 import { createEncoder, orderFields, orderedMeta, createReencoder, sideWrites, synthetic } from '../stored.ts'
-import { ObjectWrite, type Wait } from './way.ts'
+import { ObjectWrite, type Wait } from './object-write.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
 /** What kind of change it is. */

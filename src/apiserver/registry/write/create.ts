@@ -14,7 +14,7 @@ import { convert, stored, versionOf, viewed } from '../versions/convert.ts'
 import type { Core } from '../core.ts'
 import { groupResource, outside, reworded, rulesOf, warn, writtenRules } from '../core.ts'
 import { defaultAccount } from './default-account.ts'
-import { hasGeneration } from '../facts.ts'
+import { hasGeneration } from '../kind-defaults.ts'
 import { keyOf } from '../key.ts'
 import { setManagers, trackWrite } from './managers.ts'
 import {
@@ -27,9 +27,9 @@ import {
   throwIfInvalid,
   reshape,
 } from './strategy.ts'
-import { validateOnWorker } from './problems.ts'
+import { validateOnWorker } from './validate-large.ts'
 import { createEncoder, orderedMeta, sideWrites, synthetic } from '../stored.ts'
-import { ObjectWrite, type Wait } from './way.ts'
+import { ObjectWrite, type Wait } from './object-write.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
 /** How often another name is tried when a generated one is taken. */

@@ -6,7 +6,7 @@ import { tooLarge, type BodyRead } from '../body.ts'
 import type { Limits } from '../limits.ts'
 import { OpenExchange, bodiless, type Peer, type RequestHead } from '../request.ts'
 import { CODE } from './error.ts'
-import type { SendQueue, SendingStream } from './outbox.ts'
+import type { SendQueue, SendingStream } from './send-queue.ts'
 
 /** What an exchange needs of its connection. */
 export interface StreamConnection {

@@ -2,7 +2,7 @@
  * The add-ons that a tenant's own nodes need in addition to a kubelet, named as kubeadm names them. Their configuration
  * is in ConfigMaps, which belong to the tenant once the tenant has changed them.
  */
-import { NODES_LABEL, OWN_NODES } from '../../../apiserver/home.ts'
+import { NODES_LABEL, OWN_NODES } from '../../../apiserver/mixed-nodes.ts'
 import type { ResourceObject } from '../objects.ts'
 
 /** The properties of the virtual cluster that add-ons depend on. */

@@ -1,6 +1,6 @@
 /** The cluster DNS add-on: CoreDNS. */
 import { isIP } from 'node:net'
-import { NODES_LABEL } from '../../../apiserver/home.ts'
+import { NODES_LABEL } from '../../../apiserver/mixed-nodes.ts'
 import { resources } from '../../../client/resources.ts'
 import { hostOf } from '../../../client/url-host.ts'
 import { buildOwnNodeSelector, buildServerEnv, type AddOn, type AddOnFacts } from './contract.ts'

@@ -1,7 +1,7 @@
 /** The set of fields that a value has: what its applier owns. */
 import type { FieldNode } from './fieldset.ts'
 import { EMPTY, FieldSet, fromUnsorted } from './fieldset.ts'
-import { isMap } from '../gotext.ts'
+import { isMap } from '../go-format.ts'
 import type { ListSchema, MapSchema, Schema } from '../schema.ts'
 import { UNTYPED, elementOf } from '../schema.ts'
 import { elementAt, formOf } from '../walk.ts'

@@ -2,11 +2,11 @@
  * FieldsV1: a set of fields as JSON, `{"f:spec":{"f:replicas":{}}}`. A member that has others below it holds `.`.
  * Both directions are remembered, so that what did not change costs nothing and is shared between revisions.
  */
-import { shareText } from '../../text.ts'
+import { shareText } from '../../json-text-cache.ts'
 import { keyText, parseElement } from '../element.ts'
 import type { FieldNode } from './fieldset.ts'
 import { EMPTY, FieldSet, fromUnsorted } from './fieldset.ts'
-import { isMap } from '../gotext.ts'
+import { isMap } from '../go-format.ts'
 
 /** The JSON form of a set. Frozen by convention: it is shared. */
 export interface FieldsV1 {

@@ -5,7 +5,7 @@ import type { Overload } from '../overload.ts'
 import { overload } from '../overload.ts'
 import type { CelMap } from '../values.ts'
 import { Failure, ValueMap } from '../values.ts'
-import { goValue } from '../gotext.ts'
+import { goValue } from '../go-format.ts'
 
 /** A loop's own map is added to in place; another is copied. */
 function writable(c: Context, map: CelMap): ValueMap {

@@ -1,5 +1,5 @@
 /** Optional values. */
-import { goValue } from '../gotext.ts'
+import { goValue } from '../go-format.ts'
 import type { Overload } from '../overload.ts'
 import { overload } from '../overload.ts'
 import {

@@ -1,7 +1,7 @@
 /** CEL's standard functions: sizes, conversions, strings and times. */
 import type { Context } from '../context.ts'
 import { doubleToInt, doubleToUint, checkedUint } from '../numbers.ts'
-import { goFloat } from '../gotext.ts'
+import { goFloat } from '../go-format.ts'
 import type { Implementation, Overload } from '../overload.ts'
 import { overload, typeName } from '../overload.ts'
 import { compileRegex } from '../regex/regex.ts'

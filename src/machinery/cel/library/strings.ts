@@ -1,12 +1,12 @@
 /** Strings: cel-go's functions, counted in code points. */
 import type { Context } from '../context.ts'
-import { goValue } from '../gotext.ts'
+import { goValue } from '../go-format.ts'
 import type { Implementation, Overload } from '../overload.ts'
 import { overload } from '../overload.ts'
 import { isFlat } from '../strings.ts'
 import type { Int } from '../values.ts'
 import { ArrayList, Failure, List } from '../values.ts'
-import { format } from './format-text.ts'
+import { format } from './format-string.ts'
 
 /** The maximum length of a JavaScript string. Longer concatenations are rejected earlier. */
 const MAX_STRING = 1 << 26

@@ -1,6 +1,6 @@
 /** Reading parts of values: a chain of selects is one attribute. */
 import { Context } from '../context.ts'
-import { goValue } from '../gotext.ts'
+import { goValue } from '../go-format.ts'
 import { typeName } from '../overload.ts'
 import { CelMap, Double, Failure, List, NONE, Opaque, Optional, Uint } from '../values.ts'
 import { noOverload } from './steps.ts'

@@ -1,6 +1,6 @@
 /** List and map literals, and constants. */
 import { Context } from '../context.ts'
-import { goValue } from '../gotext.ts'
+import { goValue } from '../go-format.ts'
 import { MutableList, MutableMap } from '../mutable.ts'
 import { CelMap, Double, Failure, List, Optional, Uint, ValueMap, normal } from '../values.ts'
 import { PlanError, quietContext } from './steps.ts'

@@ -3,7 +3,7 @@
  * booleans, as keys too; timestamps stay text; merge keys work), then turned into JSON. One document a body: where
  * upstream reads the first and silently drops the rest, more than one is refused here.
  */
-import { goSyntax } from '../../apply/gotext.ts'
+import { goSyntax } from '../../apply/go-format.ts'
 import { YamlError } from '../../yaml/error.ts'
 import { type MappingNode, type Node, type ScalarNode, readDocument, readDocuments } from '../../yaml/tree.ts'
 import { DecodeError } from '../error.ts'

@@ -8,7 +8,7 @@ import { isSet } from '../json.ts'
 import type { Json } from '../json.ts'
 import { defaultTemplate, fill } from '../pod/defaults.ts'
 import { prepareTemplate } from '../pod/prepare.ts'
-import { toInternalSelector } from '../pod/shown.ts'
+import { toInternalSelector } from '../pod/error-values.ts'
 import { nameWarning, templateWarnings } from '../pod/warnings.ts'
 import {
   atMost100Percent,

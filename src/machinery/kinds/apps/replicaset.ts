@@ -6,7 +6,7 @@ import type { KindRules } from '../contract.ts'
 import type { Json } from '../json.ts'
 import { defaultTemplate, fill } from '../pod/defaults.ts'
 import { prepareTemplate } from '../pod/prepare.ts'
-import { toInternalSelector } from '../pod/shown.ts'
+import { toInternalSelector } from '../pod/error-values.ts'
 import { nameWarning, templateWarnings } from '../pod/warnings.ts'
 import { counts, selectorAndTemplate, withinReplicas } from './workload.ts'
 

@@ -6,7 +6,7 @@ import type { Errors } from '../checks.ts'
 import { isSet, sortedMap } from '../json.ts'
 import type { Json } from '../json.ts'
 import { isEmptySelector, isUsableSelector, selects, validateLabelSelector } from '../labels.ts'
-import { toInternalSelector } from '../pod/shown.ts'
+import { toInternalSelector } from '../pod/error-values.ts'
 import { validateTemplate } from '../pod/validate.ts'
 
 /** A number that is not negative, or a percentage. */

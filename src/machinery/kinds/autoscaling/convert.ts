@@ -3,7 +3,7 @@
  * others, the conditions and the behaviour travel through it in annotations, as upstream's conversion has it.
  */
 import type { KubeObject, StringMap } from '../../object.ts'
-import { newBehavior, newMetrics, newStatuses, oldBehavior, oldMetrics, oldStatuses } from './old-metrics.ts'
+import { newBehavior, newMetrics, newStatuses, oldBehavior, oldMetrics, oldStatuses } from './v1-metrics.ts'
 import { parseJson } from '../../codec/json.ts'
 
 const METRICS = 'autoscaling.alpha.kubernetes.io/metrics'

@@ -6,7 +6,7 @@ import { boundOf, type SchemaProps } from '../../schema/props.ts'
 import { compileRule } from '../../schema/rule.ts'
 import type { Steps } from '../../schema/steps.ts'
 import type { Errors } from '../checks.ts'
-import { toInternalRule } from './shown.ts'
+import { toInternalRule } from './error-values.ts'
 
 /** Upstream's cost units: of one expression as often as it may run, and of all of a schema. */
 const RULE_LIMIT = 10_000_000

@@ -14,7 +14,7 @@ import { conversion } from './conversion.ts'
 import { printerColumn, scale, selectableFields } from './paths.ts'
 import { findSchemaExemptions, unsupported, validateSchema } from './schema.ts'
 import type { SchemaExemptions } from './schema.ts'
-import { toInternalColumns, toInternalFields, toInternalSchema, toInternalSubresources } from './shown.ts'
+import { toInternalColumns, toInternalFields, toInternalSchema, toInternalSubresources } from './error-values.ts'
 import { validateStructural } from './structural.ts'
 import { definitionWarnings } from './warnings.ts'
 

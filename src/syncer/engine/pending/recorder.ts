@@ -9,7 +9,7 @@ import type { Client } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
-import { BLOCKING_REASONS, buildWarningEvent, type EventReason } from '../warning-events.ts'
+import { BLOCKING_REASONS, buildWarningEvent, type EventReason } from '../../work/warning-events.ts'
 import { findTopOwner, ownerReferenceOf } from './owners.ts'
 
 /** For this time, further replicas with the same problem cause no further request about their owner. */

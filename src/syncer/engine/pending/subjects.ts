@@ -5,9 +5,9 @@ import { findVolumeUsers } from '../../lifecycle/pod/volume-users.ts'
 import { translateToHost } from '../../resources/translation.ts'
 import type { Host } from '../../host/host.ts'
 import { identityOf } from '../../identity.ts'
-import { translateMessage } from '../../resources/event.ts'
-import type { Work } from '../queues.ts'
-import { describeError, QUEUED, type Blocker, type Subject } from './blocker.ts'
+import { translateMessage } from '../../translate/event.ts'
+import type { Work } from '../../work/queues.ts'
+import { describeError, QUEUED, type Blocker, type Subject } from '../../work/blocker.ts'
 
 /** Work that puts something on the host for a tenant object. */
 export type TrackedWork = Extract<Work, { what: 'object' | 'token' | 'trust' | 'certificate' }>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { isMirroredNode } from '../../../apiserver/home.ts'
+import { isMirroredNode } from '../../../apiserver/mixed-nodes.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { tenantView } from '../../fixture.ts'
 import {

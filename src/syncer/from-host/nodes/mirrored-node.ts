@@ -6,7 +6,7 @@
  * change. The virtual cluster evicts pods for the tenant's `NoExecute` taints, and the host for its own. A tenant that
  * has a DaemonSet sees every node that accepts its pods.
  */
-import { formatHostTaints, HOST_TAINTS_ANNOTATION, isHostTaint } from '../../../controllers/eviction/given.ts'
+import { formatHostTaints, HOST_TAINTS_ANNOTATION, isHostTaint } from '../../../controllers/eviction/host-taints.ts'
 import type { Node, Taint } from '../../../controllers/objects.ts'
 import { tolerates } from '../../../controllers/scheduler/node-affinity.ts'
 import { equalJson } from '../../../machinery/equality.ts'
@@ -14,9 +14,13 @@ import type { KubeObject, StringMap } from '../../../machinery/object.ts'
 import { annotations, DOMAIN } from '../../identity.ts'
 import { getReservedTaints, matches, type HostRules } from '../../policy/host-rules.ts'
 import type { IsolationPolicy } from '../../policy/isolation.ts'
-import { OWN_RESOURCES } from '../../../controllers/scheduler/own-resources.ts'
+import { OWN_RESOURCES } from '../../../controllers/scheduler/tenant-resources.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
-import { listDeclaredResources, listExtendedResources, HOST_RESOURCES_ANNOTATION } from './resources.ts'
+import {
+  listDeclaredResources,
+  listExtendedResources,
+  HOST_RESOURCES_ANNOTATION,
+} from '../../translate/node-resources.ts'
 
 /** Comma-separated keys of the labels that came from the host. */
 const HOST_LABELS_ANNOTATION = `${DOMAIN}/host-labels`

@@ -1,5 +1,5 @@
 /** Tracks a tenant's changes to its mirrored nodes: cordons, taints, labels and extended resources. */
-import { isMirroredNode, runsOnOwnNodes } from '../../../apiserver/home.ts'
+import { isMirroredNode, runsOnOwnNodes } from '../../../apiserver/mixed-nodes.ts'
 import type { Client, Informer } from '../../../client/contract.ts'
 import { resources } from '../../../client/resources.ts'
 import type { Node, Taint, Toleration } from '../../../controllers/objects.ts'
@@ -7,7 +7,7 @@ import { workloads } from '../../../controllers/resources.ts'
 import { tolerates } from '../../../controllers/scheduler/node-affinity.ts'
 import { equalJson } from '../../../machinery/equality.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import { listDeclaredResources } from './resources.ts'
+import { listDeclaredResources } from '../../translate/node-resources.ts'
 import { getTenantLabels, getTenantTaints } from './mirrored-node.ts'
 import type { LabelledNodes } from '../../types.ts'
 

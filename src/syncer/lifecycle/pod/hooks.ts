@@ -1,6 +1,6 @@
 /** The lifecycle hooks of pods. */
-import { PodDepartures } from '../../resources/pod/departure.ts'
-import type { NodeWriter } from '../../from-host/nodes/writer.ts'
+import { PodDepartures } from './departure.ts'
+import type { NodeWriter } from '../node-writer.ts'
 import type { HookContext, LifecycleHooks } from '../hooks.ts'
 import { createPodPurge } from './shutdown.ts'
 import { createToHostHooks } from './to-host.ts'

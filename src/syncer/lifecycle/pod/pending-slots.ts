@@ -1,4 +1,4 @@
-import type { Queues } from '../../engine/queues.ts'
+import type { Queues } from '../../work/queues.ts'
 import type { Session } from '../../tenant/session.ts'
 
 /** Frees the slot of a pod (`namespace/name`) that no longer waits for the host's scheduler, and queues the tenant's next pod. */

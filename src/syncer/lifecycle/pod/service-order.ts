@@ -5,7 +5,7 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Host } from '../../host/host.ts'
 import type { Session } from '../../tenant/session.ts'
-import type { Pending } from '../../engine/pending/tracker.ts'
+import type { Pending } from '../../work/tracker.ts'
 
 /** Pods stop waiting for a Service that has been delayed for this long. */
 const SERVICE_PATIENCE_MS = 30_000

@@ -1,13 +1,13 @@
 /** What the sync to the tenant does for pods beyond copying their status. */
-import { isMirroredNode } from '../../../apiserver/home.ts'
+import { isMirroredNode } from '../../../apiserver/mixed-nodes.ts'
 import { resources } from '../../../client/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import { isReason } from '../../../machinery/status.ts'
-import type { NodeWriter } from '../../from-host/nodes/writer.ts'
+import type { NodeWriter } from '../node-writer.ts'
 import { identityOf } from '../../identity.ts'
 import { checkScaleUp } from '../../resources/pod/affinity.ts'
 import { wasOnHost } from '../../resources/pod/binding.ts'
-import type { PodDepartures } from '../../resources/pod/departure.ts'
+import type { PodDepartures } from './departure.ts'
 import type { Session } from '../../tenant/session.ts'
 import type { HookContext, ToTenantHooks } from '../hooks.ts'
 

@@ -1,8 +1,8 @@
 /** Finds the pods that wait for a token, trust bundle or certificate. */
 import { isTerminal } from '../../../controllers/pods.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
-import type { Blocker, Subject } from '../../engine/pending/blocker.ts'
-import type { Work } from '../../engine/queues.ts'
+import type { Blocker, Subject } from '../../work/blocker.ts'
+import type { Work } from '../../work/queues.ts'
 import { certificateKey, certificateUses } from '../../resources/projected/certificate-use.ts'
 import { tokenKey, tokenUses } from '../../resources/projected/token-use.ts'
 import { trustKey, trustUses } from '../../resources/projected/trust-use.ts'

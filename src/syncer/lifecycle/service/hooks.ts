@@ -1,5 +1,5 @@
 /** The lifecycle hooks of Services. */
-import type { ServiceRequests } from '../../resources/service/requests.ts'
+import type { ServiceRequests } from './requests.ts'
 import type { HookContext, LifecycleHooks } from '../hooks.ts'
 import type { LegacyPods } from '../pod/legacy-pods.ts'
 

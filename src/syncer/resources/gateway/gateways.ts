@@ -18,7 +18,7 @@ import {
   rejectField,
   SpecTranslation,
   type FieldTranslator,
-} from './shape.ts'
+} from './field-allowlist.ts'
 import { translateConditions, type Condition } from './status.ts'
 
 export interface Listener {

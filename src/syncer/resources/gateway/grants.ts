@@ -4,7 +4,7 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Descriptor, Translation, ReferenceSource, ReferenceTarget } from '../../types.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
-import { GATEWAY_API_GROUP, getServiceHostName } from './shape.ts'
+import { GATEWAY_API_GROUP, getServiceHostName } from './field-allowlist.ts'
 
 interface Grant {
   readonly from: readonly { readonly group: string; readonly kind: string; readonly namespace: string }[]

@@ -15,7 +15,7 @@ import {
   GATEWAY_API_GROUP,
   rejectField,
   SpecTranslation,
-} from './shape.ts'
+} from './field-allowlist.ts'
 import { translateConditions, type Condition } from './status.ts'
 
 interface ParentRef {

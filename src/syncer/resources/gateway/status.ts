@@ -1,7 +1,7 @@
 /** Translates the status conditions that host controllers set on routes and Gateways. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Tenant } from '../../types.ts'
-import { translateMessage } from '../event.ts'
+import { translateMessage } from '../../translate/event.ts'
 
 export interface Condition {
   readonly message?: string

@@ -1,5 +1,5 @@
 /** Determines which scheduler places a pod: the host's, unless the pod is bound in the virtual cluster. */
-import { requestedOwnResources, OWN_RESOURCES } from '../../../controllers/scheduler/own-resources.ts'
+import { requestedOwnResources, OWN_RESOURCES } from '../../../controllers/scheduler/tenant-resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'
 import type { TenantView } from '../../types.ts'

@@ -1,7 +1,7 @@
 /** The kubelet names a missing ConfigMap or Secret by its host name, which the tenant does not know. */
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Tenant } from '../../types.ts'
-import { translateMessage } from '../event.ts'
+import { translateMessage } from '../../translate/event.ts'
 
 const STATUS_LISTS = ['initContainerStatuses', 'containerStatuses', 'ephemeralContainerStatuses'] as const
 

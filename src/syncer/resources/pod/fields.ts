@@ -99,7 +99,7 @@ export const POD_FIELDS: Fields = {
   GRPCAction: { carried: 'port service mode' },
   SleepAction: { carried: 'seconds' },
 
-  // syncer/policy/pod-security.ts rejects some values of these synced fields.
+  // syncer/resources/pod/pod-security.ts rejects some values of these synced fields.
   PodSecurityContext: {
     carried:
       'seLinuxOptions windowsOptions runAsUser runAsGroup runAsNonRoot supplementalGroups supplementalGroupsPolicy fsGroup ' +

@@ -1,6 +1,6 @@
 /** The admission check with which a virtual cluster's API server rejects pods that the host would never run. */
 import type { PodGuard } from '../../../apiserver/admission/pod-guard.ts'
-import type { ClusterQuota } from '../../../apiserver/allowance/contract.ts'
+import type { ClusterQuota } from '../../../apiserver/cluster-quota/contract.ts'
 import { evaluate, violationText } from '../../../machinery/podsecurity/evaluate.ts'
 import { standardText, type Level, type Standard } from '../../../machinery/podsecurity/policy.ts'
 import type { Pod } from '../../../machinery/types/generated/kinds.ts'

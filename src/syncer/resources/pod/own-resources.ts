@@ -2,7 +2,7 @@
  * Handles extended resources that the tenant declared on its nodes. The host does not know them, so host pods do not
  * request them.
  */
-import { ownResourcesOf } from '../../../controllers/scheduler/own-resources.ts'
+import { ownResourcesOf } from '../../../controllers/scheduler/tenant-resources.ts'
 import { isExtended } from '../../../machinery/kinds/resources.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Pod, PodSpec } from '../../../machinery/types/generated/kinds.ts'

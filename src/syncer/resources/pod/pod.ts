@@ -35,11 +35,11 @@ import { setVariables } from './variables.ts'
 import { getPolicyDirections } from '../network-policy.ts'
 import { addWaitContainer, getServiceRoutingLabel } from './node-agent.ts'
 import { POLICY_DIRECTIONS_LABEL } from '../../policy/network-isolation.ts'
-import { translateTenantNodeLabels } from '../../from-host/nodes/choice.ts'
+import { translateTenantNodeLabels } from './node-choice.ts'
 import { renameReferences } from './references.ts'
 import { getReservedTaints } from '../../policy/host-rules.ts'
 import { findSelectorConflict, applyIsolation } from '../../policy/isolation.ts'
-import { inlineTenantVolumes } from '../storage/own-volumes.ts'
+import { inlineTenantVolumes } from '../storage/tenant-volumes.ts'
 import { findAwaitedClaim, resolveHostName } from '../storage/references.ts'
 
 export const pods: Descriptor = {

@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Level } from '../../../machinery/podsecurity/policy.ts'
 import type { Pod, PodSpec, Volume } from '../../../machinery/types/generated/kinds.ts'
-import { findViolations } from '../../policy/pod-security.ts'
+import { findViolations } from './pod-security.ts'
 import type { HostRules } from '../../policy/host-rules.ts'
 import type { TenantView } from '../../types.ts'
 import { checkDaemonPod } from './autoscaling.ts'

@@ -2,7 +2,7 @@
  * Syncs PersistentVolumeClaims to the host, and their binding and status back. A tenant can never name a host volume.
  *
  * The PersistentVolume that the tenant sees is built from the claim and its class (./mirrored-volume.ts), so it reveals
- * nothing about the host. ./retention.ts applies its reclaim policy. If the host claim disappears, the claim becomes
+ * nothing about the host. ../../lifecycle/storage/retention.ts applies its reclaim policy. If the host claim disappears, the claim becomes
  * Lost, as in Kubernetes: a new, empty volume would hide the data loss.
  */
 import { resources } from '../../../client/resources.ts'
@@ -17,10 +17,10 @@ import type {
 import type { Descriptor, TenantView, Translation, TenantUpdate } from '../../types.ts'
 import { mergeDiff } from '../../translate/merge-patch.ts'
 import { compileFieldCheck, type Fields } from '../../policy/fields.ts'
-import { translateMessage } from '../event.ts'
+import { translateMessage } from '../../translate/event.ts'
 import { translateDataSource, checkDataSource } from './data-source.ts'
 import { isBinding, matchRetained } from './matching.ts'
-import { findTenantVolume } from './own-volumes.ts'
+import { findTenantVolume } from './tenant-volumes.ts'
 import { needsUpdate, buildMirroredVolume } from './mirrored-volume.ts'
 import { describeUnofferedClass } from '../classes.ts'
 

@@ -12,7 +12,7 @@ import { isBinding, matchRetained } from './matching.ts'
 import { resolveHostName } from './references.ts'
 import { volumeSnapshots } from './snapshot-api.ts'
 import { buildMirroredContent, needsUpdate } from './mirrored-volume.ts'
-import { translateMessage } from '../event.ts'
+import { translateMessage } from '../../translate/event.ts'
 import { describeUnofferedClass } from '../classes.ts'
 
 interface Spec {

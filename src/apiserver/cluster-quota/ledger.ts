@@ -1,0 +1,150 @@
+/** What a cluster uses of its allowance: one sum over all namespaces, exact in the turn of each write. */
+import type { KubeObject } from '../../machinery/object.ts'
+import { charge, written } from '../../machinery/quota/charge.ts'
+import { countedBy, evaluatorFor, MEASURED, type Evaluator } from '../../machinery/quota/usage.ts'
+import { equalJson } from '../../machinery/equality.ts'
+import { quantities, type Quantities } from '../../machinery/pod-resources.ts'
+import { compareQuantities, type Quantity } from '../../machinery/quantity.ts'
+import type { Range } from '../../store/contract.ts'
+import type { AdmissionRequest } from '../admission/contract.ts'
+import { prefixOf } from '../registry/key.ts'
+import { runsOnOwnNodes } from '../mixed-nodes.ts'
+import { CLUSTER_QUOTA_NAME, type ClusterQuota, type Amounts } from './contract.ts'
+import { addRetainedUsage, findRetainable } from './retained.ts'
+import { ANY_TIME, UsageCounter } from './usage-counter.ts'
+
+export class QuotaLedger {
+  readonly #range: Range
+  /** By the prefix of their keys. Empty where nothing is limited: then nothing is counted. */
+  readonly #tallies = new Map<string, UsageCounter>()
+  /** Stop the watches on volumes and contents, whose retention changes the usage. */
+  readonly #unwatch: (() => void)[] = []
+  #allowance: ClusterQuota = {}
+  #changed: () => void = () => undefined
+
+  readonly #mixed: boolean
+
+  /** @param mixed whether pods that stay at home are none of the host's, see ../mixed-nodes.ts */
+  constructor(range: Range, mixed = false) {
+    this.#range = range
+    this.#mixed = mixed
+  }
+
+  /** Calls back when what is allowed or used may be something else. */
+  onChange(run: () => void): void {
+    this.#changed = run
+  }
+
+  get quota(): Amounts | undefined {
+    return this.#tallies.size === 0 ? undefined : this.#allowance.quota
+  }
+
+  get limits(): ClusterQuota['limits'] {
+    return this.#allowance.limits
+  }
+
+  /** Another allowance from now on. */
+  set(allowance: ClusterQuota = {}): void {
+    const { limits: _, ...before } = this.#allowance
+    const { limits: __, ...after } = allowance
+    this.#allowance = allowance
+    if (equalJson(before, after)) return
+    const open = new Map([...this.#tallies].map(([prefix, tally]) => [prefix, [...tally.underWay]]))
+    this.close()
+    const names = Object.keys(allowance.quota ?? {})
+    const counted = names.flatMap((name) => countedBy(name) ?? [])
+    for (const { group, resource } of [...MEASURED, ...counted]) {
+      const prefix = prefixOf(group, resource)
+      const evaluator = this.#evaluatorOf(group, resource)
+      const own = names.filter((name) => evaluator?.covers(name) === true)
+      if (evaluator === undefined || own.length === 0 || this.#tallies.has(prefix)) continue
+      const underWay = open.get(prefix) ?? []
+      const onChange = () => this.#changed()
+      this.#tallies.set(
+        prefix,
+        new UsageCounter({ range: this.#range, prefix, evaluator, names: own, underWay, onChange }),
+      )
+      const kind = findRetainable(prefix)
+      if (kind !== undefined)
+        this.#unwatch.push(this.#range.watch(prefixOf(kind.group, kind.volumes), this.#range.revision, onChange))
+    }
+    this.#changed()
+  }
+
+  /** Pods take what the host's runtime class takes, whatever the cluster's own class of that name says. */
+  #evaluatorOf(group: string, resource: string): Evaluator | undefined {
+    const evaluator = evaluatorFor(group, resource)
+    if (evaluator === undefined || group !== '' || resource !== 'pods') return evaluator
+    const { runtimeClass, overheads = {} } = this.#allowance
+    const most = mostOf(Object.values(overheads))
+    return {
+      ...evaluator,
+      usage: (pod, now) => {
+        if (this.#mixed && runsOnOwnNodes(pod)) return NOTHING
+        const name = (pod['spec']?.runtimeClassName ?? runtimeClass) as string | undefined
+        const known = name !== undefined && Object.hasOwn(overheads, name)
+        const overhead = known ? overheads[name] : name && most
+        return evaluator.usage({ ...pod, spec: { ...pod['spec'], overhead } }, now)
+      },
+    }
+  }
+
+  /** What a write has to wait for before it can be judged: objects that were there are still being counted. */
+  counted({ resource }: Pick<AdmissionRequest, 'resource'>): Promise<void> | undefined {
+    return this.#tallies.get(resource.prefix)?.counted
+  }
+
+  /** Why a write may not be, in the words of quotas. */
+  refusal({ resource, subresource, object, old }: AdmissionRequest): string | undefined {
+    const tally = this.#tallies.get(resource.prefix)
+    if (tally?.evaluator.charges(subresource, object, old) !== true) return undefined
+    const { evaluator } = tally
+    // Retained volumes are costly to count, and most updates of claims leave the usage as it is.
+    if (old !== undefined && findRetainable(resource.prefix) !== undefined)
+      if (equalJson(written(evaluator.usage(object, ANY_TIME)), written(evaluator.usage(old, ANY_TIME))))
+        return undefined
+    const judge = (used: Quantities): string | undefined => {
+      const status = { hard: this.#allowance.quota, used: written(this.#withRetained(resource.prefix, used, object)) }
+      const quota: KubeObject = { metadata: { name: CLUSTER_QUOTA_NAME }, status }
+      const result = charge([quota], tally.evaluator, object, old, ANY_TIME)
+      return 'refused' in result ? result.refused : undefined
+    }
+    return judge(tally.most) && judge(tally.exact)
+  }
+
+  #withRetained(prefix: string, used: Quantities, incoming?: KubeObject): Quantities {
+    const kind = findRetainable(prefix)
+    return kind === undefined ? used : addRetainedUsage(this.#range, kind, used, incoming)
+  }
+
+  /** A write was let in, and begins in this turn. */
+  enter({ resource, object, old, call }: AdmissionRequest): void {
+    if (call.dryRun === true) return
+    const { namespace = '', name = '' } = object.metadata
+    this.#tallies.get(resource.prefix)?.enter(`${resource.prefix}${namespace}/${name}`, object, old)
+  }
+
+  /** What is used of each limited amount. */
+  get used(): Amounts {
+    const parts = [...this.#tallies].map(([prefix, { exact }]) => written(this.#withRetained(prefix, exact)))
+    return Object.assign({}, ...parts) as Amounts
+  }
+
+  close(): void {
+    for (const tally of this.#tallies.values()) tally.stop()
+    this.#tallies.clear()
+    for (const unwatch of this.#unwatch.splice(0)) unwatch()
+  }
+}
+
+const NOTHING: Quantities = new Map()
+
+/** The highest amount of each. */
+function mostOf(all: readonly Amounts[]): Amounts {
+  const most = new Map<string, Quantity>()
+  for (const [name, amount] of all.flatMap((amounts) => [...quantities(amounts)])) {
+    const known = most.get(name)
+    if (known === undefined || compareQuantities(amount, known) > 0) most.set(name, amount)
+  }
+  return written(most)
+}

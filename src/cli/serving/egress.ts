@@ -1,0 +1,45 @@
+/** The flags for the egress policy: the addresses that tenants' API servers may connect to. */
+import { createEgressPolicy, SENSITIVE_RANGES, type ReachOptions } from '../../apiserver/dial/egress-policy.ts'
+import { readString, type Command, type Input } from '../command.ts'
+import { CliError, exitCodes } from '../errors.ts'
+
+export const egressOptions: Command['options'] = {
+  'allow-calls': {
+    type: 'string',
+    value: 'CIDR,…',
+    aliases: ['egress-allow'],
+    description: "addresses that tenants' webhooks and API services may use, even if otherwise denied",
+  },
+  'deny-calls': {
+    type: 'string',
+    value: 'CIDR,…',
+    aliases: ['egress-deny'],
+    description:
+      "addresses that tenants' webhooks and API services may not use, in addition to loopback, link-local and metadata addresses",
+  },
+  'local-calls': {
+    type: 'boolean',
+    aliases: ['egress-local-only'],
+    description: "restrict tenants' API servers to this machine and --allow-calls; always on for an embedded host",
+  },
+}
+
+/** @throws CliError if a value is not a CIDR range */
+export function readEgressFlags(input: Input): ReachOptions {
+  const list = (name: string) => (readString(input, name) ?? '').split(',').filter((range) => range !== '')
+  const options: ReachOptions = {
+    allowed: list('allow-calls'),
+    denied: [...SENSITIVE_RANGES, ...list('deny-calls')],
+    ...(input.options['local-calls'] === true && { outside: false }),
+  }
+  try {
+    createEgressPolicy(options)
+  } catch (error) {
+    throw new CliError(
+      (error as Error).message,
+      exitCodes.usage,
+      'Write ranges in CIDR notation, separated by commas: 10.0.0.0/8,192.168.0.0/16.',
+    )
+  }
+  return options
+}

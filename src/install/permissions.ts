@@ -1,0 +1,376 @@
+/**
+ * The manager's RBAC permissions on the host, each with its purpose. test/install/rbac.test.ts compares this table
+ * with the host's audit log while tenants use every feature, and fails for an unused verb or resource. scripts/chart.ts
+ * writes the permissions into the Helm chart.
+ */
+
+import { CLUSTER_API } from '../manager/cluster-api/contract.ts'
+import { BINDINGS, POLICIES, POLICY_NAME } from '../manager/escalation/policy.ts'
+import { MANAGER_LEASE_NAME } from '../manager/leader-election/elector.ts'
+
+export interface Permission {
+  readonly group: string
+  readonly resources: readonly string[]
+  readonly verbs: readonly string[]
+  /** Restricts the rule to these resource names. */
+  readonly names?: readonly string[]
+  /** The purpose, as printed in the reference. */
+  readonly purpose: string
+  /** The clusters that require the permission, if not all do. */
+  readonly only?: string
+  /** Left out for a manager that is restricted to namespaces, which works without it. */
+  readonly clusterWide?: true
+}
+
+const TENANTRY = 'tenantry.dev'
+const GATEWAY = 'gateway.networking.k8s.io'
+const GATEWAY_API = [
+  'gatewayclasses',
+  'gateways',
+  'httproutes',
+  'grpcroutes',
+  'tlsroutes',
+  'tcproutes',
+  'referencegrants',
+]
+const SNAPSHOTS = 'snapshot.storage.k8s.io'
+const SNAPSHOT_API = ['volumesnapshots', 'volumesnapshotclasses', 'volumesnapshotcontents']
+const LEASES = { group: 'coordination.k8s.io', resources: ['leases'] } as const
+
+/** Granted in the namespace of the installation, or in each namespace that the manager is restricted to. */
+export const LEASE_PERMISSIONS: readonly Permission[] = [
+  { ...LEASES, verbs: ['create'], purpose: 'creates the Lease for leader election' },
+  { ...LEASES, names: [MANAGER_LEASE_NAME], verbs: ['get', 'patch'], purpose: 'renews the Lease for leader election' },
+]
+
+/** Granted on hosts that serve Cluster API. */
+export const CLUSTER_API_PERMISSIONS: readonly Permission[] = [
+  {
+    group: CLUSTER_API.group,
+    resources: ['clusters'],
+    verbs: ['get', 'list', 'watch'],
+    purpose: 'finds the Cluster that owns a control plane, and whether it is paused',
+  },
+  {
+    group: TENANTRY,
+    resources: ['tenantrycontrolplanes', 'tenantryclusters'],
+    verbs: ['list', 'watch'],
+    purpose: 'watches the Cluster API objects that it reconciles',
+  },
+  {
+    group: TENANTRY,
+    resources: ['tenantrycontrolplanes'],
+    verbs: ['patch'],
+    purpose: 'sets the finalizer and the endpoint of a control plane',
+  },
+  {
+    group: TENANTRY,
+    resources: ['tenantrycontrolplanes/status', 'tenantryclusters/status'],
+    verbs: ['patch'],
+    purpose: 'reports the status of the Cluster API objects',
+  },
+  {
+    group: TENANTRY,
+    resources: ['tenantrycontrolplanes/finalizers'],
+    verbs: ['update'],
+    purpose: 'makes a control plane the owner of its kubeconfig Secret',
+    only: 'OpenShift, and other clusters with the admission plugin OwnerReferencesPermissionEnforcement',
+  },
+  {
+    group: TENANTRY,
+    resources: ['virtualclusters'],
+    verbs: ['create', 'delete'],
+    purpose: 'creates and deletes the VirtualCluster of a control plane',
+  },
+  {
+    group: TENANTRY,
+    resources: ['virtualclusters'],
+    verbs: ['escalate'],
+    purpose: 'copies the spec of a control plane, which the escalation policy checked when it was written',
+  },
+]
+
+/** The permissions of the node agent. */
+export const NODE_AGENT_PERMISSIONS: readonly Permission[] = [
+  {
+    group: '',
+    resources: ['pods', 'services'],
+    verbs: ['list', 'watch'],
+    purpose: 'finds the pods on its node and the Services to route for them',
+  },
+  {
+    group: 'discovery.k8s.io',
+    resources: ['endpointslices'],
+    verbs: ['list', 'watch'],
+    purpose: 'finds the endpoints of those Services',
+  },
+]
+
+export const MANAGER_PERMISSIONS: readonly Permission[] = [
+  {
+    group: TENANTRY,
+    resources: ['virtualclusters'],
+    verbs: ['get', 'list', 'watch', 'patch'],
+    purpose: 'watches VirtualClusters and sets their finalizer',
+  },
+  {
+    group: TENANTRY,
+    resources: ['virtualclusters/status'],
+    verbs: ['patch'],
+    purpose: 'reports the status of VirtualClusters',
+  },
+  {
+    group: TENANTRY,
+    resources: ['virtualclusters/finalizers'],
+    verbs: ['update'],
+    purpose: 'makes a VirtualCluster the owner of its kubeconfig Secret',
+    only: 'OpenShift, and other clusters with the admission plugin OwnerReferencesPermissionEnforcement',
+  },
+  {
+    ...LEASES,
+    names: [MANAGER_LEASE_NAME],
+    verbs: ['get'],
+    purpose: 'checks whether a manager in another namespace is running',
+    clusterWide: true,
+  },
+  {
+    group: 'apiextensions.k8s.io',
+    resources: ['customresourcedefinitions'],
+    names: [
+      'virtualclusters.tenantry.dev',
+      ...GATEWAY_API.map((plural) => `${plural}.${GATEWAY}`),
+      ...SNAPSHOT_API.map((plural) => `${plural}.${SNAPSHOTS}`),
+    ],
+    verbs: ['get'],
+    purpose:
+      'checks that the VirtualCluster CRD matches its version, and copies the Gateway API and volume snapshot CRDs to virtual clusters',
+    clusterWide: true,
+  },
+  {
+    group: POLICIES.group,
+    resources: [POLICIES.resource, BINDINGS.resource],
+    names: [POLICY_NAME],
+    verbs: ['get'],
+    purpose: "warns if the escalation policy is missing or does not match the manager's defaults",
+    clusterWide: true,
+  },
+  {
+    group: '',
+    resources: ['pods', 'services', 'configmaps', 'secrets'],
+    verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
+    purpose:
+      'syncs tenant objects to the host, writes kubeconfig Secrets, and reads the objects that a VirtualCluster references',
+  },
+  {
+    group: '',
+    resources: ['pods/status'],
+    verbs: ['patch'],
+    purpose: "sets the conditions of tenants' readiness gates",
+  },
+  {
+    group: '',
+    resources: ['pods/ephemeralcontainers', 'pods/resize'],
+    verbs: ['patch'],
+    purpose: "adds tenants' ephemeral containers and resizes pods in place",
+  },
+  {
+    group: '',
+    resources: ['namespaces'],
+    verbs: ['get'],
+    purpose: 'makes the namespace the owner of tenant pods, because drains and autoscalers require an owner',
+  },
+  {
+    group: '',
+    resources: ['namespaces'],
+    verbs: ['list', 'watch', 'create', 'delete'],
+    purpose: 'creates a host namespace for each tenant namespace, with placement "namespaces"',
+    clusterWide: true,
+  },
+  {
+    group: '',
+    resources: ['serviceaccounts'],
+    verbs: ['list', 'watch', 'create', 'delete'],
+    purpose: 'creates the service accounts that tenant pods run as',
+  },
+  {
+    group: '',
+    resources: ['resourcequotas', 'limitranges'],
+    verbs: ['list'],
+    purpose: 'keeps a host namespace that contains objects of other owners when the tenant deletes its namespace',
+    clusterWide: true,
+  },
+  {
+    group: 'rbac.authorization.k8s.io',
+    resources: ['rolebindings'],
+    verbs: ['list'],
+    purpose: 'keeps a host namespace that contains RoleBindings of other owners when the tenant deletes its namespace',
+    clusterWide: true,
+  },
+  {
+    group: '',
+    resources: ['nodes'],
+    verbs: ['list', 'watch'],
+    purpose: "mirrors the nodes that run a tenant's pods into its virtual cluster",
+    clusterWide: true,
+  },
+  {
+    group: 'networking.k8s.io',
+    resources: ['networkpolicies'],
+    verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
+    purpose: 'syncs tenant NetworkPolicies and enforces network isolation',
+  },
+  {
+    group: 'policy',
+    resources: ['poddisruptionbudgets'],
+    verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
+    purpose: 'syncs tenant PodDisruptionBudgets, so that drains of host nodes respect them',
+  },
+  {
+    group: '',
+    resources: ['persistentvolumeclaims'],
+    verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
+    purpose: 'syncs tenant PersistentVolumeClaims, so that the host provisions their volumes',
+  },
+  {
+    group: '',
+    resources: ['persistentvolumes'],
+    verbs: ['get', 'patch'],
+    purpose: 'rebinds a retained volume when its tenant claims it in another namespace',
+    clusterWide: true,
+  },
+  {
+    group: 'storage.k8s.io',
+    resources: ['storageclasses', 'volumeattributesclasses'],
+    verbs: ['list', 'watch'],
+    purpose: 'mirrors the allowed classes into virtual clusters',
+    clusterWide: true,
+  },
+  {
+    group: 'resource.k8s.io',
+    resources: ['resourceclaims'],
+    verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
+    purpose: 'syncs the ResourceClaims of tenant pods',
+  },
+  {
+    group: 'resource.k8s.io',
+    resources: ['deviceclasses'],
+    verbs: ['list', 'watch'],
+    purpose: 'mirrors the allowed classes into virtual clusters',
+    clusterWide: true,
+  },
+  {
+    group: SNAPSHOTS,
+    resources: ['volumesnapshots'],
+    verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
+    purpose: 'syncs tenant VolumeSnapshots',
+  },
+  {
+    group: SNAPSHOTS,
+    resources: ['volumesnapshotclasses'],
+    verbs: ['list', 'watch'],
+    purpose: 'mirrors the allowed classes into virtual clusters',
+    clusterWide: true,
+  },
+  {
+    group: '',
+    resources: ['events'],
+    verbs: ['list', 'watch', 'create', 'patch'],
+    purpose: 'copies the events of tenant pods to virtual clusters, and records events on VirtualClusters',
+  },
+  {
+    group: 'networking.k8s.io',
+    resources: ['servicecidrs'],
+    verbs: ['list', 'watch'],
+    purpose: 'mirrors the Service IP ranges into virtual clusters',
+    clusterWide: true,
+  },
+  { group: '', resources: ['pods/log'], verbs: ['get'], purpose: 'serves kubectl logs for tenants' },
+  {
+    group: '',
+    resources: ['pods/exec', 'pods/attach', 'pods/portforward'],
+    verbs: ['get', 'create'],
+    purpose: 'serves kubectl exec, cp, attach and port-forward for tenants; the verb depends on the protocol',
+  },
+  {
+    group: 'discovery.k8s.io',
+    resources: ['endpointslices'],
+    verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
+    purpose: 'syncs tenant EndpointSlices, routes pods to their API server, and resolves headless Services',
+  },
+  {
+    group: 'discovery.k8s.io',
+    resources: ['endpointslices/restricted'],
+    verbs: ['create'],
+    purpose: 'writes pod IP addresses into EndpointSlices',
+    only: 'OpenShift',
+  },
+  {
+    group: 'networking.k8s.io',
+    resources: ['ingresses'],
+    verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
+    purpose: 'syncs tenant Ingresses, and exposes virtual clusters through an Ingress',
+  },
+  {
+    group: 'node.k8s.io',
+    resources: ['runtimeclasses'],
+    verbs: ['list', 'watch'],
+    purpose: 'mirrors the allowed classes into virtual clusters',
+    clusterWide: true,
+  },
+  {
+    group: 'scheduling.k8s.io',
+    resources: ['priorityclasses'],
+    verbs: ['list', 'watch'],
+    purpose: 'looks up the classes that the host rule priorityClasses names',
+    clusterWide: true,
+  },
+  {
+    group: 'networking.k8s.io',
+    resources: ['ingressclasses'],
+    verbs: ['list', 'watch'],
+    purpose: 'mirrors the allowed classes into virtual clusters',
+    clusterWide: true,
+  },
+  {
+    group: GATEWAY,
+    resources: GATEWAY_API.filter((plural) => plural !== 'gatewayclasses'),
+    verbs: ['get', 'list', 'watch', 'create', 'patch', 'delete'],
+    purpose: 'syncs tenant Gateway API objects, and exposes virtual clusters through a Gateway',
+  },
+  {
+    group: GATEWAY,
+    resources: ['gatewayclasses'],
+    verbs: ['list', 'watch'],
+    purpose: 'mirrors the allowed classes into virtual clusters',
+    clusterWide: true,
+  },
+  {
+    group: 'metrics.k8s.io',
+    resources: ['pods'],
+    verbs: ['list'],
+    purpose: 'serves pod metrics to tenants, for kubectl top and autoscalers',
+    only: 'clusters with a metrics server',
+  },
+  {
+    group: 'metrics.k8s.io',
+    resources: ['nodes'],
+    verbs: ['list'],
+    purpose: 'serves node metrics to tenants',
+    only: 'clusters with a metrics server',
+    clusterWide: true,
+  },
+  {
+    group: 'authentication.k8s.io',
+    resources: ['tokenreviews'],
+    verbs: ['create'],
+    purpose: "authenticates requests for the manager's metrics",
+    clusterWide: true,
+  },
+  {
+    group: 'authorization.k8s.io',
+    resources: ['subjectaccessreviews'],
+    verbs: ['create'],
+    purpose: "authorizes requests for the manager's metrics",
+    clusterWide: true,
+  },
+]

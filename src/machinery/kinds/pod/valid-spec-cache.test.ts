@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { markValid, isKnownValid, sharedSpec } from './valid-spec-cache.ts'
+import { takeText } from '../../json-text-cache.ts'
+
+test('what was right is right with another hostname, if that is one', () => {
+  const spec = { containers: [{ name: 'a' }], nodeSelector: { hostname: 'b' }, hostname: 'a', subdomain: 's' }
+  markValid(spec, 'pod')
+  for (const hostname of ['a', 'web-0', 'x'.repeat(63)]) assert.ok(isKnownValid({ ...spec, hostname }, 'pod'), hostname)
+  for (const hostname of ['', 'A', 'a.b', '-', 'a"', 'x'.repeat(64)])
+    assert.ok(!isKnownValid({ ...spec, hostname }, 'pod'))
+  const { hostname: _, ...without } = spec
+  for (const other of [without, { ...spec, subdomain: 't' }, { ...spec, nodeSelector: { hostname: 'a' } }])
+    assert.ok(!isKnownValid(other, 'pod'))
+  assert.ok(!isKnownValid(spec, 'mirror'))
+})
+
+test('a label that is the hostname, too, is part of what was right', () => {
+  const spec = { nodeSelector: { hostname: 'a' }, hostname: 'a' }
+  markValid(spec, 'pod')
+  assert.ok(isKnownValid(spec, 'pod'))
+  for (const other of ['b', 'A']) {
+    assert.ok(!isKnownValid({ ...spec, hostname: other }, 'pod'))
+    assert.ok(!isKnownValid({ ...spec, nodeSelector: { hostname: other } }, 'pod'))
+  }
+})
+
+test('equal specs that were found to be right are one, with one text', () => {
+  const made = () => ({ containers: [{ name: 'shared' }] })
+  const [one, other, unseen] = [made(), made(), made()]
+  markValid(one, 'pod')
+  assert.equal(sharedSpec(one), one)
+  assert.ok(isKnownValid(other, 'pod'))
+  assert.equal(sharedSpec(other), one)
+  assert.equal(sharedSpec(unseen), unseen)
+  const text = JSON.stringify(one)
+  for (let i = 0; i < 3; i++) assert.equal(takeText(one), text)
+})

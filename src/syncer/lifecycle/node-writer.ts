@@ -1,0 +1,98 @@
+/** Mirrors the host's nodes into virtual clusters. */
+import { isMirroredNode } from '../../apiserver/mixed-nodes.ts'
+import { resources } from '../../client/resources.ts'
+import type { KubeObject } from '../../machinery/object.ts'
+import { isReason } from '../../machinery/status.ts'
+import type { Host } from '../host/host.ts'
+import type { Session } from '../tenant/session.ts'
+import { mergeDeclaredResources } from '../translate/node-resources.ts'
+import {
+  isCustomized,
+  isOpenToTenant,
+  buildMirroredNode,
+  buildNodeStatusPatch,
+  buildNodePatch,
+} from '../from-host/nodes/mirrored-node.ts'
+
+export class NodeWriter {
+  readonly #host: Host
+
+  constructor(host: Host) {
+    this.#host = host
+  }
+
+  /** Creates or updates a mirrored node, or deletes it when the tenant no longer uses it. */
+  async sync(session: Session, name: string, needed = this.#isInUse(session, name)): Promise<void> {
+    const { client } = session.tenant
+    const host = this.#host.nodes.get('', name)
+    const view = session.nodes.get(name)
+    // Leave a Node that the tenant created alone, even if it has a host node's name.
+    if (view !== undefined && !isMirroredNode(view)) return
+    const shown =
+      host !== undefined &&
+      (needed || (session.seesAllNodes && isOpenToTenant(host, session)) || (view !== undefined && isCustomized(view)))
+    if (!shown) {
+      if (view !== undefined)
+        await client
+          .delete(resources.nodes, name, { preconditions: { uid: view.metadata.uid! } })
+          .catch((error: unknown) => {
+            if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
+          })
+      return
+    }
+    const desired = buildMirroredNode(host, session)
+    const there = view ?? (await this.#create(session, desired))
+    if (there === undefined) return
+    try {
+      await this.#update(session, desired, there)
+    } catch (error) {
+      if (!isReason(error, 'Conflict')) throw error
+      // The cache was stale. Retry once with the latest version.
+      await this.#update(session, desired, await client.get(resources.nodes, name))
+    }
+  }
+
+  async #update({ tenant: { client } }: Session, host: KubeObject, view: KubeObject): Promise<void> {
+    const name = host.metadata.name!
+    const desired = mergeDeclaredResources(host, view, this.#host.resources())
+    const status = buildNodeStatusPatch(desired, view)
+    // Write the status before the annotations. Otherwise a resource that the host removed would look tenant-declared.
+    const there =
+      status === undefined
+        ? view
+        : await client.patch(
+            resources.nodes,
+            name,
+            { type: 'merge', body: { metadata: { uid: view.metadata.uid }, status } },
+            { subresource: 'status' },
+          )
+    const change = buildNodePatch(desired, there)
+    if (change !== undefined) {
+      const { uid, resourceVersion } = there.metadata
+      // Taints are an atomic list that includes the tenant's, so the patch must not overwrite a newer version.
+      const metadata = {
+        ...(change['metadata'] as object),
+        uid,
+        ...(change['spec'] !== undefined && { resourceVersion }),
+      }
+      await client.patch(resources.nodes, name, { type: 'merge', body: { ...change, metadata } })
+    }
+  }
+
+  async #create({ tenant }: Session, desired: KubeObject): Promise<KubeObject | undefined> {
+    try {
+      return await tenant.client.create(resources.nodes, desired)
+    } catch (error) {
+      if (!isReason(error, 'AlreadyExists')) throw error
+      return undefined
+    }
+  }
+
+  /** Whether one of the tenant's pods is on the node, or is about to be bound to it. */
+  #isInUse({ informers, tenant }: Session, node: string): boolean {
+    return (
+      informers.Pod.byIndex('node', node).length > 0 ||
+      this.#host.listByTenant('Pod', tenant.uid).some((pod) => pod['spec'].nodeName === node)
+    )
+  }
+}

@@ -1,0 +1,134 @@
+/**
+ * Finishes a tenant pod whose host pod is gone.
+ *
+ * A kubelet reports a terminal phase before a pod is removed, and Jobs, finalizers and namespace deletion wait for that phase.
+ * The host may remove a pod without one (a forced deletion, a lost node), or faster than the syncer copies it. So the syncer
+ * writes the terminal phase itself: from the host pod's last state where that is known, and `Failed` otherwise.
+ */
+import type { Client } from '../../../client/contract.ts'
+import { resources } from '../../../client/resources.ts'
+import type { Condition, ContainerStatus, Pod, PodStatus } from '../../../controllers/objects.ts'
+import { isTerminal } from '../../../controllers/pods.ts'
+import { timestamp } from '../../../machinery/codec/times.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { isReason } from '../../../machinery/status.ts'
+import { identityOf } from '../../identity.ts'
+import { buildPodStatusPatch, toTenantPodStatus } from '../../resources/pod/status.ts'
+
+/** The exit code that the kubelet reports for a container that it cannot find any more. */
+const UNKNOWN_EXIT_CODE = 137
+
+/** The part of a tenant's session that this file needs. */
+interface PodSource {
+  readonly tenant: { readonly client: Client }
+  get(kind: 'Pod', namespace: string, name: string): KubeObject | undefined
+}
+
+export class PodDepartures {
+  readonly #now: () => number
+  /** The last state of deleted host pods, by `namespace/name` in the tenant, until the status sync has handled the deletion. */
+  readonly #lastStates = new WeakMap<PodSource, Map<string, KubeObject>>()
+
+  constructor(now: () => number) {
+    this.#now = now
+  }
+
+  /** Keeps the last state of a deleted host pod, which the host cache no longer has. */
+  remember(session: PodSource, hostPod: KubeObject): void {
+    const { namespace, name, uid } = identityOf(hostPod)!
+    const pod = session.get('Pod', namespace, name)
+    if (pod?.metadata.uid !== uid || isTerminal(pod)) return
+    const states = this.#lastStates.get(session) ?? new Map<string, KubeObject>()
+    this.#lastStates.set(session, states.set(`${namespace}/${name}`, hostPod))
+  }
+
+  forget(session: PodSource, namespace: string, name: string): void {
+    this.#lastStates.get(session)?.delete(`${namespace}/${name}`)
+  }
+
+  /** Gives the tenant pod a terminal phase and deletes it. Its finalizers may keep it. */
+  async finish(session: PodSource, pod: KubeObject): Promise<void> {
+    const { namespace, name, uid } = pod.metadata as { namespace: string; name: string; uid: string }
+    if (!isTerminal(pod)) {
+      const last = this.#lastStates.get(session)?.get(`${namespace}/${name}`)
+      const known = last !== undefined && identityOf(last)!.uid === uid ? toTenantPodStatus(pod, last) : pod['status']
+      await this.#writeStatus(session, pod, buildTerminalStatus(pod as Pod, known as PodStatus, this.#timestamp()))
+    }
+    await ignoreReplaced(
+      session.tenant.client.delete(resources.pods, name, { namespace, gracePeriodSeconds: 0, preconditions: { uid } }),
+    )
+  }
+
+  /** Starts the deletion of a tenant pod whose host pod is being deleted by the host. */
+  async evict(session: PodSource, pod: KubeObject, hostPod: KubeObject): Promise<void> {
+    const { namespace, name, uid } = pod.metadata as { namespace: string; name: string; uid: string }
+    if (!isTerminal(pod)) {
+      const status = (pod as Pod).status ?? {}
+      const reported = (hostPod as Pod).status?.conditions?.find(({ type }) => type === 'DisruptionTarget')
+      await this.#writeStatus(session, pod, addDisruption(status, this.#timestamp(), reported))
+    }
+    const gracePeriodSeconds = hostPod.metadata.deletionGracePeriodSeconds ?? 0
+    await ignoreReplaced(
+      session.tenant.client.delete(resources.pods, name, { namespace, gracePeriodSeconds, preconditions: { uid } }),
+    )
+  }
+
+  async #writeStatus({ tenant }: PodSource, pod: KubeObject, status: PodStatus): Promise<void> {
+    const { namespace, name, uid } = pod.metadata as { namespace: string; name: string; uid: string }
+    const body = { metadata: { uid }, status: buildPodStatusPatch(pod['status'] ?? {}, { ...status }) }
+    const where = { namespace, subresource: 'status' }
+    await ignoreReplaced(tenant.client.patch(resources.pods, name, { type: 'strategic', body }, where))
+  }
+
+  #timestamp(): string {
+    return timestamp(this.#now())
+  }
+}
+
+function buildTerminalStatus(pod: Pod, known: PodStatus = {}, now: string): PodStatus {
+  // Without a deletion by the tenant, the host took the pod away. Pod failure policies can ignore that.
+  const isDisrupted = pod.metadata.deletionTimestamp === undefined && known.phase !== 'Succeeded'
+  if (known.phase === 'Succeeded' || known.phase === 'Failed') return known
+  const status = isDisrupted ? addDisruption(known, now) : known
+  const markNotReady = (condition: Condition): Condition =>
+    condition.status === 'True' && (condition.type === 'Ready' || condition.type === 'ContainersReady')
+      ? { ...condition, status: 'False', reason: 'PodFailed', lastTransitionTime: now }
+      : condition
+  const { conditions, containerStatuses, initContainerStatuses } = status
+  return {
+    ...status,
+    phase: 'Failed',
+    ...(conditions && { conditions: conditions.map(markNotReady) }),
+    ...(containerStatuses && { containerStatuses: containerStatuses.map(markTerminated) }),
+    ...(initContainerStatuses && { initContainerStatuses: initContainerStatuses.map(markTerminated) }),
+  }
+}
+
+function markTerminated(container: ContainerStatus): ContainerStatus {
+  if (container.state?.terminated !== undefined) return container
+  const terminated = {
+    exitCode: UNKNOWN_EXIT_CODE,
+    reason: 'ContainerStatusUnknown',
+    message: 'The container could not be located when the pod was terminated',
+  }
+  return { ...container, ready: false, started: false, state: { terminated } }
+}
+
+/** @param reported the host's own condition, which names the cause */
+function addDisruption(status: PodStatus, now: string, reported?: Condition): PodStatus {
+  const conditions = status.conditions ?? []
+  if (conditions.some((one) => one.type === 'DisruptionTarget' && one.status === 'True')) return status
+  const { reason = 'DeletionByHost', message = 'The host cluster deleted the pod' } =
+    reported?.status === 'True' ? reported : {}
+  const disruption: Condition = { type: 'DisruptionTarget', status: 'True', reason, message, lastTransitionTime: now }
+  return { ...status, conditions: [...conditions.filter(({ type }) => type !== 'DisruptionTarget'), disruption] }
+}
+
+/** The pod is gone, or another pod has its name. The cache reports that next. */
+async function ignoreReplaced(request: Promise<unknown>): Promise<void> {
+  try {
+    await request
+  } catch (error) {
+    if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
+  }
+}

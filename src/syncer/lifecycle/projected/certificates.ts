@@ -1,0 +1,190 @@
+/**
+ * Issues certificates for tenants' pods. The host's kubelet would ask the host's signers, which know neither the pod
+ * nor its ServiceAccount. The syncer therefore acts as the kubelet in the virtual cluster: it generates a key, creates
+ * a PodCertificateRequest, and stores the key and certificate in a host Secret. It repeats this at the refresh time
+ * that the signer sets.
+ */
+import { resources } from '../../../client/resources.ts'
+import type { Clock } from '../../../client/clock.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { isReason } from '../../../machinery/status.ts'
+import { newKey, stubRequest } from '../../../machinery/pki/new-request.ts'
+import type { RecordWarning } from '../../work/warning-events.ts'
+import type { Host } from '../../host/host.ts'
+import { annotations, DOMAIN, buildIdentityMetadata } from '../../identity.ts'
+import type { Session } from '../../tenant/session.ts'
+import {
+  certificateKey,
+  findCertificateSource,
+  certificateSecretName,
+  parseCertificateKey,
+  type CertificateUse,
+} from '../../resources/projected/certificate-use.ts'
+
+const USE_ANNOTATION = `${DOMAIN}/certificate`
+/** The signer's refresh time, in milliseconds since the epoch. */
+const RENEW_ANNOTATION = `${DOMAIN}/certificate-renew`
+/** A request that is missing from the cache for this long is considered deleted rather than not yet observed. */
+const LOST_REQUEST_MS = 600_000
+
+interface Condition {
+  readonly type: string
+  readonly reason?: string
+  readonly message?: string
+}
+
+export class Certificates {
+  readonly #host: Host
+  readonly #clock: Pick<Clock, 'now' | 'steady'>
+  readonly #recordWarning: RecordWarning
+
+  constructor(host: Host, clock: Pick<Clock, 'now' | 'steady'>, complain: RecordWarning) {
+    this.#host = host
+    this.#clock = clock
+    this.#recordWarning = complain
+  }
+
+  /** Returns the use that a host Secret serves, or undefined if it is not a certificate Secret. */
+  useOf({ metadata }: KubeObject): CertificateUse | undefined {
+    const text = metadata.annotations?.[USE_ANNOTATION]
+    if (text === undefined) return undefined
+    // The annotation may have been edited on the host.
+    try {
+      return parseCertificateKey(metadata.annotations![annotations.namespace]!, text)
+    } catch {
+      return undefined
+    }
+  }
+
+  /** Returns the uses whose Secrets are due for renewal or no longer needed. */
+  due(session: Session): CertificateUse[] {
+    const out: CertificateUse[] = []
+    for (const secret of this.#host.listByTenant('Secret', session.tenant.uid)) {
+      const use = this.useOf(secret)
+      if (use !== undefined && (this.#isStale(secret) || !session.certificates.wanted(use))) out.push(use)
+    }
+    return out
+  }
+
+  #isStale({ metadata }: KubeObject): boolean {
+    return !(this.#clock.now() < Number(metadata.annotations?.[RENEW_ANNOTATION]))
+  }
+
+  async sync(
+    session: Session,
+    use: CertificateUse,
+    ensureNamespace: (namespace: string) => Promise<unknown>,
+  ): Promise<void> {
+    const { tenant, certificates } = session
+    const namespace = tenant.placement.namespace(use.namespace)
+    const name = certificateSecretName(tenant.uid, use)
+    const there = this.#host.informers.Secret.get(namespace, name)
+    if (!certificates.wanted(use)) {
+      if (there !== undefined) await this.#host.delete(resources.secrets, there)
+      return
+    }
+    if (there !== undefined && !this.#isStale(there)) return
+    const pod = session.get('Pod', use.namespace, use.pod.name)
+    const pending = certificates.pending(use)
+    if (pod === undefined || findCertificateSource(pod, use) === undefined) return
+    if (pending === undefined) return this.#createRequest(session, use, pod)
+    const request = await certificates.find(use.namespace, pending.name)
+    if (request === undefined) {
+      if (this.#clock.steady() - pending.since < LOST_REQUEST_MS) return
+      certificates.setPending(use, undefined)
+      return this.#createRequest(session, use, pod)
+    }
+    const status = (request['status'] ?? {}) as KubeObject['status']
+    const outcome = (status.conditions as Condition[] | undefined)?.[0]
+    if (outcome === undefined) return
+    if (outcome.type !== 'Issued') {
+      // A denied or failed request is final, as it is for a kubelet.
+      const why = `${outcome.type.toLowerCase()}: ${outcome.reason ?? ''} ${outcome.message ?? ''}`.trimEnd()
+      const what = `the certificate in volume ${use.volume} was not issued: PodCertificateRequest ${pending.name} is ${why}`
+      this.#recordWarning(session, pod, 'NotSynced', what)
+      return
+    }
+    const chain = status.certificateChain as string
+    const text = { key: pending.key, chain, bundle: pending.key + chain }
+    const data = Object.fromEntries(
+      Object.entries(text).map(([part, value]) => [part, Buffer.from(value).toString('base64')]),
+    )
+    const renew = { [RENEW_ANNOTATION]: String(Date.parse(status.beginRefreshAt as string)) }
+    if (there !== undefined) {
+      const metadata = { uid: there.metadata.uid, annotations: renew }
+      await this.#host.patch(resources.secrets, there, 'merge', { metadata, data })
+    } else {
+      await ensureNamespace(use.namespace)
+      if (session.stopped) return
+      // Kubernetes names cannot contain a space, so this identity cannot collide with a tenant object's.
+      const source = {
+        metadata: { name: `certificate ${name}`, namespace: use.namespace, uid: use.pod.uid },
+      } as KubeObject
+      const own = buildIdentityMetadata(source, tenant)
+      const metadata = {
+        name,
+        namespace,
+        labels: { ...tenant.placement.labels(use.namespace), ...own.labels },
+        annotations: { ...own.annotations, [USE_ANNOTATION]: certificateKey(use), ...renew },
+      }
+      try {
+        await this.#host.create(resources.secrets, { apiVersion: 'v1', kind: 'Secret', metadata, type: 'Opaque', data })
+      } catch (error) {
+        if (!isReason(error, 'AlreadyExists')) throw error
+      }
+    }
+  }
+
+  /**
+   * Clears the pending request once its Secret is in the host cache. Clearing it earlier would let a sync request a
+   * second certificate.
+   */
+  onSecretObserved({ certificates }: Session, secret: KubeObject): void {
+    const use = this.useOf(secret)
+    const pending = use && certificates.pending(use)
+    if (pending === undefined) return
+    if (secret['data']?.key === Buffer.from(pending.key).toString('base64')) certificates.setPending(use!, undefined)
+  }
+
+  /** Creates a PodCertificateRequest. It names the pod's node, so nothing happens until that node is mirrored. */
+  async #createRequest(session: Session, use: CertificateUse, pod: KubeObject): Promise<void> {
+    const { client } = session.tenant
+    const { nodeName, serviceAccountName = 'default' } = pod['spec'] as {
+      nodeName?: string
+      serviceAccountName?: string
+    }
+    const node = nodeName === undefined ? undefined : session.nodes.get(nodeName)
+    if (node === undefined) return
+    const asked = findCertificateSource(pod, use)!
+    const account = await client.get(resources.serviceaccounts, serviceAccountName, { namespace: use.namespace })
+    const key = await newKey(asked.keyType)
+    const made = await client.create(
+      resources.podcertificaterequests,
+      {
+        apiVersion: 'certificates.k8s.io/v1',
+        kind: 'PodCertificateRequest',
+        metadata: {
+          generateName: 'req-',
+          ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: use.pod.name, uid: use.pod.uid }],
+        },
+        spec: {
+          signerName: asked.signerName,
+          podName: use.pod.name,
+          podUID: use.pod.uid,
+          serviceAccountName,
+          serviceAccountUID: account.metadata.uid,
+          nodeName,
+          nodeUID: node.metadata.uid,
+          ...(asked.maxExpirationSeconds !== undefined && { maxExpirationSeconds: asked.maxExpirationSeconds }),
+          ...(asked.userAnnotations !== undefined && { unverifiedUserAnnotations: asked.userAnnotations }),
+          stubPKCS10Request: stubRequest(key).toString('base64'),
+        },
+      },
+      { namespace: use.namespace },
+    )
+    const text = key.export({ type: 'pkcs8', format: 'pem' }) as string
+    session.certificates.setPending(use, { name: made.metadata.name!, key: text, since: this.#clock.steady() })
+    // Starts the watch, so that changes to the request are observed.
+    await session.certificates.find(use.namespace, made.metadata.name!)
+  }
+}

@@ -1,0 +1,189 @@
+/**
+ * Issues the tenant's ServiceAccount tokens for host pods. The host's kubelet cannot call the tenant's API server, so
+ * the syncer makes the TokenRequests, stores the tokens in host Secrets and renews them as a kubelet would.
+ *
+ * Each pod has one Secret with all its tokens, bound to the pod and its node. Pods of the `default` account instead
+ * share one unbound token per audience, unless they request a lifetime: most never use it, and each additional Secret
+ * costs the host two writes.
+ */
+import { resources } from '../../../client/resources.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { isReason } from '../../../machinery/status.ts'
+import type { Host } from '../../host/host.ts'
+import { annotations, labels, MANAGED_BY_VALUE } from '../../identity.ts'
+import type { Session } from '../../tenant/session.ts'
+import {
+  parseTokenKey,
+  tokenKey,
+  tokenSecretName,
+  listPodTokens,
+  DEFAULT_TOKEN_SECONDS,
+  type PodToken,
+  type TokenUse,
+} from '../../resources/projected/token-use.ts'
+
+const USE_ANNOTATION = 'tenantry.dev/token'
+/** Expiry time of the token that expires first. */
+const EXPIRES_ANNOTATION = 'tenantry.dev/token-expires'
+const ISSUED_ANNOTATION = 'tenantry.dev/token-issued'
+/**
+ * The node that the tokens name. Tokens are issued before the pod is scheduled, so that it never waits for them, and
+ * again afterwards.
+ */
+const NODE_ANNOTATION = 'tenantry.dev/token-node'
+/** A token is renewed after this time at the latest. */
+const MAX_RENEWAL_INTERVAL_MS = 24 * 60 * 60_000
+/**
+ * Tokens with at most this lifetime are renewed at half of it. A new token reaches the container up to 150 s after it is due
+ * (60 s until the next scan, 90 s until the kubelet refreshes the volume), and a fifth of the shortest lifetime is only 120 s.
+ */
+const SHORT_LIFETIME_MS = 60 * 60_000
+
+/** Returns when a token is due for renewal. All times are milliseconds since the epoch. */
+export function computeRenewalTime(issued: number, expires: number): number {
+  const lifetime = expires - issued
+  return issued + Math.min(lifetime * (lifetime <= SHORT_LIFETIME_MS ? 0.5 : 0.8), MAX_RENEWAL_INTERVAL_MS)
+}
+
+/** A Secret's data, and its earliest expiry in milliseconds since the epoch. */
+interface Issued {
+  readonly data: Readonly<Record<string, string>>
+  readonly expires: number
+}
+
+export class Tokens {
+  readonly #host: Host
+  readonly #now: () => number
+
+  constructor(host: Host, now: () => number) {
+    this.#host = host
+    this.#now = now
+  }
+
+  /** The use that a host Secret serves, if it is a token Secret. */
+  useOf({ metadata }: KubeObject): TokenUse | undefined {
+    const text = metadata.annotations?.[USE_ANNOTATION]
+    if (text === undefined) return undefined
+    // The annotation may have been edited on the host.
+    try {
+      return parseTokenKey(metadata.annotations![annotations.namespace]!, text)
+    } catch {
+      return undefined
+    }
+  }
+
+  /** Returns the uses whose token Secrets are due for renewal. */
+  due(session: Session): TokenUse[] {
+    const out: TokenUse[] = []
+    for (const secret of this.#host.listByTenant('Secret', session.tenant.uid)) {
+      const use = this.useOf(secret)
+      if (use !== undefined && this.#isStale(secret)) out.push(use)
+    }
+    return out
+  }
+
+  #isStale({ metadata }: KubeObject): boolean {
+    const issued = Number(metadata.annotations?.[ISSUED_ANNOTATION])
+    const expires = Number(metadata.annotations?.[EXPIRES_ANNOTATION])
+    return !(this.#now() < computeRenewalTime(issued, expires))
+  }
+
+  async sync(session: Session, use: TokenUse, ensureNamespace: (namespace: string) => Promise<unknown>): Promise<void> {
+    const { tenant } = session
+    const namespace = tenant.placement.namespace(use.namespace)
+    const name = tokenSecretName(tenant.uid, use)
+    const there = this.#host.informers.Secret.get(namespace, name)
+    if (!session.isTokenUsed(use) && !this.#host.isReferred('Secret', namespace, name)) {
+      if (there !== undefined) await this.#host.delete(resources.secrets, there)
+      return
+    }
+    const pod = use.pod && session.get('Pod', use.namespace, use.pod.name)
+    const node = (pod?.['spec'].nodeName as string | undefined) ?? ''
+    if (there !== undefined && !this.#isStale(there) && (there.metadata.annotations?.[NODE_ANNOTATION] ?? '') === node)
+      return
+    const issued = await this.#issue(session, use, pod)
+    if (issued === undefined) return
+    const marks = {
+      [ISSUED_ANNOTATION]: String(this.#now()),
+      [EXPIRES_ANNOTATION]: String(issued.expires),
+      ...(node !== '' && { [NODE_ANNOTATION]: node }),
+    }
+    const { data } = issued
+    if (there !== undefined) {
+      await this.#host.patch(resources.secrets, there, 'merge', {
+        metadata: { uid: there.metadata.uid, annotations: marks },
+        data,
+      })
+      return
+    }
+    await ensureNamespace(use.namespace)
+    if (session.stopped) return
+    const secret: KubeObject = {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: {
+        name,
+        namespace,
+        labels: {
+          ...tenant.placement.labels(use.namespace),
+          [labels.managedBy]: MANAGED_BY_VALUE,
+          [labels.cluster]: tenant.uid,
+        },
+        annotations: {
+          [annotations.cluster]: `${tenant.namespace}/${tenant.name}`,
+          [annotations.namespace]: use.namespace,
+          // Kubernetes names cannot contain a space, so this identity cannot collide with a tenant object's.
+          [annotations.name]: `token ${name}`,
+          [annotations.uid]: use.pod?.uid ?? name,
+          [USE_ANNOTATION]: tokenKey(use),
+          ...marks,
+        },
+      },
+      type: 'Opaque',
+      data,
+    }
+    try {
+      await this.#host.create(resources.secrets, secret)
+    } catch (error) {
+      if (!isReason(error, 'AlreadyExists')) throw error
+    }
+  }
+
+  /** Returns undefined if the ServiceAccount or the pod no longer exists. */
+  async #issue(session: Session, use: TokenUse, pod: KubeObject | undefined): Promise<Issued | undefined> {
+    const shared = { key: 'token', audience: use.audience, seconds: DEFAULT_TOKEN_SECONDS }
+    const data: Record<string, string> = {}
+    let expires = Infinity
+    try {
+      for (const token of use.pod === undefined ? [shared] : pod === undefined ? [] : listPodTokens(pod)) {
+        const status = await this.#request(session, use, token)
+        data[token.key] = Buffer.from(status.token).toString('base64')
+        expires = Math.min(expires, Date.parse(status.expirationTimestamp))
+      }
+    } catch (error) {
+      if (isReason(error, 'NotFound')) return undefined
+      throw error
+    }
+    return expires === Infinity ? undefined : { data, expires }
+  }
+
+  async #request({ tenant }: Session, use: TokenUse, { audience, seconds }: PodToken): Promise<Status> {
+    const request: KubeObject = {
+      apiVersion: 'authentication.k8s.io/v1',
+      kind: 'TokenRequest',
+      metadata: {},
+      spec: {
+        expirationSeconds: seconds,
+        ...(audience !== undefined && { audiences: [audience] }),
+        ...(use.pod !== undefined && { boundObjectRef: { apiVersion: 'v1', kind: 'Pod', ...use.pod } }),
+      },
+    }
+    const where = { namespace: use.namespace, name: use.account, subresource: 'token' }
+    return (await tenant.client.create(resources.serviceaccounts, request, where))['status'] as Status
+  }
+}
+
+interface Status {
+  readonly token: string
+  readonly expirationTimestamp: string
+}

@@ -1,0 +1,146 @@
+/**
+ * Handles a tenant's Service writes before they are stored. The host gets each write first, because only the host
+ * allocates cluster IPs, node ports and load balancers, and its response becomes part of the response to the tenant.
+ *
+ * The host Service is the same that the syncer would create. It carries the uid that the tenant's Service will have,
+ * and is adopted once that is stored. After a crash, a leftover host Service matches no tenant uid and is deleted as an
+ * orphan.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ipsOf } from '../../../apiserver/registry/services/spec.ts'
+import type { AskedService, GivenService, ServiceHost } from '../../../apiserver/registry/services/host.ts'
+import type { KubeObject, ObjectMeta } from '../../../machinery/object.ts'
+import { errors } from '../../../machinery/status.ts'
+import { WriteLocks } from '../../throttle/write-locks.ts'
+import { identityOf } from '../../identity.ts'
+import type { ServiceRanges } from '../../from-host/service-ranges.ts'
+import type { Queues } from '../../work/queues.ts'
+import type { HostWrite, HasPendingRequest, ServiceWriter } from './writer.ts'
+import type { Session } from '../../tenant/session.ts'
+
+export interface ServiceRequestsOptions {
+  readonly writer: ServiceWriter
+  readonly ranges: ServiceRanges
+  readonly queues: Queues
+  /** By tenant. */
+  readonly sessions: ReadonlyMap<string, Session>
+  /** A monotonic clock, in milliseconds. */
+  steady(): number
+}
+
+/** The maximum number of queued requests per tenant. */
+const MAX_QUEUED_REQUESTS = 256
+/** How long a request waits for the host's response. */
+const HOST_TIMEOUT_MS = 25_000
+/** How long a request waits for a tenant that is still starting. */
+const TENANT_START_TIMEOUT_MS = 10_000
+
+export class ServiceRequests {
+  readonly #options: ServiceRequestsOptions
+  readonly #locks = new WeakMap<Session, WriteLocks>()
+  /** Tenants whose API server sent a request before they were added to the syncer. */
+  readonly #starting = new Map<string, PromiseWithResolvers<void>>()
+
+  constructor(options: ServiceRequestsOptions) {
+    this.#options = options
+  }
+
+  /** Returns the `ServiceHost` for one tenant's API server. */
+  forTenant(uid: string): ServiceHost {
+    return { ask: (request) => this.#handleRequest(uid, request) }
+  }
+
+  /** Resumes the requests that wait for this tenant to be added. */
+  notifyStarted(uid: string): void {
+    this.#starting.get(uid)?.resolve()
+    this.#starting.delete(uid)
+  }
+
+  /** See {@link WriteLocks.getDelay}. */
+  pause(session: Session, namespace: string, name: string): number {
+    return this.#locks.get(session)?.getDelay(`${namespace}/${name}`) ?? 0
+  }
+
+  async #handleRequest(uid: string, { service, old, dryRun }: AskedService): Promise<GivenService> {
+    const session = await this.#waitForSession(uid)
+    const { queues, writer } = this.#options
+    if (queues.of('requests').length(uid) >= MAX_QUEUED_REQUESTS)
+      throw errors.tooManyRequests(
+        'too many Service requests are waiting for the host cluster, please try again later',
+        1,
+      )
+    if (dryRun) {
+      const { host, warnings } = await withHostTimeout(
+        queues.runRequest(session, () => writer.dryRun(session, service, old)),
+      )
+      return { spec: host['spec'], warnings, end: () => {} }
+    }
+    const end = this.#lock(session, service)
+    const own = keyOf(service.metadata)
+    const pending: HasPendingRequest = (host) => {
+      const key = keyOf(identityOf(host)!)
+      return this.#locks.get(session)!.requests(key) > (key === own ? 1 : 0)
+    }
+    const writing = queues.runRequest(session, () =>
+      old === undefined ? writer.create(session, service, pending) : writer.update(session, service, pending),
+    )
+    const undo = (done: HostWrite): void => void done.undo().then(() => end(), () => end()) // prettier-ignore
+    try {
+      const done = await withHostTimeout(writing)
+      for (const ip of ipsOf(done.host['spec'])) this.#options.ranges.observeAllocation(ip)
+      return {
+        spec: done.host['spec'],
+        warnings: done.warnings,
+        end: (revision) => (revision === undefined ? undo(done) : end(done, revision)),
+      }
+    } catch (error) {
+      // A write that succeeds after the timeout is rolled back.
+      writing.then(undo, () => end())
+      throw error
+    }
+  }
+
+  /** Locks a Service against the sync engine until the returned function is called. */
+  #lock(session: Session, service: KubeObject): (done?: HostWrite, revision?: number) => void {
+    let holds = this.#locks.get(session)
+    if (holds === undefined) this.#locks.set(session, (holds = new WriteLocks(this.#options.steady)))
+    const { namespace, name } = service.metadata as { namespace: string; name: string }
+    const key = keyOf(service.metadata)
+    holds.acquire(key)
+    return (done, revision = 0) => {
+      const stored = (): number => Number(session.get('Service', namespace, name)?.metadata.resourceVersion ?? 0)
+      holds.release(key, done && (() => stored() < revision || done.isCacheStale()))
+      for (const direction of ['down', 'up'] as const)
+        this.#options.queues.addObject(direction, session, 'Service', namespace, name)
+    }
+  }
+
+  async #waitForSession(uid: string): Promise<Session> {
+    const { sessions } = this.#options
+    if (!sessions.has(uid)) {
+      let starting = this.#starting.get(uid)
+      if (starting === undefined) this.#starting.set(uid, (starting = Promise.withResolvers()))
+      await Promise.race([starting.promise, sleep(TENANT_START_TIMEOUT_MS, undefined, { ref: false })])
+    }
+    const session = sessions.get(uid)
+    if (session === undefined || session.stopped)
+      throw errors.serviceUnavailable('the host cluster is not connected yet, please try again later')
+    return session
+  }
+}
+
+const keyOf = ({ namespace, name }: ObjectMeta): string => `${namespace!}/${name!}`
+
+/** @throws StatusError 504 on timeout */
+async function withHostTimeout<T>(work: Promise<T>): Promise<T> {
+  const over = new AbortController()
+  const late = sleep(HOST_TIMEOUT_MS, undefined, { ref: false, signal: over.signal }).then(() => {
+    throw errors.timeout('the host cluster did not respond in time')
+  })
+  late.catch(() => {})
+  try {
+    return await Promise.race([work, late])
+  } finally {
+    over.abort()
+  }
+}

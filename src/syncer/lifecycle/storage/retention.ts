@@ -1,0 +1,246 @@
+/**
+ * Applies the reclaim policy of a tenant's PersistentVolumes and the deletion policy of its VolumeSnapshotContents.
+ *
+ * With `Retain`, the host claim outlives the tenant's claim: it gets an identity that no tenant object has (syncer/resources/storage/host-storage.ts) and
+ * stays until the tenant deletes the volume. A claim that binds to the volume takes the host claim over. All state is in the
+ * host object and the mirrored volume, so a restart or a pause loses nothing. Snapshots work the same way.
+ *
+ * Invariant: a host object is deleted only after the tenant's API server, not a cache, has confirmed that nothing retains it.
+ */
+import type { InformerEvent } from '../../../client/contract.ts'
+import { ignoreNotFound } from '../../../client/errors.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { isReason, StatusError } from '../../../machinery/status.ts'
+import type { EventReason } from '../../work/warning-events.ts'
+import type { Host } from '../../host/host.ts'
+import type { HostNamespaces } from '../../host/namespaces.ts'
+import { annotations, identityOf, buildIdentityMetadata } from '../../identity.ts'
+import type { Queues } from '../../work/queues.ts'
+import { BlockedError, delayed, REPLACING, type Blocker } from '../../work/blocker.ts'
+import type { Session } from '../../tenant/session.ts'
+import {
+  createRetainedAnnotations,
+  getVolumeName,
+  isRetained,
+  STORAGE_KINDS,
+} from '../../resources/storage/host-storage.ts'
+import { isBinding, isReservedFor, matchRetained, type Binding } from '../../resources/storage/matching.ts'
+import { moveVolume } from './move.ts'
+import { ownerOf } from '../../resources/storage/mirrored-volume.ts'
+import { deleteVolume, getVolumeResource, recordBinding, setPhase } from './volumes.ts'
+import { isMirrored } from '../../resources/classes.ts'
+import type { StorageKind } from '../../types.ts'
+
+export interface RetentionOptions {
+  readonly host: Host
+  readonly namespaces: HostNamespaces
+  readonly queues: Queues
+  /** By tenant. */
+  readonly sessions: ReadonlyMap<string, Session>
+  readonly complain: (session: Session, object: KubeObject, reason: EventReason, message: string) => void
+}
+
+const DATA_LOST = 'The host no longer stores the data of this volume. Delete the volume to free its quota.'
+
+export class Retention {
+  readonly #options: RetentionOptions
+  readonly #stops: (() => void)[] = []
+
+  constructor(options: RetentionOptions) {
+    this.#options = options
+  }
+
+  /** The host caches must be filled. */
+  start(): void {
+    for (const kind of STORAGE_KINDS)
+      this.#stops.push(this.#options.host.informers[kind].onEvent((event) => this.#onHostEvent(kind, event)))
+  }
+
+  stop(): void {
+    for (const stop of this.#stops.splice(0)) stop()
+  }
+
+  /** Releases or takes over the host object of a claim or snapshot. Returns undefined if the ordinary sync applies. */
+  syncOwner(
+    session: Session,
+    kind: StorageKind,
+    namespace: string,
+    name: string,
+  ): Promise<Blocker | undefined> | undefined {
+    const { host, queues } = this.#options
+    const object = session.get(kind, namespace, name)
+    const current = host.find(kind, session.tenant, namespace, name)
+    const retryOnConflict = (error: unknown): undefined => {
+      if (!isReason(error, 'Conflict')) throw error
+      queues.addEdited(session, kind, namespace, name)
+    }
+    if (current !== undefined && identityOf(current)!.uid !== object?.metadata.uid)
+      return this.#release(session, kind, current).then(() => object && REPLACING, retryOnConflict)
+    if (object === undefined || object.metadata.deletionTimestamp !== undefined) return undefined
+    if (current !== undefined && (kind === 'VolumeSnapshot' || current['spec'].volumeName !== undefined))
+      return undefined
+    const match = matchRetained(kind, object, session)
+    if (!isBinding(match)) return undefined
+    if (current === undefined) return this.#bind(session, kind, object, match).catch(retryOnConflict)
+    // The host claim has no volume yet, so the volume that the tenant has reserved for the claim can replace it.
+    if (!isReservedFor(match.volume, object)) return undefined
+    return host.delete(host.resource(kind), current, { unchanged: true }).then(() => REPLACING, retryOnConflict)
+  }
+
+  /** Updates the phase of a mirrored volume or content, or deletes it if nothing retains it. */
+  async syncVolume(session: Session, name: string): Promise<void> {
+    const { host, queues } = this.#options
+    let bound = false
+    for (const kind of STORAGE_KINDS)
+      for (const object of session.storage.listByVolume(kind, name)) {
+        const { namespace, name: ownerName, uid } = identityOf(object)!
+        const inUse = session.get(kind, namespace, ownerName)?.metadata.uid === uid
+        queues.addObject(inUse ? 'up' : 'down', session, kind, namespace, ownerName)
+        bound ||= inUse
+      }
+    const volume = session.volume(name)
+    if (bound || volume === undefined) return
+    const { kind, uid } = ownerOf(volume)
+    this.#enqueueUnbound(session, kind)
+    if (!isMirrored(volume) || hasOwner(session, volume)) return
+    try {
+      if (!isKept(session, volume)) await deleteVolume(session, volume)
+      else if (host.isCacheAuthoritative(kind) && session.storage.listByVolume(kind, name).length === 0) {
+        this.#options.complain(session, volume, 'NotSynced', DATA_LOST)
+        await setPhase(session, volume, 'Failed', DATA_LOST)
+      } else await setPhase(session, volume, uid ? 'Released' : 'Available')
+    } catch (error) {
+      // The change that caused the error enqueues the volume again.
+      if (!isReason(error, 'NotFound') && !isReason(error, 'Conflict')) throw error
+    }
+  }
+
+  /** Retains or deletes a host object that has no claim or snapshot in the tenant. */
+  async #release(session: Session, kind: StorageKind, object: KubeObject): Promise<void> {
+    const { host } = this.#options
+    if (object.metadata.deletionTimestamp !== undefined) return
+    const volumeName = getVolumeName(kind, object)
+    const kept =
+      isKept(session, session.volume(volumeName)) ||
+      isKept(session, await ignoreNotFound(session.tenant.client.get(getVolumeResource(kind), volumeName)))
+    if (!kept) return host.delete(host.resource(kind), object, { unchanged: true })
+    if (isRetained(object)) return
+    const { name, uid, resourceVersion } = object.metadata
+    const retained = { ...createRetainedAnnotations(volumeName, name!), [annotations.owner]: null }
+    await ignoreNotFound(host.patch(host.resource(kind), object, 'merge', { metadata: { uid, resourceVersion, annotations: retained } })) // prettier-ignore
+  }
+
+  /** Gives a retained host object the identity of the claim or snapshot that binds to its volume or content. */
+  async #bind(
+    session: Session,
+    kind: StorageKind,
+    owner: KubeObject,
+    { volume, target }: Binding,
+  ): Promise<Blocker | undefined> {
+    const { host } = this.#options
+    const { tenant } = session
+    const sources = session.storage.listByVolume(kind, volume.metadata.name!)
+    // The release of the previous owner enqueues this object again.
+    if (!sources.every(isRetained))
+      return delayed(
+        `the object waits until the previous owner of ${volume.kind} ${volume.metadata.name} has released it`,
+      )
+    await recordBinding(session, kind, target, owner)
+    if (target !== volume) {
+      const patch = { type: 'merge', body: { status: volume['status'] } } as const
+      await tenant.client.patch(getVolumeResource(kind), target.metadata.name!, patch, { subresource: 'status' })
+    }
+    const hostNamespace = tenant.placement.namespace(owner.metadata.namespace!)
+    const inPlace = sources.every(({ metadata }) => metadata.namespace === hostNamespace)
+    const object = inPlace ? sources[0]! : await this.#move(session, owner, sources)
+    const metadata = {
+      uid: object.metadata.uid,
+      annotations: {
+        ...buildIdentityMetadata(owner, tenant).annotations,
+        [annotations.revision]: owner.metadata.resourceVersion,
+      },
+    }
+    await host.patch(host.resource(kind), object, 'merge', { metadata })
+    return undefined
+  }
+
+  async #move(session: Session, claim: KubeObject, sources: readonly KubeObject[]): Promise<KubeObject> {
+    const { host, namespaces } = this.#options
+    try {
+      await namespaces.ensure(session, claim.metadata.namespace!)
+      return await moveVolume(host, session.tenant, claim, sources)
+    } catch (error) {
+      if (error instanceof StatusError && [400, 403, 422].includes(error.code)) {
+        const volume = `the PersistentVolume ${getVolumeName('PersistentVolumeClaim', sources[0]!)}`
+        const origin = identityOf(sources[0]!)!.namespace
+        const message = `${volume} cannot move from the namespace ${origin}, because the host rejects the move (${error.reason}): claim it in ${origin}, or ask the host administrator to check the manager's log and its permission to get and patch persistentvolumes`
+        throw new BlockedError({ reason: 'SyncError', message }, error)
+      }
+      throw error
+    }
+  }
+
+  #onHostEvent(kind: StorageKind, event: InformerEvent): void {
+    const { queues, sessions } = this.#options
+    const identity = identityOf(event.object)
+    const session = identity && sessions.get(identity.tenant)
+    if (session === undefined) return
+    if (event.type === 'delete' || isRetained(event.object))
+      queues.addVolume(session, getVolumeName(kind, event.object))
+    const previous = event.type === 'update' ? identityOf(event.old) : undefined
+    if (previous?.name === identity!.name) return
+    // The host name of this claim or snapshot has changed, for the previous identity and for the new one.
+    for (const { namespace, name } of previous === undefined ? [identity!] : [previous, identity!]) {
+      if (previous !== undefined) queues.addObject('down', session, kind, namespace, name)
+      this.#enqueueDependents(session, namespace, name)
+    }
+  }
+
+  /** Enqueues the pods, claims and snapshots that refer to a claim or snapshot and may be waiting for its host name. */
+  #enqueueDependents(session: Session, namespace: string, name: string): void {
+    const { queues } = this.#options
+    for (const { metadata, spec } of session.informers.Pod.list(namespace))
+      if (mountsClaim(metadata.name!, spec.volumes ?? [], name))
+        queues.addObject('down', session, 'Pod', namespace, metadata.name!)
+    for (const kind of STORAGE_KINDS)
+      for (const { metadata, spec } of session.informers[kind].list())
+        if ((spec?.source?.persistentVolumeClaimName ?? (spec?.dataSourceRef ?? spec?.dataSource)?.name) === name)
+          queues.addObject('down', session, kind, metadata.namespace!, metadata.name!)
+  }
+
+  /** Enqueues the claims or snapshots that could bind to a volume or content. */
+  #enqueueUnbound(session: Session, kind: StorageKind): void {
+    const { host, queues } = this.#options
+    if (session.storage.listRetained(kind).length === 0) return
+    for (const { metadata } of session.informers[kind].list()) {
+      const current = host.find(kind, session.tenant, metadata.namespace!, metadata.name!)
+      if (current === undefined || (kind === 'PersistentVolumeClaim' && current['spec'].volumeName === undefined))
+        queues.addObject('down', session, kind, metadata.namespace!, metadata.name!)
+    }
+  }
+}
+
+const mountsClaim = (podName: string, volumes: readonly KubeObject[], claimName: string): boolean =>
+  volumes.some((volume) =>
+    volume['ephemeral'] === undefined
+      ? volume['persistentVolumeClaim']?.claimName === claimName
+      : `${podName}-${volume['name']}` === claimName,
+  )
+
+/** Whether the claim or snapshot that a volume or content refers to exists and is not bound to another one. */
+function hasOwner(session: Session, volume: KubeObject): boolean {
+  const { kind, namespace, name, uid } = ownerOf(volume)
+  const owner = session.get(kind, namespace, name)
+  if (owner === undefined || owner.metadata.uid !== uid) return false
+  const boundTo = owner['spec']?.volumeName ?? owner['status']?.boundVolumeSnapshotContentName
+  return boundTo === undefined || boundTo === volume.metadata.name
+}
+
+/** Whether the data of a mirrored volume or content has to stay. As in Kubernetes, `Delete` applies only to a released one. */
+function isKept(session: Session, volume: KubeObject | undefined): boolean {
+  if (volume === undefined || !isMirrored(volume)) return false
+  if (hasOwner(session, volume)) return true
+  const { persistentVolumeReclaimPolicy, deletionPolicy } = volume['spec']
+  const retains = (persistentVolumeReclaimPolicy ?? deletionPolicy) === 'Retain' || !ownerOf(volume).uid
+  return retains && volume.metadata.deletionTimestamp === undefined
+}

@@ -1,0 +1,89 @@
+/** Writes the PersistentVolumes and VolumeSnapshotContents that mirror the storage of the host. */
+import type { Resource } from '../../../client/contract.ts'
+import { resources } from '../../../client/resources.ts'
+import type { KubeObject } from '../../../machinery/object.ts'
+import { isReason } from '../../../machinery/status.ts'
+import type { Session } from '../../tenant/session.ts'
+import { volumeSnapshotContents } from '../../resources/storage/snapshot-api.ts'
+import { ownerOf } from '../../resources/storage/mirrored-volume.ts'
+import type { StorageKind } from '../../types.ts'
+
+export const getVolumeResource = (kind: StorageKind): Resource =>
+  kind === 'VolumeSnapshot' ? volumeSnapshotContents : resources.persistentvolumes
+
+/** Creates a mirrored volume or content, or updates its capacity and status. The tenant owns the policy. */
+export async function applyMirroredVolume(session: Session, view: KubeObject): Promise<void> {
+  const { client } = session.tenant
+  const name = view.metadata.name!
+  const resource = getVolumeResource(ownerOf(view).kind)
+  const existing = session.volume(name)
+  const { capacity } = view['spec']
+  try {
+    if (existing === undefined) await client.create(resource, view)
+    else if (capacity !== undefined)
+      await client.patch(resource, name, {
+        type: 'merge',
+        body: { metadata: { uid: existing.metadata.uid }, spec: { capacity } },
+      })
+    await client.patch(resource, name, { type: 'merge', body: { status: view['status'] } }, { subresource: 'status' })
+  } catch (error) {
+    // The cache was stale.
+    if (!isReason(error, 'AlreadyExists')) throw error
+  }
+}
+
+/**
+ * Sets the phase of a mirrored volume that has not changed since it was read. A content has no phase.
+ *
+ * @throws StatusError Conflict or NotFound
+ */
+export async function setPhase(
+  session: Session,
+  volume: KubeObject,
+  phase: string,
+  message?: string,
+): Promise<KubeObject> {
+  if (ownerOf(volume).kind === 'VolumeSnapshot' || volume['status']?.phase === phase) return volume
+  const { name, uid, resourceVersion } = volume.metadata
+  const body = { metadata: { uid, resourceVersion }, status: { phase, message: message ?? null } }
+  return session.tenant.client.patch(
+    resources.persistentvolumes,
+    name!,
+    { type: 'merge', body },
+    { subresource: 'status' },
+  )
+}
+
+/**
+ * Deletes a mirrored volume or content that has not changed since it was read, so that a late `Retain` wins.
+ *
+ * @throws StatusError Conflict or NotFound
+ */
+export async function deleteVolume(session: Session, volume: KubeObject): Promise<void> {
+  // The protection finalizer holds a volume as long as its phase is Bound.
+  const { name, uid, resourceVersion, deletionTimestamp } = (await setPhase(session, volume, 'Released')).metadata
+  if (deletionTimestamp !== undefined) return
+  const preconditions = { uid: uid!, resourceVersion: resourceVersion! }
+  await session.tenant.client.delete(getVolumeResource(ownerOf(volume).kind), name!, { preconditions })
+}
+
+/**
+ * Records on a volume or content that it is bound to a claim or snapshot.
+ *
+ * @throws StatusError Conflict if another claim was faster
+ */
+export async function recordBinding(
+  session: Session,
+  kind: StorageKind,
+  target: KubeObject,
+  owner: KubeObject,
+): Promise<void> {
+  const { namespace, name, uid } = owner.metadata
+  if (ownerOf(target).uid === uid) return
+  const reference = { apiVersion: owner.apiVersion, kind, namespace, name, uid, resourceVersion: null }
+  const body = {
+    metadata: { uid: target.metadata.uid, resourceVersion: target.metadata.resourceVersion },
+    spec: kind === 'VolumeSnapshot' ? { volumeSnapshotRef: reference } : { claimRef: reference },
+  }
+  await session.tenant.client.patch(getVolumeResource(kind), target.metadata.name!, { type: 'merge', body })
+}

@@ -1,0 +1,40 @@
+/**
+ * Extended resources that a tenant declares in the capacity of mirrored nodes. As with a kubelet, the capacity is
+ * authoritative. The declarations survive syncs, and the virtual cluster schedules the pods that request them. A
+ * resource name that any host node has belongs to the host on all nodes.
+ */
+import { OWN_RESOURCES } from '../../controllers/scheduler/tenant-resources.ts'
+import { isExtended } from '../../machinery/kinds/resources.ts'
+import type { KubeObject, StringMap } from '../../machinery/object.ts'
+import { DOMAIN } from '../identity.ts'
+
+/** Comma-separated names of the extended resources that came from the host. */
+export const HOST_RESOURCES_ANNOTATION = `${DOMAIN}/host-resources`
+
+export function listExtendedResources({ status }: KubeObject): string[] {
+  return Object.keys(status?.capacity ?? {}).filter((name) => isExtended(name))
+}
+
+/** Returns the names of the resources that the tenant declared on a mirrored node. */
+export function listDeclaredResources(view: KubeObject): string[] {
+  const names = listExtendedResources(view)
+  if (names.length === 0) return names
+  const given = new Set(view.metadata.annotations?.[HOST_RESOURCES_ANNOTATION]?.split(','))
+  return names.filter((name) => !given.has(name))
+}
+
+/** Merges the tenant's declared resources into the desired state of a mirrored node. */
+export function mergeDeclaredResources(desired: KubeObject, view: KubeObject, hosts: ReadonlySet<string>): KubeObject {
+  const names = listDeclaredResources(view).filter((name) => !hosts.has(name))
+  if (names.length === 0) return desired
+  const { capacity, allocatable, ...status } = desired['status']
+  const own: StringMap = Object.fromEntries(names.map((name) => [name, view['status'].capacity[name]]))
+  return {
+    ...desired,
+    metadata: {
+      ...desired.metadata,
+      annotations: { ...desired.metadata.annotations, [OWN_RESOURCES]: names.sort().join() },
+    },
+    status: { capacity: { ...capacity, ...own }, allocatable: { ...allocatable, ...own }, ...status },
+  }
+}

@@ -1,0 +1,49 @@
+/** Dedicated control planes in prewarmed processes. */
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'
+import { startProcess } from '../../src/manager/engines/processes.ts'
+import { eventually } from '../support/eventually.ts'
+import { findChildByTitle } from '../support/process-title.ts'
+
+const spare = () => eventually('a process waits', () => findChildByTitle('tenantry spare'))
+
+test('the second virtual cluster gets the process that waited, and nothing that was in it', async () => {
+  {
+    await using host = await createCluster({ nodes: 1 })
+    await using _first = await createVirtualCluster({ host, name: 'first', engine: 'dedicated' })
+    const waiting = await spare()
+    await using second = await createVirtualCluster({ host, name: 'second', engine: 'dedicated' })
+    assert.equal(findChildByTitle('tenantry cluster tenantry/second'), waiting)
+    const at = { namespace: 'default' }
+    const { items } = await second.client.list(resources.configmaps, at)
+    assert.deepEqual(items.map(({ metadata }) => metadata.name), ['kube-root-ca.crt']) // prettier-ignore
+    const spec = { containers: [{ name: 'c', image: 'web:1' }] }
+    await second.client.create(resources.pods, { metadata: { name: 'web' }, spec }, at)
+    await eventually('its pod runs', async () =>
+      (await second.client.get(resources.pods, 'web', at))['status'].phase === 'Running' ? true : undefined,
+    )
+    assert.notEqual(await spare(), waiting)
+  }
+  await eventually('it ends with its manager', () =>
+    findChildByTitle('tenantry spare') === undefined ? true : undefined,
+  )
+})
+
+for (const told of [false, true])
+  test(`a process exits if its manager dies ${told ? 'right after' : 'before'} sending its configuration`, async (t) => {
+    const dir = mkdtempSync(join(tmpdir(), 'tenantry-'))
+    const { child } = startProcess(dir, true)
+    t.after(() => {
+      child.kill('SIGKILL')
+      rmSync(dir, { recursive: true, force: true })
+    })
+    const args = ['--role', 'virtual', '--store', 'memory', '--data-dir', dir]
+    if (told) await new Promise((resolve) => child.send({ of: 'a/b', args }, resolve))
+    child.disconnect()
+    assert.deepEqual(await once(child, 'exit'), [0, null])
+  })
