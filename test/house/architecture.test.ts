@@ -1,4 +1,4 @@
-/** The house rules that a machine can check: imports go down the floors only, and in no circle. */
+/** Imports go down the layers only, also between the folders of a layer, and form no cycle. Type imports count. */
 import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
@@ -6,8 +6,8 @@ import { test } from 'node:test'
 
 const root = join(import.meta.dirname, '../..')
 const src = join(root, 'src')
-/** Top floor first. A file may import from its own floor and those below. */
-const FLOORS = [
+/** The top layer comes first. A file may import from its own layer and from those below. */
+const LAYERS = [
   'library',
   'index.ts',
   'cli',
@@ -24,7 +24,15 @@ const FLOORS = [
   'store',
   'machinery',
 ]
-/** What the lowest floor may use of Node: nothing that reads, writes, waits or listens. */
+/** The same order for the files and folders directly inside these layers. */
+const SUBLAYERS = {
+  manager: `setup.ts manager.ts metrics.ts cluster-api controller escalation backup engines memory networking pod-proxy isolation
+    state leader-election api`,
+  syncer: `syncer.ts fixture.ts explain engine lifecycle work tenant from-host host resources translate types.ts policy throttle identity.ts`,
+  cluster: `cluster.ts apiserver.ts raw.ts simulated.ts contract.ts runtime startup authentication backup pki storage builtin.ts
+    version.ts log.ts`,
+}
+/** The modules of Node that the lowest layer may use. None of them does I/O. */
 const PURE = new Set(['node:crypto', 'node:buffer'])
 
 const files = globSync('**/*.ts', { cwd: src }).filter((f) => !f.endsWith('.test.ts') && !f.endsWith('.suite.ts'))
@@ -39,27 +47,44 @@ function importsOf(text: string): { specifier: string; typeOnly: boolean }[] {
   return out
 }
 
-function floorOf(file: string): number {
-  const floor = FLOORS.indexOf(file.split('/')[0]!)
-  assert.notEqual(floor, -1, `${file} is on no floor of ${FLOORS.join(', ')}`)
-  return floor
+function getLayer(file: string): number {
+  const layer = LAYERS.indexOf(file.split('/')[0]!)
+  assert.notEqual(layer, -1, `${file} is in none of the layers ${LAYERS.join(', ')}`)
+  return layer
 }
 
 function targetOf(file: string, specifier: string): string | undefined {
   return specifier.startsWith('.') ? relative(src, join(src, dirname(file), specifier)) : undefined
 }
 
-test('imports go down the floors only', () => {
+test('imports go down the layers only', () => {
   for (const [file, list] of imports) {
     for (const { specifier } of list) {
       const target = targetOf(file, specifier)
       if (target === undefined || target.startsWith('..')) continue
-      assert.ok(floorOf(target) >= floorOf(file), `${file} imports ${target}, which is a floor above`)
+      assert.ok(getLayer(target) >= getLayer(file), `${file} imports ${target}, which is in a higher layer`)
     }
   }
 })
 
-test('machinery does no input or output', () => {
+for (const [layer, order] of Object.entries(SUBLAYERS)) {
+  test(`imports go down the folders of ${layer} only`, () => {
+    const ranks = order.split(/\s+/)
+    const getRank = (file: string): number => ranks.indexOf(file.split('/')[1]!)
+    const problems: string[] = []
+    for (const [file, list] of imports) {
+      if (!file.startsWith(`${layer}/`) || file.endsWith('fixture.ts')) continue
+      if (getRank(file) < 0) problems.push(`${file} is not listed in SUBLAYERS`)
+      for (const { specifier } of list) {
+        const target = targetOf(file, specifier)
+        if (target?.startsWith(`${layer}/`) && getRank(target) < getRank(file)) problems.push(`${file} imports ${target}`)
+      }
+    }
+    assert.deepEqual(problems, [])
+  })
+}
+
+test('machinery does no I/O', () => {
   for (const [file, list] of imports) {
     if (!file.startsWith('machinery/')) continue
     for (const { specifier } of list) {
@@ -68,7 +93,7 @@ test('machinery does no input or output', () => {
   }
 })
 
-test('the published program finds its files and loads nothing for nothing', () => {
+test('the bundled program can locate its files and does not load node:http eagerly', () => {
   for (const [file, list] of imports) {
     const text = readFileSync(join(src, file), 'utf8')
     assert.doesNotMatch(text, /new URL\([^)]*import\.meta\.url\)/, `${file}: see machinery/own-file.ts`)
@@ -78,22 +103,23 @@ test('the published program finds its files and loads nothing for nothing', () =
   }
 })
 
-test('no imports run in a circle', () => {
-  const state = new Map<string, 'open' | 'done'>()
-  const visit = (file: string, way: readonly string[]): void => {
-    if (state.get(file) === 'done') return
-    assert.notEqual(state.get(file), 'open', `circle: ${[...way, file].join(' → ')}`)
-    state.set(file, 'open')
-    for (const { specifier, typeOnly } of imports.get(file) ?? []) {
+test('imports form no cycle', () => {
+  const done = new Set<string>()
+  const cycles: string[] = []
+  const visit = (file: string, path: readonly string[]): void => {
+    if (done.has(file)) return
+    if (path.includes(file)) return void cycles.push([...path.slice(path.indexOf(file)), file].join(' → '))
+    for (const { specifier } of imports.get(file) ?? []) {
       const target = targetOf(file, specifier)
-      if (!typeOnly && target !== undefined && imports.has(target)) visit(target, [...way, file])
+      if (target !== undefined && imports.has(target)) visit(target, [...path, file])
     }
-    state.set(file, 'done')
+    done.add(file)
   }
   for (const file of files) visit(file, [])
+  assert.deepEqual(cycles, [])
 })
 
-test('names are exported one by one: no defaults, no wildcards', () => {
+test('modules have no default or wildcard exports', () => {
   for (const file of files) {
     const text = readFileSync(join(src, file), 'utf8')
     assert.doesNotMatch(text, /^export default/m, file)
