@@ -365,7 +365,7 @@ class EmbeddedCluster implements Cluster {
       schedule(
         'delete expired events',
         () => this.#components?.server.events.due ?? Infinity,
-        async () => void (await this.#components?.server.events.sweep()),
+        async () => this.#components?.server.events.sweep(),
       ),
       schedule(
         'renew certificates',

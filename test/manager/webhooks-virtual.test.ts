@@ -179,7 +179,7 @@ suite('webhooks of a virtual cluster', () => {
   for (const [entryPoint, api] of Object.entries({ tenantry: library, 'tenantry/in-process': inProcess }))
     test(`the option egress of "${entryPoint}" allows addresses and takes precedence over reach`, async (t) => {
       const hook = await webhook(t)
-      const egress: library.EgressOptions & inProcess.EgressOptions = { allowed: ['127.0.0.1/32'] }
+      const egress: library.EgressOptions = { allowed: ['127.0.0.1/32'] }
       const { createCluster: createHost, createVirtualCluster: createTenant } = api as typeof inProcess
       await using host = await createHost({ nodes: 1, egress, reach: { allowed: [] } })
       await using tenant = await createTenant({ host, name: 'team' })

@@ -15,12 +15,7 @@ import { resources } from '../../client/resources.ts'
 import { isInRange } from '../../machinery/ip.ts'
 import type { KubeObject, StringMap } from '../../machinery/object.ts'
 import { labelSelectorOf, matchesLabels } from '../../machinery/selector/labels.ts'
-import type {
-  NetworkPolicy,
-  NetworkPolicyPeer,
-  NetworkPolicyPort,
-  NetworkPolicySpec,
-} from '../../machinery/types/kinds.ts'
+import type { NetworkPolicy } from '../../machinery/types/kinds.ts'
 import type { Descriptor, TenantView, Translation, ControlPlaneEndpoint } from '../types.ts'
 import { mergeDiff } from '../translate/merge-patch.ts'
 import type { Fields } from '../policy/fields.ts'

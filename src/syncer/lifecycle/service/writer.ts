@@ -150,7 +150,7 @@ export class ServiceWriter {
     const { namespace, name, uid } = service.metadata as { namespace: string; name: string; uid: string }
     const cached = this.#host.find('Service', session.tenant, namespace, name)
     const host = cached && identityOf(cached)!.uid === uid ? cached : undefined
-    const { object, warnings: warnings } = translateToHost(session, 'Service', service, host)
+    const { object, warnings } = translateToHost(session, 'Service', service, host)
     if (object !== undefined) {
       if (cached !== undefined) object.metadata.name = cached.metadata.name!
       return { object, warnings }

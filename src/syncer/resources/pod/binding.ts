@@ -34,7 +34,8 @@ export function isScheduledByTenant({ metadata, spec }: KubeObject): boolean {
 
 /** Whether the pod was bound to a node in the virtual cluster and has not reached that node yet. */
 export function isBoundByTenant(pod: KubeObject): boolean {
-  const { metadata, spec, status = {} } = pod as Pod
+  const { metadata, spec } = pod as Pod
+  const status: Pod['status'] = pod['status'] ?? {}
   if (spec.nodeName === undefined || status.startTime !== undefined || status.hostIP !== undefined) return false
   const conditions = status.conditions ?? []
   const scheduled = conditions.some((c) => c.type === 'PodScheduled' && c.status === 'True')

@@ -24,7 +24,7 @@ const ITEMIZED_GATES_PART = 'gates'
 function getPreferencePart({
   weight,
   preference: { matchExpressions = [], matchFields = [] } = {},
-}: PreferredSchedulingTerm): string {
+}: Partial<PreferredSchedulingTerm>): string {
   const requirements = [...matchExpressions, ...matchFields].map(({ key, operator, values }) => [key, operator, values])
   return `preferred/${hash('sha256', JSON.stringify([weight, requirements]), 'base64url').slice(0, 8)}`
 }
