@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { test } from 'node:test'
 
 test('waitForSignal resolves on the first signal and exits on the second', async () => {
-  const program = `import { interrupted } from ${JSON.stringify(new URL('signals.ts', import.meta.url).href)}
+  const program = `import { waitForSignal } from ${JSON.stringify(new URL('signals.ts', import.meta.url).href)}
     setInterval(() => {}, 1000)
-    const ended = interrupted()
+    const ended = waitForSignal()
     console.log('runs')
     await ended
     console.log('asked')`

@@ -22,8 +22,8 @@ const PRINTABLE_LINES = /^[ -~\n]*$/
 const argumentsFor = (code: string) => [
   '--input-type=module',
   '--eval',
-  `import { print, say, createStderrLog } from ${JSON.stringify(import.meta.resolve('./output.ts'))}
-   import { CliError, conclude } from ${JSON.stringify(import.meta.resolve('./errors.ts'))}
+  `import { print, printMessage, createStderrLog } from ${JSON.stringify(import.meta.resolve('./output.ts'))}
+   import { CliError, runAndSetExitCode } from ${JSON.stringify(import.meta.resolve('./errors.ts'))}
    const text = ${JSON.stringify(HOSTILE)}; ${code}`,
 ]
 
@@ -61,8 +61,8 @@ test('print escapes JSON and YAML without changing keys or values', () => {
 })
 
 test('text output, messages, logs and errors contain no raw control character', () => {
-  const code = `print(undefined, {}, () => text); say(text); createStderrLog('info').warn(text)
-    await conclude(() => Promise.reject(new CliError(text, 1, text)))`
+  const code = `print(undefined, {}, () => text); printMessage(text); createStderrLog('info').warn(text)
+    await runAndSetExitCode(() => Promise.reject(new CliError(text, 1, text)))`
   const { stdout, stderr } = spawnSync(process.execPath, argumentsFor(code), { encoding: 'utf8' })
   assert.match(stdout + stderr, PRINTABLE_LINES)
   assert.equal((stdout + stderr).match(/\\u202e/g)?.length, 5)
