@@ -16,7 +16,7 @@ const NAME = {
 
 const tables = new WeakMap<CustomResource, TableDefinition>()
 
-/** The table of a version, made once. */
+/** Returns the cached table definition of a version. */
 export function customTable(custom: CustomResource): TableDefinition {
   let table = tables.get(custom)
   if (table === undefined) tables.set(custom, (table = makeTable(custom)))
@@ -29,7 +29,7 @@ function pathOf(text: string): Path {
   try {
     return compilePath(text)
   } catch {
-    // The definition was validated by an older rule: the column stays empty.
+    // The CRD passed an older validation rule, so the column stays empty.
     return nothing
   }
 }

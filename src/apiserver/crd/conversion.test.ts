@@ -69,12 +69,12 @@ function definition(url: string, ca: string): Any {
 }
 
 interface Webhook {
-  /** How many objects each call brought. */
+  /** The number of objects in each call. */
   readonly calls: number[]
-  /** Changes the answer before it is sent. */
+  /** Changes the response before it is sent. */
   spoil: ((review: Any) => void) | undefined
   delay: number
-  /** Answers admission reviews. */
+  /** Handles admission reviews. */
   admit: ((request: Any) => object) | undefined
   readonly url: string
   readonly caBundle: string
@@ -468,7 +468,7 @@ test('managers of other versions keep and lose their fields through the webhook'
     ({ manager, apiVersion, fieldsV1 }: Any) => `${manager} ${apiVersion} ${JSON.stringify(fieldsV1)}`,
   )
   assert.deepEqual(managers, ['two example.com/v2 {"f:spec":{"f:amount":{},"f:replicas":{}}}'])
-  // What the applier drops goes away although it is stored under another name.
+  // A field that the applier omits is removed, although it is stored under another name.
   const dropped = await apply('v2', 'two', { replicas: 2 })
   assert.deepEqual(dropped.json.spec, { replicas: 2 })
   assert.deepEqual((await server.ask('GET', path('v1', 'a'))).json.spec, { replicas: 2 })

@@ -1,4 +1,4 @@
-/** Conversion of custom resources by webhook, with the checks and texts of upstream. */
+/** Conversion of custom resources by webhook, with the checks and messages of upstream. */
 import { randomUUID } from 'node:crypto'
 import { validateAnnotationMap, validateLabelMap } from '../../machinery/kinds/index.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -16,7 +16,7 @@ const GROUP = 'apiextensions.k8s.io'
 const KNOWN: ReadonlySet<string> = new Set(['v1', 'v1beta1'])
 /** Milliseconds, as upstream's client. */
 const TIMEOUT = 30_000
-/** Objects may grow, not without end. */
+/** Maximum response size in bytes. Conversion may enlarge objects, but only up to this limit. */
 const MAX_ANSWER = 6 * 1024 * 1024
 
 /** Converters that call over `dialler`. */
@@ -28,7 +28,7 @@ export function webhookConverters(dialler: Dialer, metrics?: Pick<ClusterMetrics
   }
 }
 
-/** What a failure would be counted as. */
+/** The stage that a conversion has reached, which labels a failure in the metrics. */
 interface Stage {
   reached: ConversionFailure
 }
@@ -137,7 +137,7 @@ class WebhookConversion implements Conversion {
 const COMMA = Buffer.from(',')
 const TAIL = Buffer.from(']}}')
 
-/** The objects of a ConversionReview. @throws Error with upstream's text */
+/** The objects of a ConversionReview. @throws Error with upstream's message */
 function convertedObjects(review: unknown, version: string, uid: string): unknown[] {
   const { apiVersion, kind, response } = isJson(review) ? review : ({} as Json)
   if (version === 'v1') {
@@ -159,7 +159,7 @@ function convertedObjects(review: unknown, version: string, uid: string): unknow
   return Array.isArray(response['convertedObjects']) ? response['convertedObjects'] : []
 }
 
-/** @throws StatusError 500 when what came back is not the same object in the wanted version */
+/** @throws StatusError 500 when the result is not the same object in the requested version */
 function checked(original: KubeObject, answer: unknown, apiVersion: string, index: number | undefined): KubeObject {
   const of = `conversion webhook for ${kindOf(original)} returned invalid`
   const bad = (what: string, why: string): never => {
@@ -189,7 +189,7 @@ function checked(original: KubeObject, answer: unknown, apiVersion: string, inde
   return made
 }
 
-/** Puts back all metadata but labels and annotations. Says what is wrong with those. */
+/** Restores all metadata except labels and annotations. Returns a message if those two are invalid. */
 function restoreMetadata(original: KubeObject, made: KubeObject): string | undefined {
   if (!Object.hasOwn(made, 'metadata')) return 'missing metadata in converted object'
   const answered: unknown = made.metadata

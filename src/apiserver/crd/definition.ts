@@ -1,4 +1,4 @@
-/** A CustomResourceDefinition as this server reads it, and what it is served as. */
+/** The CustomResourceDefinition type, and the served resources that are derived from a CRD. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { SchemaProps } from '../../machinery/schema/index.ts'
 import { compareVersions, compileSchema } from '../../machinery/schema/index.ts'
@@ -83,7 +83,7 @@ export function conditionOf(definition: Definition, type: string): Condition | u
 export const isTrue = (definition: Definition, type: string): boolean =>
   conditionOf(definition, type)?.status === 'True'
 
-/** Where the instances live in the range. */
+/** The key prefix of a CRD's custom resources in the keyspace. */
 export const prefixOf = (definition: Definition): string => `${definition.spec.group}/${definition.spec.names.plural}/`
 
 const VERBS = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch']
@@ -99,10 +99,10 @@ const AGE = [
   },
 ]
 
-/** Makes the way that objects of a definition convert; undefined when versions differ in apiVersion only. */
+/** Creates the conversion for a CRD's objects. Returns undefined if the versions differ only in apiVersion. */
 export type Converters = (definition: Definition) => Conversion | undefined
 
-/** What a definition is served as. */
+/** The resources that a CRD serves. */
 export interface Served {
   /** Served versions, preferred first. */
   readonly resources: readonly ServedResource[]
@@ -111,9 +111,9 @@ export interface Served {
 }
 
 /**
- * What a definition is served as. While it is being deleted nothing can be created.
+ * Builds the resources that a CRD serves. A terminating CRD does not allow create.
  *
- * @param revision not before the write that made the definition what it is
+ * @param revision a revision no older than the CRD's last change
  */
 export function servedResources(definition: Definition, revision: number, converters: Converters): Served {
   const family = new Map<string, CustomVersion>()
@@ -158,7 +158,7 @@ function servedResource(definition: Definition, version: Version, custom: Custom
   }
 }
 
-/** What users of a deprecated version are told: the best of the newer ones to use instead. */
+/** Returns the warning for a deprecated version, which recommends the best newer version. */
 function deprecation({ group, names: { kind }, versions }: Definition['spec'], version: string): string {
   const newer = versions
     .filter((v) => v.served && v.deprecated !== true && compareVersions(v.name, version) > 0)
@@ -172,7 +172,7 @@ const OPEN: SchemaProps = { type: 'object', 'x-kubernetes-preserve-unknown-field
 /** Compiled schemas, with their CEL rules, can be many times the size of their text. They are dropped when memory is short. */
 let compiled = new WeakMap<CustomVersion, CompiledSchema>()
 memoryPressure.onShortage(() => (compiled = new WeakMap()))
-/** A guess at the size of one, which only decides when memory is measured next. */
+/** Estimated size of a compiled schema. It only determines when memory is measured next. */
 const COMPILED_BYTES = 2 << 20
 
 /** One version. Its schema is compiled when the first object needs it. */
@@ -194,7 +194,7 @@ class CustomVersion implements CustomResource {
   #edition: string | undefined
   #text: string | undefined
 
-  /** @param since objects that were stored later are as the schema wants them */
+  /** @param since objects stored after this revision already conform to the schema */
   constructor(
     definition: Definition,
     version: Version,
@@ -242,7 +242,7 @@ class CustomVersion implements CustomResource {
     return (this.#edition ??= JSON.stringify([metadata.uid, spec, status?.acceptedNames]))
   }
 
-  /** The schema as text, made when versions are compared. */
+  /** The serialized schema, computed lazily for comparing versions. */
   get #schemaText(): string {
     return (this.#text ??= JSON.stringify(this.#props))
   }

@@ -1,4 +1,4 @@
-/** Definitions and objects of somebody who means no good: clear answers, and nobody else waits. */
+/** Malicious CRDs and custom resources get clear errors and do not delay other tenants. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { longestTick, slowness } from '../../machinery/time-fixture.ts'

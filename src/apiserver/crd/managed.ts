@@ -1,4 +1,4 @@
-/** Who manages the status of a definition: the server itself. */
+/** Records the API server as the field manager of a CRD's status. */
 import type { Definition } from './definition.ts'
 
 const MANAGER = 'kube-apiserver'
@@ -13,8 +13,8 @@ interface ManagedEntry {
 }
 
 /**
- * The definition with the server named as the manager of its names and conditions. One whose managers are not known
- * stays as it is.
+ * Returns the CRD with the server as the field manager of its accepted names and conditions. A CRD without
+ * managedFields is returned unchanged.
  */
 export function withStatusManager(definition: Definition, now: string): Definition {
   const list = definition.metadata.managedFields as readonly ManagedEntry[] | undefined
@@ -48,7 +48,7 @@ function named(object: object): Record<string, object> {
   )
 }
 
-/** Those who apply first, then by time and name. */
+/** Sorts Apply entries first, then by time and manager name. */
 function order(a: ManagedEntry, b: ManagedEntry): number {
   const key = ({ operation, time = '', manager }: ManagedEntry): string => `${operation} ${time} ${manager}`
   return key(a) < key(b) ? -1 : key(a) > key(b) ? 1 : 0

@@ -133,7 +133,7 @@ test('what was stored before a schema changed is shown as the schema wants it no
   const [listed] = (await server.ask('GET', OBJECTS)).json.items
   assert.deepEqual(listed, got)
 
-  // Defaults that were shown are kept only by a write.
+  // Defaults applied on read are persisted only by a write.
   const again = (await server.ask('PUT', `${OBJECTS}/old`, got)).json
   assert.notEqual(again.metadata.resourceVersion, got.metadata.resourceVersion)
   await server.ask('POST', OBJECTS, widget('new'))

@@ -1,10 +1,10 @@
 /**
- * Keeps what a cluster serves in step with its CustomResourceDefinitions. It follows the range, writes their status,
- * and empties the ones that are deleted. Work is done when something has changed; there is no timer.
+ * Keeps a cluster's served resources in sync with its CustomResourceDefinitions. The manager watches the keyspace,
+ * writes each CRD's status, and deletes the custom resources of deleted CRDs. It is event-driven and has no timer.
  *
- * A definition more costs one definition: the catalog is changed by prefix, discovery joins texts that each resource
- * keeps, OpenAPI's hashes come from the definition's identity, and its documents are written piece by piece while they
- * are sent. `bench/crds.ts` has a thousand.
+ * The cost of adding a CRD does not depend on the number of CRDs: the catalog is updated by prefix, discovery joins
+ * strings that each resource caches, OpenAPI hashes derive from the CRD's identity, and OpenAPI documents are generated
+ * while they are sent. `bench/crds.ts` measures a thousand CRDs.
  */
 import { equalJson } from '../../machinery/equality.ts'
 import type { Entry, Range } from '../../store/contract.ts'
@@ -26,7 +26,7 @@ import { timestamp } from '../../machinery/codec/times.ts'
 
 const PREFIX = 'apiextensions.k8s.io/customresourcedefinitions/'
 const NONE: readonly ServedResource[] = []
-/** The prefix of the instances of a definition: its name is `<plural>.<group>`. */
+/** Returns the key prefix of a CRD's custom resources. A CRD is named `<plural>.<group>`. */
 function instancesOf(key: string): string {
   const name = key.slice(PREFIX.length + 1)
   const dot = name.indexOf('.')
@@ -38,10 +38,10 @@ const USER: UserInfo = { name: 'system:apiserver', groups: ['system:masters', 's
 export interface CustomResourcesOptions {
   readonly range: Range
   readonly catalog: LiveCatalog
-  /** Deletes the instances of deleted definitions. */
+  /** Deletes the custom resources of deleted CRDs. */
   readonly api: Pick<Api, 'deleteCollection'>
   readonly log: HttpLog
-  /** Calls conversion webhooks. @default none: versions of definitions with a webhook differ in apiVersion only */
+  /** Calls conversion webhooks. @default none: versions of CRDs with a webhook differ in apiVersion only */
   readonly dialler?: Dialer
   /** @default conversions are not counted */
   readonly metrics?: Pick<ClusterMetrics, 'conversions'>
@@ -50,12 +50,12 @@ export interface CustomResourcesOptions {
 }
 
 export interface CustomResources {
-  /** Resolves when everything that was known at the call has been worked on. For tests and shutdown. */
+  /** Resolves when all changes known at the time of the call have been processed. For tests and shutdown. */
   idle(): Promise<void>
   close(): void
 }
 
-/** Serves what is established already before it returns, and follows changes until it is closed. */
+/** Serves the established CRDs before returning, and then watches for changes until closed. */
 export function startCustomResources(options: CustomResourcesOptions): CustomResources {
   return new Follower(options)
 }
@@ -63,7 +63,7 @@ export function startCustomResources(options: CustomResourcesOptions): CustomRes
 interface Known {
   readonly definition: Definition
   readonly entry: Entry
-  /** Made when first served; kept while the entry does not change. */
+  /** Built on first use and cached until the entry changes. */
   served: Served | undefined
 }
 
@@ -71,7 +71,7 @@ class Follower implements CustomResources {
   readonly #options: CustomResourcesOptions
   readonly #known = new Map<string, Known>()
   readonly #dirty = new Set<string>()
-  /** Watches of the instances of definitions that wait for them to be gone. */
+  /** Watches on the custom resources of terminating CRDs. */
   readonly #waiting = new Map<string, () => void>()
   readonly #converters: Converters
   readonly #stop: () => void
@@ -123,11 +123,11 @@ class Follower implements CustomResources {
     const siblings = this.#groups.get(group)!
     siblings.delete(entry.key)
     if (siblings.size === 0) this.#groups.delete(group)
-    // Names are free again: whoever wanted them is looked at once more.
+    // The CRD's names are free again, so requeue the other CRDs of its group.
     for (const key of siblings) this.#dirty.add(key)
   }
 
-  /** Serves what a definition says now, if that has changed. */
+  /** Updates the served resources of a CRD if it has changed. */
   #publish(key: string): void {
     const known = this.#known.get(key)
     const established = known !== undefined && isTrue(known.definition, 'Established')
@@ -158,7 +158,7 @@ class Follower implements CustomResources {
       try {
         await this.#reconcile(key)
       } catch (error) {
-        // Somebody wrote in between: that write is an event of its own.
+        // The conflicting write triggers its own event, so no retry is needed.
         if (error instanceof RevisionMismatchError || this.#closed) continue
         this.#options.log.error('custom resource definition', { key, error: String(error) })
       }
@@ -181,17 +181,17 @@ class Follower implements CustomResources {
       ...definition,
       status: { ...definition.status, ...verdict } as NonNullable<Definition['status']>,
     }
-    // Only a status that changes has a new manager.
+    // The field manager is updated only if the status changes.
     const same = equalJson(next.status, definition.status)
     await this.#write(known.entry, definition, same ? next : withStatusManager(next, this.#time()))
   }
 
-  /** Deletes the instances; with the last one gone the definition goes too. */
+  /** Deletes a CRD's custom resources, and finalizes the CRD once none is left. */
   async #empty(key: string, known: Known): Promise<void> {
     const { range, api } = this.#options
     const { definition } = known
     const prefix = prefixOf(definition)
-    // As it is stored: nothing needs to be converted.
+    // Use the storage version, which needs no conversion.
     const resource = known.served?.storage
     if (range.count(prefix) > 0 && resource !== undefined) {
       if (!this.#waiting.has(key)) {
@@ -213,14 +213,14 @@ class Follower implements CustomResources {
       )
       await this.#write(known.entry, definition, marked)
       await api.deleteCollection({ user: USER }, { resource, namespace: '', name: '' }, {}, {})
-      // Instances with finalizers keep the definition until they are gone, which the watch tells.
+      // Custom resources with finalizers block the CRD's deletion. The watch reports when they are gone.
       if (range.count(prefix) > 0) return
     }
     this.#endWait(key)
     await this.#release(key)
   }
 
-  /** Takes the finalizer away, and with the last one the definition. */
+  /** Removes the finalizer, and deletes the CRD if no other finalizer remains. */
   async #release(key: string): Promise<void> {
     const { range } = this.#options
     const entry = range.latest(key)

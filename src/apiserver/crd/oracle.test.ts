@@ -1,4 +1,4 @@
-/** Custom resources against the answers of a real kube-apiserver, which scripts/crd-oracle.ts recorded. */
+/** Compares custom resource behaviour with kube-apiserver responses recorded by scripts/crd-oracle.ts. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

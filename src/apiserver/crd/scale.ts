@@ -1,11 +1,11 @@
-/** What the fields behind a scale subresource must hold. */
+/** Validates the fields that back a custom resource's scale subresource. */
 import type { FieldError } from '../../machinery/field.ts'
 import { invalid } from '../../machinery/field.ts'
 import type { CustomResource } from '../contract.ts'
 
 const MAX = 2 ** 31 - 1
 
-/** Everything wrong; of the status alone with `part`. */
+/** Returns all validation errors, or only those of the status if `part` is set. */
 export function scaleErrors(
   object: object,
   scale: NonNullable<CustomResource['scale']>,

@@ -1,4 +1,4 @@
-/** Scenarios against the answers of a real kube-apiserver, which scripts/crd-oracle.ts recorded. */
+/** Compares scenarios with kube-apiserver responses recorded by scripts/crd-oracle.ts. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import { runScenario, scenarios } from './testdata/scenarios.ts'
 const file = join(import.meta.dirname, 'testdata', 'scenario-answers.json')
 const recorded = JSON.parse(readFileSync(file, 'utf8')) as { name: string; outcomes: Outcome[] }[]
 
-/** Upstream visits members of objects in random order: errors of one answer are compared as a set. */
+/** Upstream visits members of objects in random order: errors of one response are compared as a set. */
 function sorted({ message, causes, warnings, ...others }: Outcome): unknown {
   const rest = { ...others, warnings: warnings?.flatMap((text) => text.split(/, (?=299 )/)).toSorted() }
   if (!Array.isArray(causes) || causes.length < 2) return { ...rest, message, causes }

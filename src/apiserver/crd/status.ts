@@ -1,4 +1,4 @@
-/** What the status of a CustomResourceDefinition should say. */
+/** Computes the status of a CustomResourceDefinition. */
 import { isBundle } from '../../machinery/kinds/crd/conversion.ts'
 import { setCondition } from '../../machinery/conditions.ts'
 import type { Condition, Definition, Names } from './definition.ts'
@@ -29,7 +29,7 @@ function taken(others: readonly Definition[]) {
   return { resources, kinds }
 }
 
-/** Takes the wanted names that are free; the others stay what they were. The last conflict found is the one reported. */
+/** Accepts the requested names that are free and keeps the previous value of the others. Reports the last conflict. */
 function acceptNames(definition: Definition, others: readonly Definition[]): { names: Names; conflict?: Conflict } {
   const wanted = definition.spec.names
   const before: Partial<Names> = definition.status?.acceptedNames ?? {}
@@ -79,7 +79,7 @@ function condition(
 
 const APPROVAL = 'api-approved.kubernetes.io'
 
-/** For groups that belong to Kubernetes. */
+/** The API approval condition, which applies only to groups that Kubernetes owns. */
 function approval(definition: Definition, now: string): Condition | undefined {
   const { group } = definition.spec
   if (!/(?:^|\.)(?:k8s|kubernetes)\.io$/.test(group)) return undefined
@@ -96,7 +96,7 @@ function approval(definition: Definition, now: string): Condition | undefined {
   return condition(definition, type, 'False', 'MissingAnnotation', message, now)
 }
 
-/** The status of `definition` beside the other definitions of its group. `now` in RFC 3339. */
+/** Computes the status of `definition`, given the other CRDs of its group. `now` is in RFC 3339. */
 export function computeStatus(definition: Definition, others: readonly Definition[], now: string): Verdict {
   const { names, conflict } = acceptNames(definition, others)
   const conditions: Condition[] = []
@@ -128,7 +128,7 @@ export function computeStatus(definition: Definition, others: readonly Definitio
   return { acceptedNames: names, conditions, storedVersions }
 }
 
-/** The definition with this condition set; the same object when it says so already. */
+/** Returns the CRD with the condition set, or the same object if nothing changes. */
 export function withCondition(
   definition: Definition,
   type: string,
@@ -144,11 +144,13 @@ export function withCondition(
   return { ...definition, status: { ...definition.status, conditions } }
 }
 
-/** Whether deleting the definition waits for its instances. */
+/** Whether deleting the CRD waits for its custom resources. */
 export const hasFinalizer = (definition: Definition): boolean =>
   definition.metadata.finalizers?.includes(FINALIZER) === true
 
-/** The definition when it is deleted: it stays, by a finalizer, until its instances are gone. Its generation stays too. */
+/**
+ * Marks a CRD as terminating. A finalizer keeps it until its custom resources are gone. The generation is unchanged.
+ */
 export function terminatingDefinition(definition: Definition, now: string): Definition {
   const message = 'CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon'
   const marked = withCondition(definition, 'Terminating', 'True', 'InstanceDeletionPending', message, now)

@@ -1,11 +1,11 @@
-/** The authorization of requests, noted and counted. */
+/** Authorizes requests and records each decision in the audit log and the metrics. */
 import { annotateDecision } from '../audit/decision.ts'
 import { forbidden } from '../authz/forbidden.ts'
 import type { Attributes } from '../contract.ts'
 import type { HandlerOptions } from './contract.ts'
 import type { Reply } from './reply.ts'
 
-/** @throws StatusError 403 in upstream's words: `pods "x" is forbidden: User "u" cannot get resource …` */
+/** @throws StatusError 403 with upstream's message: `pods "x" is forbidden: User "u" cannot get resource …` */
 export function authorizeRequest({ api, metrics }: HandlerOptions, attributes: Attributes, reply: Reply): void {
   const access = metrics?.access
   const since = access?.sampler.isDue() === true ? performance.now() : undefined

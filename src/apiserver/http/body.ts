@@ -1,4 +1,4 @@
-/** Bodies of resource requests: objects, patches and delete options, with the field validation that was asked for. */
+/** Decodes request bodies (objects, patches, DeleteOptions) and applies the requested field validation. */
 import { decodeBody, type ExpectedKind } from '../../machinery/codec/body.ts'
 import { DecodeError } from '../../machinery/codec/error.ts'
 import { type Decoded, decodeJsonBytes, jsonTypeOf } from '../../machinery/codec/json.ts'
@@ -14,7 +14,7 @@ import { type Sent, decodeObject, kindOf } from './object.ts'
 import type { WriteOptions } from './parameters.ts'
 import type { Reply } from './reply.ts'
 
-/** Applies the field validation to what the decoder found. @throws StatusError 400 when strict */
+/** Applies the field validation to the decoder's problems. @throws StatusError 400 when strict */
 function judge(
   problems: readonly string[],
   write: WriteOptions,
@@ -29,7 +29,7 @@ function judge(
   reply.warnings.push(...problems)
 }
 
-/** Bytes of a body from which on its verb gives way to others between its steps. */
+/** Body size in bytes from which a request yields to other tenants between its steps. */
 const LARGE = 64 * 1024
 
 async function bodyOf(reply: Reply, limit: number): Promise<Buffer> {
@@ -105,13 +105,16 @@ export function patchType(contentType: string | undefined, target: Target): Patc
 
 const MAX_OPERATIONS = 10_000
 
-/** The decoded body of a patch; {@link UnreadablePatch} when it is none. @throws StatusError 400, 413 */
+/**
+ * Decodes a patch body. Returns {@link UnreadablePatch} if the body is malformed.
+ * @throws StatusError 400, 413
+ */
 export async function patchBody(reply: Reply, type: PatchType, write: WriteOptions, limit: number): Promise<unknown> {
   const bytes = await bodyOf(reply, limit)
   try {
     return await patchOf(bytes, reply, type, write)
   } catch (error) {
-    // An apply may make the object; the others are read once there is one.
+    // An apply can create the object. Other patch types report a decoding error only once the object is found.
     if (type !== 'apply' && error instanceof StatusError) return new UnreadablePatch(error)
     throw error
   }
@@ -165,8 +168,8 @@ export function decodePatch(bytes: Buffer, type: PatchType): Decoded {
 }
 
 /**
- * The DeleteOptions in a body, undefined when there is none. Clients write them in the group version of the object,
- * that of a custom resource too.
+ * Decodes the DeleteOptions in a body, or returns undefined for an empty body. Clients send the options in the group
+ * version of the object, even for a custom resource.
  *
  * @throws StatusError 400, 413, 415
  */

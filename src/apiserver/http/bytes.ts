@@ -1,6 +1,6 @@
 /**
- * Stored bytes as answers. They begin with `{"kind":K,"apiVersion":V,` (registry/stored.ts), so an answer
- * is a splice, not a parse.
+ * Builds responses from stored bytes. Stored objects start with `{"kind":K,"apiVersion":V,` (registry/stored.ts), so a
+ * response is spliced together without parsing.
  */
 import { apiVersionOf } from '../../machinery/object.ts'
 import type { Listed, ServedResource } from '../contract.ts'
@@ -23,7 +23,7 @@ function headOf(resource: ServedResource): Buffer {
 const BRACE = Buffer.from('{')
 const COMMA = Buffer.from(',')
 
-/** The pieces of a list answer, in order; joined they are the JSON text. */
+/** Yields the pieces of a JSON list response, in order. */
 export function* listPieces(resource: ServedResource, listed: Listed): Generator<Buffer> {
   const { info, custom } = resource
   const metadata = {
@@ -53,7 +53,7 @@ export function* listPieces(resource: ServedResource, listed: Listed): Generator
 
 const NEWLINE = Buffer.from('\n')
 
-/** One object's answer. */
+/** The response body for a single object. */
 export function objectBytes(entry: Entry): Buffer {
   return Buffer.concat([entry.bytes, NEWLINE])
 }
@@ -68,17 +68,17 @@ const openings: Readonly<Record<EventType, Buffer>> = {
 const CLOSING = Buffer.from('}\n')
 
 /**
- * The last lines made, so that the watchers of an event share one buffer. Watchers are called in the
- * same turn, so a few are enough; entries do not hold their lines, or every object would be kept twice.
+ * Number of recent event lines that are cached, so that all watchers of an event share one buffer. Watchers are called
+ * in the same tick, so a few lines suffice. Caching the line on its entry would store every object twice.
  */
 const RECENT = 64
 const recent: { entry: Entry; type: EventType; line: Buffer }[] = []
 let at = 0
-/** Of lines longer than this only the last one is kept. */
+/** Only the most recent line above this length is cached. */
 const LONG_LINE_BYTES = 64 * 1024
 let recentLong: (typeof recent)[number] | undefined
 
-/** The line of a watch event. The same buffer for all watchers that ask while it is recent. */
+/** Returns the line of a watch event. All watchers get the same buffer while the line is cached. */
 export function eventLine(type: EventType, entry: Entry): Buffer {
   for (const known of recent) if (known.entry === entry && known.type === type) return known.line
   if (recentLong?.entry === entry && recentLong.type === type) return recentLong.line

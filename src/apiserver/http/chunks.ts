@@ -1,16 +1,16 @@
-/** Gathers the pieces of a large answer into chunks of one size, whose memory is used again once they are sent. */
+/** Gathers the pieces of a large response into fixed-size chunks, which are reused after they are sent. */
 
-/** Bytes of a chunk: what one write hands to TLS. */
+/** Chunk size in bytes: the amount that one write passes to TLS. */
 export const CHUNK = 64 * 1024
-/** Chunks that are kept for the next answers. */
+/** Maximum number of free chunks kept for later responses. */
 const KEPT = 64
 
-/** Allocating 64 KiB for each write of each list makes the collector run, and pages be zeroed, for nothing. */
+/** Pool of free chunks. Allocating 64 KiB per write would cause needless garbage collection and page zeroing. */
 const free: Buffer[] = []
 
 export interface Chunk {
   readonly bytes: Buffer
-  /** To be called when nobody reads the bytes any more; not calling it costs memory only. */
+  /** Returns the chunk to the pool. Call it once the bytes are no longer read; omitting the call only costs memory. */
   readonly done?: () => void
 }
 
@@ -25,7 +25,7 @@ export class Chunks {
   #chunk: Buffer | undefined
   #size = 0
 
-  /** What has become ready to be sent with this piece, in order. One that is larger than a chunk is cut, not copied. */
+  /** Adds a piece and returns the chunks that are ready to send. A piece larger than a chunk is sliced, not copied. */
   add(piece: Buffer): readonly Chunk[] {
     const { length } = piece
     if (this.#size + length <= CHUNK) {
@@ -38,7 +38,7 @@ export class Chunks {
     return ready
   }
 
-  /** What was gathered since. */
+  /** Returns the last, partly filled chunk, if any. */
   rest(): readonly Chunk[] {
     const chunk = this.#chunk
     if (chunk === undefined) return NONE

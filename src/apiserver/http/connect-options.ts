@@ -1,4 +1,4 @@
-/** The options of a connection, which stand in its query: a PodExecOptions and the like, as admission sees them. */
+/** Parses the query of a connect request into PodExecOptions or a similar kind, for admission. */
 import { normalize } from '../../machinery/codec/normalize.ts'
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
@@ -7,7 +7,10 @@ import type { FieldInfo } from '../../machinery/types/table.ts'
 import type { SubresourceInfo } from '../../machinery/types/table.ts'
 import { wholeNumber, type Query } from './query.ts'
 
-/** `subpath`: what stands behind the subresource in the path, of those that have it. @throws StatusError 400 */
+/**
+ * `subpath` is the part of the path after the subresource, for kinds that have a path.
+ * @throws StatusError 400
+ */
 export function connectOptions(
   subresource: Pick<SubresourceInfo, 'group' | 'version' | 'kind'>,
   query: Query,
@@ -40,7 +43,7 @@ function valueOf({ kind, container }: FieldInfo, texts: readonly string[]): unkn
   return container === 'list' ? values : values[0]
 }
 
-/** Lists of numbers are ports; they may also stand in one text. */
+/** Parses a port. All numeric list options are ports, and one query value may hold several. */
 function portOf(text: string): number {
   const wrong = (why: string) =>
     errors.badRequest(`cannot convert to []int32: strconv.ParseUint: parsing ${JSON.stringify(text)}: ${why}`)

@@ -1,4 +1,4 @@
-/** What the HTTP layer of one cluster needs from its surroundings. */
+/** The dependencies and options of one cluster's HTTP layer. */
 import type { Aggregation } from '../aggregation/contract.ts'
 import type { TokenObserver } from '../authn/bearer.ts'
 import type { Auditor } from '../audit/auditor.ts'
@@ -35,74 +35,73 @@ export interface VersionInfo {
   readonly platform: string
 }
 
-/** One named check of `/livez`, `/readyz` and `/healthz`. Answers why it fails. */
+/** A named check of `/livez`, `/readyz` and `/healthz`. `check` returns the reason for a failure. */
 export interface HealthCheck {
   readonly name: string
-  /** Which end points list it. @default all */
+  /** The endpoints that include the check. @default all */
   readonly endpoints?: readonly ('livez' | 'readyz' | 'healthz')[]
   check(): string | undefined
 }
 
-/** One answered document with its cache headers. */
+/** A document response with its cache headers. */
 export interface Document {
   readonly status: number
   readonly headers: Record<string, string>
-  /** Large ones come in pieces, made as they are sent. */
+  /** Large documents are generated piece by piece while they are sent. */
   readonly body: Buffer | string | Iterable<Buffer>
 }
 
 /** Discovery and OpenAPI: documents by path. */
 export interface Documents {
-  /** Undefined: no such document here. @throws StatusError 406 */
+  /** Returns undefined if the path has no document. @throws StatusError 406 */
   find(path: string, query: Query, headers: Readonly<Record<string, string>>): Document | undefined
 }
 
-/** A request for a connection: admitted already. */
+/** A connect request that has passed admission. */
 export interface Connection {
   readonly reply: Reply
   readonly target: Target
   readonly query: Query
   /** A PodExecOptions and the like, from the query. */
   readonly options: KubeObject
-  /** As sent, decoded. */
+  /** The request path, percent-decoded. */
   readonly path: string
 }
 
 /**
- * A subresource that is a connection instead of an object: log, exec, attach, portforward, proxy.
- * The connector answers by itself.
+ * Serves a connect subresource: log, exec, attach, portforward or proxy. The connector writes the response itself.
  * @throws StatusError
  */
 export type Connector = (connection: Connection) => Promise<void>
 
 export interface HandlerOptions {
   readonly api: Api
-  /** Who asks; undefined: 401. */
+  /** Authenticates the caller. Undefined results in 401. */
   authenticate(exchange: Exchange, notes: TokenObserver): Promise<UserInfo | undefined> | UserInfo | undefined
-  /** The process's fair sharing, and as which cluster this one stands in it. @default everybody is let in at once */
+  /** The process-wide fair scheduler and this cluster's key in it. @default requests are never queued */
   readonly fairShare?: { readonly shares: FairShare; readonly cluster: string }
   readonly discovery: Documents
   readonly openapi: Documents
   readonly version: VersionInfo
-  /** Beside `ping`, which is always there. @default none */
+  /** Checks in addition to the built-in `ping`. @default none */
   readonly checks?: readonly HealthCheck[]
   /** @default none: `/metrics` is 404 */
   readonly metrics?: ClusterMetrics
   /** @default none */
   readonly audit?: Auditor | undefined
-  /** Which requests of the cluster go first. @default all are alike */
+  /** Classifies the cluster's requests by priority. @default all requests have the same priority */
   readonly flows?: Pick<FlowClassifier, 'classify'>
   /** `pods/log` and other connecting subresources, by `resource/subresource`. @default none: 404 */
   readonly connectors?: Readonly<Record<string, Connector>>
   /** Group versions that other servers serve. @default none */
   readonly aggregation?: Aggregation
-  /** Where nodes offer their tunnels. @default none: 404 */
+  /** The endpoints at which nodes open their tunnels. @default none: 404 */
   readonly tunnels?: {
     has(path: string): boolean
-    /** Of an admitted request. @throws StatusError */
+    /** Serves an authorized request. @throws StatusError */
     answer(path: string, user: UserInfo, reply: Reply): Promise<void>
   }
-  /** What pods and nodes use, where others know it. @default none: 404 */
+  /** The resource metrics API for pods and nodes, if a source is available. @default none: 404 */
   readonly usage?: Pick<UsageApi, 'has' | 'answer'>
   /** Documents of the service account issuer. @default none: 404 */
   readonly issuer?: { readonly configuration: object; readonly jwks: object }
@@ -113,9 +112,9 @@ export interface HandlerOptions {
   random(): number
   /** Bytes of a request body. @default 3 MiB */
   readonly maxBody?: number
-  /** Milliseconds until a short request is answered with 504. @default 60 000 */
+  /** Milliseconds until a short request fails with 504. @default 60 000 */
   readonly requestTimeout?: number
-  /** Bytes that may wait for one slow watcher beyond its initial state before it is closed. @default 8 MiB */
+  /** Bytes that may be queued for a slow watcher, beyond its initial state, before it is closed. @default 8 MiB */
   readonly watchBuffer?: number
   /** Whether large bodies are compressed for clients that accept it. @default true */
   readonly compresses?: boolean

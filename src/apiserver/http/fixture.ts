@@ -1,4 +1,4 @@
-/** What the tests of this floor share: a cluster in memory behind a handler, and exchanges that record what is answered. */
+/** Test fixture for the HTTP layer: an in-memory cluster behind a handler, and exchanges that record the response. */
 import { memoryStore } from '../../store/memory.ts'
 import type { Authorizer, UserInfo } from '../contract.ts'
 import { startCustomResources } from '../crd/manager.ts'
@@ -32,7 +32,7 @@ const VERSION = {
 // oxlint-disable-next-line typescript/no-explicit-any -- tests look into any shape
 export type Any = any
 
-/** What was answered so far. */
+/** The response received so far. */
 export interface Answer {
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
@@ -48,9 +48,9 @@ export interface Sent {
   readonly lines: Any[]
   /** Resolves when the exchange has ended. */
   readonly done: Promise<void>
-  /** The client goes away. */
+  /** Disconnects the client. */
   leave(): void
-  /** Makes the client read nothing: what is written stays buffered. */
+  /** Stops the client from reading, so that written bytes stay buffered. */
   stall(): void
 }
 
@@ -68,7 +68,7 @@ export async function testServer(
   dialler?: Dialer,
 ): Promise<Server> {
   const range = await memoryStore().open('test')
-  // With something to call over, webhooks are called.
+  // Webhooks are called only if the test supplies a dialer.
   const plugins = dialler === undefined ? {} : { plugins: defaultPlugins({ dialler }) }
   const cluster = await testCluster({ range, authorizer, ...plugins })
   const logged: Server['logged'] = []

@@ -4,7 +4,7 @@ import type { ResponseStream } from '../exchange.ts'
 import { forwardResponse } from './forward.ts'
 import type { Reply } from './reply.ts'
 
-/** A reply whose tenant has to wait when `turn` says so, and whose stream writes down what comes. */
+/** A reply whose tenant waits whenever `turn` returns a promise, and whose stream records all writes. */
 function replyOf(turn: () => Promise<void> | undefined) {
   const came: string[] = []
   const stream: ResponseStream = {

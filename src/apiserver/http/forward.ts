@@ -1,18 +1,18 @@
-/** What every proxy here does: which headers go on, and how the other server's answer comes back. */
+/** Helpers shared by all proxies: header filtering and forwarding of the backend's response. */
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { offeredProtocols } from '../authn/websocket-token.ts'
 import type { ResponseStream, Exchange } from '../exchange.ts'
 import type { Reply } from './reply.ts'
 
-/** Belong to one connection, not to the request. */
+/** Hop-by-hop headers. */
 const HOP = ['connection', 'expect', 'keep-alive', 'proxy-connection', 'te', 'trailer', 'transfer-encoding', 'upgrade']
-/** Say who asks or prove it: the other server hears that from us alone. */
+/** Identity and credential headers. The backend must receive these only from this server, never from the client. */
 const IDENTITY = /^(?:authorization|proxy-auth|impersonate-|x-remote-)/
-/** A client that has so many bytes waiting is waited for. */
+/** Forwarding pauses while more than this many bytes are buffered for the client. */
 const AHEAD = 256 * 1024
 
-/** The headers of a request that are not of its connection and do not say who asks. */
+/** Returns the request headers without hop-by-hop and identity headers. */
 export function forwardedHeaders(exchange: Exchange): OutgoingHttpHeaders {
   const headers: OutgoingHttpHeaders = {}
   const dropped = new Set([...HOP, ...listed(exchange.headers['connection'])])
@@ -27,13 +27,13 @@ export function forwardedHeaders(exchange: Exchange): OutgoingHttpHeaders {
   return headers
 }
 
-/** As whom the client asked for this server. */
+/** The host name that the client used for this server. */
 export const requestedHost = ({ headers }: Exchange): string | undefined => headers['host']
 
 const listed = (connection: string | undefined): string[] =>
   connection === undefined ? [] : connection.split(',').map((name) => name.trim().toLowerCase())
 
-/** The headers of an answer that are not of its connection, without those of CORS. */
+/** Returns the response headers without hop-by-hop and CORS headers. */
 export function filterResponseHeaders(response: IncomingMessage): Record<string, string> {
   const headers: Record<string, string> = {}
   const dropped = new Set([...HOP, ...listed(response.headers.connection)])
@@ -44,7 +44,7 @@ export function filterResponseHeaders(response: IncomingMessage): Record<string,
   return headers
 }
 
-/** Sends the head at once and the body as it comes. */
+/** Sends the headers immediately and then streams the body. */
 export async function forwardResponse(
   code: number,
   headers: Record<string, string>,
@@ -54,11 +54,11 @@ export async function forwardResponse(
   await forwardBody(reply.forward(code, headers), body, reply)
 }
 
-/** Sends the body as it comes, and as fast as the client takes it. */
+/** Streams the body with backpressure from the client. */
 export async function forwardBody(stream: ResponseStream, body: AsyncIterable<unknown>, reply: Reply): Promise<void> {
   try {
     for await (const piece of body) {
-      // Bodies may come faster than the loop has room for.
+      // A fast backend could otherwise monopolize the event loop.
       const turn = reply.seat?.turn()
       if (turn !== undefined) await turn
       stream.write(piece as Buffer)
@@ -66,14 +66,14 @@ export async function forwardBody(stream: ResponseStream, body: AsyncIterable<un
     }
     stream.end()
   } catch {
-    // The client sees that as much is missing as was not sent.
+    // Aborting lets the client detect that the body is truncated.
     stream.abort()
   }
 }
 
 /**
- * Joins the client's connection and the other server's until both are over. Only after the other server has agreed:
- * before, what follows on the connection would be requests with any identity.
+ * Pipes the client's and the backend's connections into each other until both close. Call it only after the backend has
+ * accepted the upgrade. Before that, the client could send the backend requests with any identity.
  */
 export async function splice(response: IncomingMessage, socket: Duplex, head: Buffer, reply: Reply): Promise<void> {
   const client = reply.takeOver(response.statusCode ?? 101)
@@ -98,7 +98,7 @@ export async function splice(response: IncomingMessage, socket: Duplex, head: Bu
   })
 }
 
-/** Closes what has said all that is on its way to it. */
+/** Closes a stream after its pending writes are flushed. */
 export function finish(stream: Duplex): void {
   if (stream.writableFinished) stream.destroy()
   else stream.once('finish', () => stream.destroy()).end()

@@ -346,7 +346,7 @@ describe('forms', () => {
 })
 
 describe('watches', () => {
-  /** Waits until a watch has begun, and has told so many lines. */
+  /** Waits until a watch has started and has sent the given number of lines. */
   const told = (watch: Sent, lines: number) =>
     eventually(`${lines} lines`, () => watch.answer.status !== 0 && watch.lines.length >= lines)
 

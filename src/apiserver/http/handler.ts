@@ -1,6 +1,6 @@
 /**
- * The HTTP layer of one cluster: reads what a request is about, asks who it is, waits for a fair
- * share, and has it answered. Every failure becomes a Status; nothing is thrown past here.
+ * The HTTP handler of one cluster: parses a request, authenticates the caller, waits for a fair-share seat and
+ * dispatches the request. Every failure becomes a Status; the handler never throws.
  */
 import { goDuration } from '../../machinery/duration.ts'
 import { StatusError, errors } from '../../machinery/status.ts'
@@ -28,7 +28,7 @@ import { serveResource } from './verbs.ts'
 
 const TIMEOUT = 60_000
 
-/** Makes the handler of one cluster. It holds nothing per request and owns no timer. */
+/** Creates the handler of one cluster. The handler keeps no per-request state and owns no timer. */
 export function createHandler(options: HandlerOptions): Handler {
   return async (exchange) => {
     const reply = new Reply(exchange, options.compresses)
@@ -53,7 +53,7 @@ export function createHandler(options: HandlerOptions): Handler {
   }
 }
 
-/** The store tells its operator what it is; clients come again by themselves. */
+/** Maps a store failure to a Status. The store logs the details for the administrator, and clients retry. */
 function unwritten({ code }: StoreError): StatusError {
   const why = code === 'full' ? 'has no room' : code === 'failed' ? 'cannot write to its disk' : 'takes nothing'
   return errors.serviceUnavailable(`the store ${why}; try again later`, 1)
@@ -64,7 +64,7 @@ function countEnd(metrics: ClusterMetrics, { verb, resource }: RequestInfo, repl
   const { route, code, received, flow, seats, waited } = reply
   flow?.end(seats, 'regular', (took - waited) / 1000)
   if (route === undefined) return
-  // Nobody was there to be answered.
+  // The client disconnected before a response was sent.
   if (code === 0) return metrics.requests.aborted(route)
   route.done(code, took / 1000, (reply.elsewhere + waited) / 1000)
   if (route.reads && resource?.legacyWatch !== true) route.answered(reply.sent)
@@ -72,7 +72,9 @@ function countEnd(metrics: ClusterMetrics, { verb, resource }: RequestInfo, repl
   if (body !== undefined) route.received(body, received!)
 }
 
-/** The route of a request as far as it is known before it is let through. Labels come from the catalog, never from the client. */
+/**
+ * The metrics route of a request that has not been dispatched yet. Labels come from the catalog, never from the client.
+ */
 function roughRoute(
   { api, metrics }: HandlerOptions,
   { resource: asked, verb }: RequestInfo,
@@ -95,7 +97,7 @@ async function fail(options: HandlerOptions, info: RequestInfo, reply: Reply, er
   }
 }
 
-/** Milliseconds this request may take. @throws StatusError 400 for a broken `timeout=` */
+/** Returns the request's timeout in milliseconds. @throws StatusError 400 for a malformed `timeout=` */
 function allowance(options: HandlerOptions, query: Query): number {
   const limit = options.requestTimeout ?? TIMEOUT
   const asked = query.get('timeout')
@@ -120,7 +122,7 @@ async function answerInTime(options: HandlerOptions, info: RequestInfo, query: Q
   } finally {
     cancel()
   }
-  // The verb goes on; its seat is given back when it ends, and nobody hears of its result.
+  // The verb keeps running after the timeout. Its seat is released when it finishes, and its result is discarded.
   const { metrics } = options
   const late = (status: 'ok' | 'error'): void => {
     metrics?.requests.late('rest-handler', status)
@@ -143,7 +145,7 @@ async function answer(
   info: RequestInfo,
   query: Query,
   reply: Reply,
-  /** None for what goes on until somebody ends it. */
+  /** Undefined for long-running requests. */
   deadline: number | undefined,
 ): Promise<void> {
   const long = deadline === undefined
@@ -162,10 +164,10 @@ async function answer(
     const asked = seat(options, info, exchange, seats, flow !== undefined && isUrgent(flow))
     const held = asked instanceof Promise ? await inTurn(options, info, reply, asked, seats, flowing) : asked
     reply.seat = held
-    // The syncer has bounds of its own, and would only start over if its watch were aborted.
+    // The syncer has its own limits, and would only relist if its watch were aborted.
     if (user !== SYNCER_USER) reply.cluster = options.fairShare?.cluster
     flowing?.begin(seats, reply.waited === 0 ? undefined : reply.waited / 1000)
-    // A long-running request has its seat while it starts, which one turn of the loop is enough for.
+    // A long-running request holds its seat only during setup, which takes one event-loop tick.
     if (long) {
       const from = performance.now()
       setImmediate(() => {
@@ -201,7 +203,7 @@ async function answer(
 
 const READS: ReadonlySet<string> = new Set(['get', 'list', 'watch', 'head', 'options'])
 
-/** Counts a request while it is under way. */
+/** Counts a request while it is in flight. */
 function count(options: HandlerOptions, info: RequestInfo, long: boolean): (() => void) | undefined {
   const { metrics } = options
   if (metrics === undefined) return undefined
@@ -216,7 +218,7 @@ function count(options: HandlerOptions, info: RequestInfo, long: boolean): (() =
   return () => metrics.requests.longRunning(route, -1)
 }
 
-/** Waits for a seat, and counts that. */
+/** Waits for a seat and records the wait in the metrics. */
 async function inTurn(
   options: HandlerOptions,
   info: RequestInfo,
@@ -250,7 +252,7 @@ async function inTurn(
   }
 }
 
-/** What a request costs: one seat, and more for what touches many objects. */
+/** Seats taken by a request that touches many objects. Other requests take one. */
 const LIST_COST = 4
 
 function seat(
@@ -268,7 +270,7 @@ function seat(
 const many = ({ resource, verb }: RequestInfo): boolean =>
   resource !== undefined && !resource.named && verb !== 'create'
 
-/** The exchange makes its signal when it is first asked for, which is only when the request must wait. */
+/** Reads the abort signal lazily: the exchange creates it on first use, and only a queued request needs it. */
 class Cost {
   readonly cost: number
   readonly urgent: boolean
@@ -285,7 +287,7 @@ class Cost {
   }
 }
 
-/** Health must be told also under load. */
+/** Health probes must get a response even under load. */
 const isProbe = (info: RequestInfo): boolean =>
   info.resource === undefined && /^\/(?:livez|readyz|healthz)/.test(info.path)
 
@@ -297,7 +299,7 @@ function attributesOf(info: RequestInfo, user: UserInfo): Attributes {
   return { user, verb, group, version, resource, subresource, namespace, name }
 }
 
-/** The user as whom the request acts. The audit record begins here, when it is known who asks. */
+/** Returns the user that the request acts as. Starts the audit record once the caller is known. */
 async function whoAsks(options: HandlerOptions, info: RequestInfo, reply: Reply, long: boolean): Promise<UserInfo> {
   const { exchange } = reply
   const asking = await authenticated(options, reply)
@@ -315,7 +317,7 @@ async function whoAsks(options: HandlerOptions, info: RequestInfo, reply: Reply,
   return as.user
 }
 
-/** Who asks, counted. */
+/** Authenticates the caller and records the attempt in the metrics. */
 async function authenticated({ authenticate, metrics }: HandlerOptions, reply: Reply): Promise<UserInfo | undefined> {
   const { exchange } = reply
   if (metrics === undefined) return authenticate(exchange, reply)
@@ -333,7 +335,7 @@ async function authenticated({ authenticate, metrics }: HandlerOptions, reply: R
 
 const nobody: UserInfo = { name: '', groups: [] }
 
-/** The last event of a request. */
+/** Emits the final audit event of a request. */
 function endAudit(reply: Reply, failure: unknown): void {
   const { audit } = reply
   if (audit === undefined) return
@@ -351,6 +353,6 @@ function endAudit(reply: Reply, failure: unknown): void {
     else audit.code(reply.code)
     if (reply.announces) audit.stage('ResponseStarted')
   }
-  // Who could not say who it is gets one event, when it is answered.
+  // An unauthenticated request gets a single event, emitted when the response starts.
   if (!audit.isRefusal) audit.stage('ResponseComplete')
 }

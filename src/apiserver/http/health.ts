@@ -1,11 +1,11 @@
-/** `/livez`, `/readyz` and `/healthz`, with upstream's texts. */
+/** `/livez`, `/readyz` and `/healthz`, with upstream's messages. */
 import type { HealthCheck } from './contract.ts'
 import type { Query } from './query.ts'
 import type { Reply } from './reply.ts'
 
 type Endpoint = 'livez' | 'readyz' | 'healthz'
 
-/** Answers a health path; false when it is none. */
+/** Serves a health endpoint. Returns false for any other path. */
 export function serveHealth(path: string, query: Query, checks: readonly HealthCheck[], reply: Reply): boolean {
   const [, endpoint = '', name, ...rest] = path.split('/')
   if (endpoint !== 'livez' && endpoint !== 'readyz' && endpoint !== 'healthz') return false
@@ -56,7 +56,7 @@ function summary(endpoint: Endpoint, query: Query, checks: readonly HealthCheck[
   else plain(200, query.has('verbose') ? `${text}${endpoint} check passed\n` : 'ok', reply)
 }
 
-/** `/metrics/slis`: the checks of now, in Prometheus' text format. */
+/** `/metrics/slis`: the current check results in the Prometheus text format. */
 export function healthMetrics(checks: readonly HealthCheck[]): string {
   const lines = [
     '# HELP kubernetes_healthcheck [STABLE] Whether a health check passes.',

@@ -14,9 +14,9 @@ const SHARED_BYTES = 8 << 20
 const MAX_HELD_BYTES = 32 << 20
 
 interface Tenant {
-  /** Bodies that are being worked on. */
+  /** Number of bodies being processed. */
   active: number
-  /** Bytes of these and of the waiting ones. */
+  /** Bytes of the active and the waiting bodies. */
   heldBytes: number
   readonly waiting: { readonly bytes: number; start(): void }[]
 }
@@ -32,7 +32,7 @@ export class LargeBodies {
   }
 
   /**
-   * Resolves when the body may be decoded, with the function to call once when its request is answered.
+   * Resolves when the body may be decoded, with the function to call once when its request completes.
    * @throws StatusError 429
    */
   async admit(cluster: string, bytes: number): Promise<() => void> {

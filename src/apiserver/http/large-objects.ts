@@ -1,4 +1,4 @@
-/** Answers that show objects of many members in another form than the stored one: made on the helper thread. */
+/** Converts objects with many members from their stored form to a response format, on the helper thread. */
 import type { KubeObject } from '../../machinery/object.ts'
 import type { Entry } from '../../store/contract.ts'
 import type { Seat } from '../contract.ts'
@@ -9,19 +9,19 @@ import { runOnWorker } from '../large/thread.ts'
 
 /** An item of a list that has many members. */
 export class ManyItem {
-  /** Its text, or its message, as it stands in a list. */
+  /** Renders the item as it appears in a list, as text or as a protobuf message. */
   readonly render: (form: OutputFormat) => Promise<Buffer>
 
   private constructor(render: (form: OutputFormat) => Promise<Buffer>) {
     this.render = render
   }
 
-  /** One that is stored. @param typed whether it says its kind */
+  /** An item for a stored object. @param typed whether the item includes its kind */
   static stored(entry: Entry, typed: boolean, seat: Seat | undefined): ManyItem {
     return new ManyItem((form) => rendered(entry, form, seat, typed ? 'typed' : 'bare'))
   }
 
-  /** One that is made of a stored object: a row, or its metadata alone. */
+  /** An item derived from a stored object: a table row or PartialObjectMetadata. */
   static made(entry: Entry, make: (object: KubeObject) => object, seat: Seat | undefined): ManyItem {
     return new ManyItem(async (form) => {
       await loadLarge(entry, seat)
@@ -30,7 +30,7 @@ export class ManyItem {
   }
 }
 
-/** A stored object in a form; `item` of a list that says its kind or not. */
+/** Renders a stored object in an output format, on its own or as a list item with or without its kind. */
 export function rendered(
   entry: Entry,
   form: OutputFormat,
@@ -40,7 +40,7 @@ export function rendered(
   return renderedText(entry.bytes.toString('utf8'), form, seat, item)
 }
 
-/** An object that is not stored, in a form. */
+/** Renders an object that is not stored. */
 export async function renderedObject(
   object: object,
   form: OutputFormat,

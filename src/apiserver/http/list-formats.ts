@@ -1,4 +1,7 @@
-/** Lists as text for people, YAML or indented JSON, an item at a time: a large one never blocks the event loop for long. */
+/**
+ * Renders lists as JSON, indented JSON or YAML one item at a time, so that a large list never blocks the event loop for
+ * long.
+ */
 import { writeYaml } from '../../machinery/codec/yaml/write.ts'
 import { apiVersionOf } from '../../machinery/object.ts'
 import type { Listed, Seat, ServedResource } from '../contract.ts'
@@ -7,10 +10,10 @@ import type { OutputFormat } from '../large/contract.ts'
 import { entryHasManyMembers } from '../large/offload.ts'
 import { ManyItem } from './large-objects.ts'
 
-/** An item as it comes: what has many members is waited for. */
+/** A list item. Items with many members are rendered asynchronously. */
 export type Item = object | ManyItem
 
-/** A piece of an answer, or what becomes one. */
+/** A piece of a response, or a promise of one. */
 export type Piece = Buffer | Promise<Buffer>
 
 function pieceOf(item: Item, form: OutputFormat, before: string, text: (item: object) => string): Piece {
@@ -18,21 +21,21 @@ function pieceOf(item: Item, form: OutputFormat, before: string, text: (item: ob
   return Buffer.from(before + text(item))
 }
 
-/** An item of a list in YAML, behind its sign. */
+/** Renders a list item in YAML, without the leading dash. */
 export const yamlItem = (item: object): string => writeYaml(item, 2).slice(0, -1)
 
 /** An item of a list in indented JSON. */
 export const prettyItem = (item: object): string => JSON.stringify(item, null, 2).replaceAll('\n', '\n    ')
 
-/** A list's shape: what stands before its items, their field, and the items. */
+/** The parts of a list: the fields before the items, the name of the items field, and the items. */
 export interface ListForm {
   readonly head: object
   readonly field: 'items' | 'rows'
   /** Can be iterated more than once. */
   readonly items: Iterable<Item>
-  /** What stands for no items at all. @default '[]' */
+  /** The JSON value of an empty items field. @default '[]' */
   readonly nothing?: 'null'
-  /** Whether the items are decoded forms of entries, which nobody changes. @default false */
+  /** Whether the items are the shared, immutable decoded forms of entries. @default false */
   readonly shared?: boolean
 }
 
@@ -46,8 +49,8 @@ export function listMetadata(listed: Listed): object {
 }
 
 /**
- * A list of whole objects. Items of built-in kinds do not say their kind again.
- * @param shared whether the items may be decoded forms as they are: their kind has no place in what is made of them
+ * A list of whole objects. Items of built-in kinds omit their kind.
+ * @param shared whether the decoded forms may be used unchanged, because the output format ignores an item's kind
  */
 export function listForm(resource: ServedResource, listed: Listed, seat: Seat | undefined, shared: boolean): ListForm {
   const { info, custom } = resource

@@ -1,4 +1,4 @@
-/** What requests and responses hold in memory. */
+/** Tests of the memory that requests and responses retain. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as nextTurn } from 'node:timers/promises'

@@ -1,8 +1,9 @@
 /**
- * Accept headers: which encoding and which transformation the client takes.
+ * Content negotiation: selects the encoding and the transformation from the Accept header.
  *
- * What is stored is JSON, which is spliced: an object is answered in protobuf to those who accept nothing but it. Lists
- * are to whoever likes it best, as clients in Go do: they read it several times as fast, and the messages of items are kept.
+ * Objects are stored as JSON, which can be spliced into a response, so a single object is sent as protobuf only if the
+ * client accepts nothing else. Lists are sent as protobuf whenever the client prefers it, as Go clients do: they decode
+ * protobuf several times faster, and the server caches the encoded items.
  */
 import { errors } from '../../machinery/status.ts'
 
@@ -22,29 +23,29 @@ interface Clause {
   readonly q: number
 }
 
-/** What an endpoint can be transformed to. */
+/** The transformations and encodings that an endpoint supports. */
 export interface Transformable {
   readonly table: boolean
   readonly metadata: boolean
-  /** What is asked for; lists have a form of their own for metadata alone. @default either */
+  /** The requested kind. Lists have their own metadata-only form. @default either */
   readonly kind?: { readonly name: string; readonly list: boolean }
-  /** Has no protobuf message: a custom resource. @default false */
+  /** Whether the resource is a custom resource, which has no protobuf message. @default false */
   readonly custom?: boolean
-  /** Is answered in protobuf where the client names it first. @default false */
+  /** Whether to respond in protobuf when the client prefers it. @default false */
   readonly messages?: boolean
-  /** There is no route that looks at media types first. @default for custom resources */
+  /** Whether the router's media type check is skipped. @default for custom resources */
   readonly unrouted?: boolean
 }
 
 export const PROTOBUF = 'application/vnd.kubernetes.protobuf'
 const SUPPORTED = ['application/json', 'application/yaml', PROTOBUF] as const
 const STREAMED = ['application/json;stream=watch', `${PROTOBUF};stream=watch`] as const
-/** What upstream's router looks for before anything else does: these exact types, or everything. */
+/** The media types that upstream's router requires before negotiation: these exact types or the wildcard. */
 const ROUTED: ReadonlySet<string> = new Set([...SUPPORTED, '*/*'])
 const PLAIN: Negotiated = { encoding: 'json', version: '' }
 const NONE: Transformable = { table: false, metadata: false }
 
-/** At most so many clauses are looked at. */
+/** Clauses beyond this number are ignored. */
 const MAX_CLAUSES = 32
 
 function parseAccept(header: string): Clause[] {
@@ -61,7 +62,7 @@ function parseAccept(header: string): Clause[] {
         .slice(equals + 1)
         .trim()
         .replace(/^"([^"]*)"$/, '$1')
-      // What is no number counts as none given.
+      // A non-numeric q counts as absent.
       if (name === 'q') q = Number.isFinite(Number(value)) ? Number(value) : 1
       else parameters.set(name, value)
     }
@@ -145,7 +146,7 @@ export function negotiate(header: string | undefined, can: Transformable = NONE)
   return found
 }
 
-/** For errors: never fails. */
+/** Negotiates the encoding of an error response. Never throws. */
 export function negotiateError(header: string | undefined): Negotiated {
   try {
     const { encoding } = negotiate(header)

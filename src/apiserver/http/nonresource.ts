@@ -1,4 +1,4 @@
-/** Paths that are no resources: health, version, metrics, discovery, OpenAPI, the issuer's documents. */
+/** Non-resource paths: health, version, metrics, discovery, OpenAPI and the service account issuer's documents. */
 import { StatusError, errors } from '../../machinery/status.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import type { UserInfo } from '../contract.ts'
@@ -11,7 +11,7 @@ import type { Query } from './query.ts'
 import type { Reply } from './reply.ts'
 import type { RequestInfo } from './request.ts'
 
-/** What the root path lists. */
+/** The paths that `/` lists. */
 const ROOTS = [
   '/.well-known/openid-configuration',
   '/api',
@@ -26,7 +26,7 @@ const ROOTS = [
   '/version',
 ]
 
-/** Answers a non-resource request. @throws StatusError */
+/** Serves a non-resource request. @throws StatusError */
 export async function serveNonResource(
   options: HandlerOptions,
   info: RequestInfo,
@@ -84,7 +84,7 @@ function isKnown(options: HandlerOptions, path: string, query: Query, reply: Rep
   return ROOTS.includes(path) || path === '/' || path === '/metrics' || find(options, path, query, reply) !== undefined
 }
 
-/** Upstream's router answers below the roots that it knows. @throws StatusError 404 there */
+/** Responds 404 to an unknown path. @throws StatusError 404 below the roots that upstream's router handles */
 export function noSuchPath(path: string, reply: Reply): void {
   const [, root, group = ''] = path.split('/', 3)
   if (root === 'api' || (root === 'apis' && group !== '' && isBuiltinGroup(group))) throw errors.notFoundPath()

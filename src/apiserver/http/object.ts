@@ -1,4 +1,4 @@
-/** A request's object, from bytes to what the registry gets. */
+/** Decodes the object in a request body for the registry. */
 import { type ExpectedKind, decodeBody } from '../../machinery/codec/body.ts'
 import { unknownField } from '../../machinery/codec/error.ts'
 import type { Emptied } from '../../machinery/codec/normalize.ts'
@@ -8,7 +8,7 @@ import { errors } from '../../machinery/status.ts'
 import { typeTable } from '../../machinery/types/index.ts'
 import type { CustomResource, Target } from '../contract.ts'
 
-/** What a body is expected to hold. */
+/** The kind that a body must contain. */
 export interface Expected {
   readonly group: string
   readonly version: string
@@ -22,22 +22,22 @@ export function kindOf(target: Target): Expected {
   return subresource ?? info
 }
 
-/** The custom resource whose object a target's body is; undefined for built-in kinds, those of subresources too. */
+/** Returns the custom resource of a target's body. Undefined for built-in kinds, including those of subresources. */
 export function customOf({ resource }: Target, { group, kind }: Expected): CustomResource | undefined {
   return group === resource.info.group && kind === resource.info.kind ? resource.custom : undefined
 }
 
-/** An object that was sent. */
+/** An object decoded from a request body. */
 export interface Sent {
   readonly object: KubeObject
-  /** What strict decoding says, and fields that the kind does not have. */
+  /** Strict decoding errors and unknown fields. */
   readonly problems: readonly string[]
   readonly emptied: readonly Emptied[] | undefined
 }
 
 /**
  * Decodes an object.
- * @param unknown whether fields that the kind does not have are looked for
+ * @param unknown whether to report unknown fields
  * @throws StatusError 400, 415
  */
 export function decodeObject(bytes: Buffer, mediaType: string, target: Target, unknown: boolean): Sent {
@@ -52,7 +52,7 @@ export function decodeObject(bytes: Buffer, mediaType: string, target: Target, u
   return { object, problems: fields.length === 0 ? problems : [...problems, ...fields.map(unknownField)], emptied }
 }
 
-/** metadata of a custom resource comes as it was sent: it must be an object before anybody reads it. */
+/** The decoder does not check a custom resource's metadata, so its type must be checked before it is read. */
 function checkMetadata(object: KubeObject): void {
   const { metadata } = object as { metadata: unknown }
   if (typeof metadata !== 'object' || metadata === null || Array.isArray(metadata))

@@ -1,4 +1,4 @@
-/** Options of verbs, read from the query or the body and validated with upstream's texts. */
+/** Options of verbs, read from the query or the body and validated with upstream's messages. */
 import { forbidden, invalid, notSupported, required, tooLong } from '../../machinery/field.ts'
 import type { FieldError } from '../../machinery/field.ts'
 import { errors } from '../../machinery/status.ts'
@@ -26,7 +26,7 @@ export function listOptions(query: Query): ListCall {
   const call: ListCall & { sendInitialEvents?: boolean } = selection(query)
   const initial = query.flag('sendInitialEvents')
   if (initial !== undefined) call.sendInitialEvents = initial
-  // A list has no time-out of its own, but the number must be one.
+  // A list ignores `timeoutSeconds`, but the value must still be an integer.
   query.integer('timeoutSeconds')
   return call
 }
@@ -48,7 +48,7 @@ export interface WriteOptions {
   readonly fieldManager?: string
   readonly fieldValidation: 'Ignore' | 'Warn' | 'Strict'
   readonly force?: boolean
-  /** What of these the client said itself. */
+  /** The options that the client set explicitly. */
   readonly given: Readonly<Record<string, string>>
 }
 

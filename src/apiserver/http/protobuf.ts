@@ -1,6 +1,6 @@
 /**
- * Answers in protobuf (negotiation.ts says to whom). Kinds of the type table can be told; custom resources cannot, as
- * upstream.
+ * Protobuf responses (see negotiation.ts for when they are used). Kinds in the type table can be encoded. As upstream,
+ * custom resources cannot.
  */
 import { encodeBody, encodeField, encodeMessage } from '../../machinery/codec/protobuf-encode.ts'
 import { WireType, WireWriter } from '../../machinery/codec/wire.ts'
@@ -39,16 +39,16 @@ export function messageOf(of: Typed, object: object): Buffer {
   return encodeMessage(object as never, type)
 }
 
-/** Items of lists as they stand there, by the decoded form of a stored object: kept as long as that is. */
+/** Cache of encoded list items, keyed by the decoded form of a stored object and collected together with it. */
 const kept = new WeakMap<object, Buffer>()
-/** After so many items that were kept others may come between. */
+/** Number of cached items after which the encoder may yield. */
 const BETWEEN = 64
 /** A list holds this many bytes of encoded items until its size is known. Later items are encoded a second time. */
 const HELD_LIST_BYTES = 4 << 20
 
 /**
- * A list in its envelope. Items are encoded one by one, with an empty piece for each, so that whoever sends them can
- * give way in between; the bytes come when their number is known.
+ * Encodes a list in its envelope. Yields an empty piece per encoded item, so that the sender can yield to other tenants
+ * in between. The bytes follow once the total length is known.
  */
 export function* protobufPieces({ head, items, shared = false }: ListForm): Generator<Piece> {
   const type = typeOf(head)
@@ -83,7 +83,7 @@ export function* protobufPieces({ head, items, shared = false }: ListForm): Gene
     let index = 0
     for (const item of items) if (index++ >= held) yield encode(item)
   }
-  // The envelope of the list without items says where its message begins: it is put together anew around all of them.
+  // The list is encoded without its items, and the envelope is then built around that message and all items.
   const message = encodeMessage({ ...head, items: [] } as never, type)
   yield* envelope(head, message, fields(), size)
 }
@@ -122,7 +122,7 @@ function* envelope(of: Typed, message: Buffer, items: Iterable<Piece>, size: num
   yield after.finish()
 }
 
-/** One event of a watch: its length in four bytes, then a WatchEvent whose object stands in an envelope. */
+/** Encodes a watch event: a four-byte length, then a WatchEvent whose object is wrapped in an envelope. */
 export function protobufFrame(type: string, object: Typed): Buffer {
   const raw = new WireWriter()
   raw.tag(1, WireType.bytes)

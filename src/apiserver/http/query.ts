@@ -1,4 +1,4 @@
-/** The text behind `?`, read as Go's `url.ParseQuery` and Kubernetes' option conversion read it. */
+/** Parses the query string like Go's `url.ParseQuery` and Kubernetes' option conversion. */
 import { errors } from '../../machinery/status.ts'
 
 /** Decodes one query component; undefined when the percent-encoding is broken (such a pair is dropped). */
@@ -11,7 +11,7 @@ function decode(text: string): string | undefined {
   }
 }
 
-/** A whole number of 64 bits, in the words of Go's parser. @throws StatusError 400 */
+/** Parses a 64-bit integer, with the error messages of Go's parser. @throws StatusError 400 */
 export function wholeNumber(text: string): number {
   const wrong = (why: string) => errors.badRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: ${why}`)
   if (!/^[+-]?[0-9]+$/.test(text)) throw wrong('invalid syntax')
@@ -22,7 +22,7 @@ export function wholeNumber(text: string): number {
 
 export class Query {
   readonly #values = new Map<string, string[]>()
-  /** The text as sent. */
+  /** The raw query string. */
   readonly text: string
 
   constructor(text: string) {
@@ -62,7 +62,7 @@ export class Query {
   }
 
   /**
-   * A whole number of 64 bits. Undefined when absent or empty.
+   * A 64-bit integer. Undefined when absent or empty.
    * @throws StatusError 400
    */
   integer(name: string): number | undefined {

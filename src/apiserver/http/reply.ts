@@ -1,4 +1,4 @@
-/** How answers leave: headers, compression, large bodies in pieces, Status for every failure. */
+/** Writes responses: headers, compression, chunking of large bodies, and a Status for every failure. */
 import { randomUUID } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { createGzip, gzip } from 'node:zlib'
@@ -30,50 +30,50 @@ const MEDIA: Readonly<Record<Encoding, string>> = {
   protobuf: PROTOBUF,
 }
 
-/** Bytes from which on an answer goes out in pieces, and compressed where that pays. */
+/** Size in bytes from which a response is sent in pieces and may be compressed. */
 const LARGE = 128 * 1024
-/** After so many pieces others are asked whether they come first. */
+/** Number of pieces after which a response may yield to other tenants. */
 const BETWEEN = 4
-/** A packed answer whose client has more waiting is waited for. */
+/** A compressed response pauses while more than this many bytes are buffered for the client. */
 const AHEAD = CHUNK
-/** A guess at what a list holds while it is sent: its current item, and for protobuf its first items. */
+/** Estimated memory of a list while it is sent: its current item and, for protobuf, its first items. */
 const LIST_BYTES = 2 << 20
 
-/** One answer under way: what all answers share, and what was sent. */
+/** A response in flight, with the per-request state that auditing, metrics and fair sharing need. */
 export class Reply {
   readonly exchange: Exchange
   readonly headers: Record<string, string>
   readonly warnings: string[] = []
   /** Whether the request's body was large: see Call. */
   large = false
-  /** Whether what was sent has many members: see Call. */
+  /** Whether the request's object has many members: see Call. */
   many = false
-  /** What was empty in the request's body: see Call. */
+  /** The fields that were empty in the request's body: see Call. */
   emptied: readonly Emptied[] | undefined
-  /** What the request holds; absent where nobody shares. */
+  /** The request's seat. Undefined without fair sharing. */
   seat: Seat | undefined
   /** The cluster that is charged for the memory of the request; absent if none is. */
   cluster: string | undefined
   #releaseBody: (() => void) | undefined
-  /** Absent where no audit policy asks for the request. */
+  /** Undefined if the audit policy does not record the request. */
   audit: AuditRecord | undefined
-  /** Where the request is counted, once it is let through to what answers it. */
+  /** The metrics of the request's route. Set when the request is dispatched. */
   route: RouteMetrics | undefined
-  /** The flow that it was let in with, until it ends, and its seats. */
+  /** The metrics of the flow that admitted the request. Set until the request ends. */
   flow: FlowSeries | undefined
   seats = 1
   /** Bytes of the request's body, when it was read. */
   received: number | undefined
-  /** Bytes of the answer, without the head. */
+  /** Bytes of the response body. */
   sent = 0
-  /** Milliseconds that the request waited for its turn. */
+  /** Milliseconds that the request waited for a seat. */
   waited = 0
-  /** Milliseconds that it waited for webhooks. */
+  /** Milliseconds that the request waited for webhooks. */
   elsewhere = 0
-  /** Whether the audit log is told when the answer begins: it may take long. */
+  /** Whether to emit a ResponseStarted audit event, as long-running requests do. */
   announces = false
   readonly #compresses: boolean
-  /** The code that was answered, 0 before. */
+  /** The response's status code, or 0 before the response starts. */
   code = 0
 
   constructor(exchange: Exchange, compresses = true) {
@@ -86,7 +86,7 @@ export class Reply {
     }
   }
 
-  /** Notes of who asks come before the audit log is asked what it wants. */
+  /** Audit annotations from authentication, buffered until the audit policy has been evaluated. */
   #noted: [key: string, value: string][] | undefined
 
   annotate(key: string, value: string): void {
@@ -97,7 +97,7 @@ export class Reply {
     if (!this.warnings.includes(text)) this.warnings.push(text)
   }
 
-  /** The audit log wants this record of the request, if any. */
+  /** Attaches the request's audit record, if the policy selected one. */
   audited(record: AuditRecord | undefined): void {
     this.audit = record
     for (const [key, value] of this.#noted ?? []) record?.annotate(key, value)
@@ -132,7 +132,7 @@ export class Reply {
     }
   }
 
-  /** Tells the audit log. */
+  /** Records the start of the response in the audit log. */
   #begun(code: number): void {
     if (this.audit === undefined) return
     this.audit.code(code)
@@ -152,7 +152,7 @@ export class Reply {
     this.raw(code, 'text/plain; charset=utf-8', body, { 'x-content-type-options': 'nosniff' })
   }
 
-  /** An answer without a body. */
+  /** Sends a response without a body. */
   bare(code: number, extra: Record<string, string> = {}): void {
     if (this.started) return
     this.code = code
@@ -165,7 +165,7 @@ export class Reply {
     this.text(404, '404 page not found\n')
   }
 
-  /** Sends bytes, compressed when that pays; large ones in pieces, between which others have their turn. */
+  /** Sends bytes, compressed if worthwhile. A large body is sent in pieces and yields to other tenants in between. */
   async bytes(code: number, body: Buffer, extra?: Record<string, string>, encoding: Encoding = 'json'): Promise<void> {
     if (this.started) return
     if (encoding === 'json') this.audit?.responseBytes(body)
@@ -216,7 +216,7 @@ export class Reply {
       )
   }
 
-  /** Browsers and curl get indented JSON unless they say otherwise, as upstream does it. */
+  /** As upstream, browsers and curl get indented JSON unless `pretty` disables it. */
   #pretty(): boolean {
     const asked = /(?:^|&)pretty(?:=([^&]*))?(?:&|$)/.exec(this.exchange.query)
     if (asked !== null) return !['', '0', 'false'].includes((asked[1] ?? '').toLowerCase())
@@ -228,8 +228,8 @@ export class Reply {
   }
 
   /**
-   * Sends text that comes in pieces. Small ones go out whole; large ones give way to others between their pieces,
-   * and hold no seat while their client is slow.
+   * Sends a body that is generated in pieces. A small body is sent whole. A large body yields to other tenants between
+   * pieces and releases its seat while the client is slow.
    */
   async pieces(
     code: number,
@@ -248,7 +248,7 @@ export class Reply {
       const piece = next.value instanceof Promise ? await next.value : next.value
       gathered.push(piece)
       size += piece.length
-      // Small pieces may be dear: rows of tables, whose objects are decoded for them.
+      // Small pieces can be expensive too: each table row requires decoding an object.
       const turn = ++count % BETWEEN === 0 ? seat?.turn() : undefined
       if (turn !== undefined) await turn
       next = iterator.next()
@@ -317,26 +317,26 @@ export class Reply {
     await sink.write(bytes, done)
   }
 
-  /** Sends the head at once; the body follows by pieces. */
+  /** Sends the headers immediately and returns the stream for the body. */
   stream(code: number, type: string, extra?: Record<string, string>): ResponseStream {
     return this.exchange.stream(code, this.#head(code, type, extra))
   }
 
-  /** Sends another server's head as it is; its body follows by pieces. */
+  /** Sends a backend's headers unchanged and returns the stream for the body. */
   forward(code: number, headers: Record<string, string>): ResponseStream {
     this.code = code
     this.#begun(code)
     return this.exchange.stream(code, { ...this.headers, ...headers })
   }
 
-  /** Takes the connection of an upgrade request, which says `code` by itself. */
+  /** Hijacks the connection of an upgrade request. The caller writes the status line with `code` itself. */
   takeOver(code: number): Duplex {
     this.code = code
     this.#begun(code)
     return this.exchange.upgrade!()
   }
 
-  /** The same, of an object that is not written in one step: in several, or on the helper thread. */
+  /** Sends an object that is too large to encode in one step, using several steps or the helper thread. */
   async long(code: number, object: object, encoding: Encoding, extra?: Record<string, string>): Promise<void> {
     if (this.started) return
     if (encoding !== 'json') this.audit?.tooLarge()
@@ -356,13 +356,13 @@ export class Reply {
     if (status.code === 403 || status.code === 401) extra['x-content-type-options'] = 'nosniff'
     const { encoding } = negotiateError(this.exchange.headers['accept'])
     if (!isLong(status)) return this.object(status.code, status, encoding, extra)
-    // Refusals show what they refuse, which may be megabytes, twice.
+    // A validation error quotes the rejected value twice, and the value can be megabytes long.
     this.audit?.longStatus(status)
     await this.long(status.code, status, encoding, extra)
   }
 }
 
-/** Characters, or causes, from which on a Status is long. */
+/** A Status counts as long from this many characters or causes. */
 const LONG_MESSAGE = 65_536
 const MANY_CAUSES = 1000
 
@@ -370,7 +370,7 @@ function isLong({ message = '', details }: Status): boolean {
   return message.length > LONG_MESSAGE || (details?.causes?.length ?? 0) > MANY_CAUSES
 }
 
-/** What an answer depends on, with compression. */
+/** Returns the Vary header of a compressed response. */
 function varied(extra: Record<string, string> | undefined): string {
   const vary = extra?.['vary']
   if (vary?.includes('Accept-Encoding') === true) return vary
@@ -392,7 +392,7 @@ function plainSink(stream: ResponseStream, seat: Seat | undefined): Sink {
   return {
     async write(piece, done) {
       stream.write(piece, done)
-      // What waits behind a write goes through TLS when that has been done, and not in its tenant's turn.
+      // Data queued behind a pending write would be encrypted later, outside the tenant's time slice.
       if (seat === undefined) await stream.drained()
       else await seat.without(() => stream.drained())
     },

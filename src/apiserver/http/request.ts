@@ -1,6 +1,6 @@
 /**
- * What a request is about, by its method, path and query: Kubernetes' RequestInfo.
- * Authorization, fair sharing and routing all go by this one reading.
+ * Derives Kubernetes' RequestInfo from the method, path and query. Authorization, fair sharing and routing all use this
+ * one result.
  */
 import { NODE_TUNNELS_PATH } from '../../client/node-tunnel/protocol.ts'
 import { parseFieldSelector } from '../../machinery/selector/fields.ts'
@@ -11,7 +11,7 @@ import type { Query } from './query.ts'
 export interface RequestInfo {
   /** Decoded, as authorization of non-resource paths sees it. */
   readonly path: string
-  /** Kubernetes verb for resources, lower-case method else. */
+  /** The Kubernetes verb for resource requests, otherwise the lower-case method. */
   readonly verb: string
   /** Absent for non-resource requests. */
   readonly resource?: ResourceRequest
@@ -23,13 +23,13 @@ export interface ResourceRequest {
   readonly resource: string
   readonly subresource: string
   readonly namespace: string
-  /** From the path, or of a list or watch by `fieldSelector=metadata.name=X`. */
+  /** The name from the path or, for a list or watch, from `fieldSelector=metadata.name=X`. */
   readonly name: string
-  /** Whether the name stands in the path. */
+  /** Whether the name is part of the path. */
   readonly named: boolean
-  /** What follows the subresource: only proxies have it. */
+  /** The path segments after the subresource. Only proxy requests have any. */
   readonly rest: readonly string[]
-  /** `/api/v1/watch/…`: the verb stands in the path. */
+  /** Whether the request uses the deprecated `/api/v1/watch/…` path. */
   readonly legacyWatch: boolean
 }
 
@@ -58,10 +58,7 @@ export function decodePath(path: string): string {
   return decoded
 }
 
-/**
- * Whether a path is in normal form: no empty, `.` or `..` segment inside. Proxied paths may have
- * what they want behind `/proxy/`.
- */
+/** Whether a path is normalized: no empty, `.` or `..` segment inside. The part after `/proxy/` is not checked. */
 export function isClean(path: string): boolean {
   const proxy = path.indexOf('/proxy/')
   const head = proxy === -1 ? path : path.slice(0, proxy)
@@ -128,7 +125,7 @@ function selectedName(fieldSelector: string | undefined): string | undefined {
 
 const LONG_SUBRESOURCES = new Set(['exec', 'attach', 'portforward', 'proxy', 'log'])
 
-/** Requests that no time-out ends and that do not count as short in fair sharing. */
+/** Whether a request is exempt from the timeout and counts as long-running in fair sharing. */
 export function isLongRunning(info: RequestInfo): boolean {
   if (info.resource === undefined) return info.path.startsWith(NODE_TUNNELS_PATH)
   return info.verb === 'watch' || info.verb === 'proxy' || LONG_SUBRESOURCES.has(info.resource.subresource)

@@ -20,7 +20,7 @@ const MAX_BEHIND_MS = 10_000
 
 export class SlowClients {
   readonly #now: () => number
-  /** With the time since which each is behind, oldest first. */
+  /** Maps each backlog to the time at which it fell behind, oldest first. */
   readonly #backlogs = new Map<Backlog, number>()
 
   /** @param now monotonic milliseconds */

@@ -33,7 +33,7 @@ function run(): void {
   arm()
 }
 
-/** Calls `task` once after about `milliseconds`. Returns the way to cancel it. `task` must not throw. */
+/** Calls `task` once after about `milliseconds`. Returns a function that cancels it. `task` must not throw. */
 export function after(milliseconds: number, task: Task): () => void {
   const slot = Math.ceil((performance.now() + milliseconds) / TICK)
   let tasks = slots.get(slot)

@@ -1,4 +1,4 @@
-/** Answers in another form: Table and PartialObjectMetadata. */
+/** Transforms responses to Table and PartialObjectMetadata. */
 import type { TableDefinition } from '../../machinery/table/contract.ts'
 import { defaultTable, tableFor } from '../../machinery/table/index.ts'
 import type { KubeObject } from '../../machinery/object.ts'
@@ -25,14 +25,14 @@ export function includeObject(query: Query): IncludeObject {
   )
 }
 
-/** Whether answers of a resource can be tables: everything that can be got. */
+/** Whether a resource can be returned as a Table, which holds for everything that supports get. */
 export function hasTable(resource: ServedResource, subresource: string): boolean {
   return (
     (subresource === '' || subresource === 'status' || subresource === 'scale') && resource.info.verbs.includes('get')
   )
 }
 
-/** Scales of every resource look alike. */
+/** All resources share one table definition for Scale. */
 function tableOfObject(resource: ServedResource, { kind }: KubeObject): TableDefinition {
   const isScale = kind === 'Scale' && resource.info.kind !== 'Scale'
   return isScale ? tableFor('autoscaling', 'Scale')! : tableOf(resource)
@@ -131,7 +131,7 @@ export function transformedForm(
   }
 }
 
-/** What is made of an object. */
+/** Derives a list item from a stored object. */
 function made(entry: Entry, seat: Seat | undefined, make: (object: KubeObject) => object): Item {
   return entryHasManyMembers(entry) ? ManyItem.made(entry, make, seat) : make(objectOf(entry))
 }
@@ -147,7 +147,7 @@ function* rows(
     for (const object of objects) yield row(definition, object, options)
     return
   }
-  // Only few tables look at the other rows; they are short.
+  // Few tables need the other rows, and those tables are short.
   const siblings = definition.cells.length > 2 ? listed.entries.map(objectOf) : undefined
   for (const entry of listed.entries) yield made(entry, seat, (object) => row(definition, object, options, siblings))
 }

@@ -1,4 +1,4 @@
-/** Resource requests: from the path to a verb of the Api, from its result to an answer. */
+/** Resource requests: routes a path to a verb of the Api and turns the result into a response. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { errors, success } from '../../machinery/status.ts'
 import { UnreadablePatch } from '../contract.ts'
@@ -35,7 +35,7 @@ import { hasTable, includeObject, transformed, transformedForm } from './transfo
 import type { TableOptions } from './transform.ts'
 import { serveWatch } from './watch.ts'
 
-/** One resource request on its way. */
+/** A resource request in flight. */
 export interface Request {
   readonly options: HandlerOptions
   readonly info: RequestInfo
@@ -43,14 +43,14 @@ export interface Request {
   readonly query: Query
   readonly user: UserInfo
   readonly reply: Reply
-  /** When its time is over: milliseconds of `performance.now`. @default never */
+  /** The deadline in milliseconds on the `performance.now` clock. @default never */
   readonly deadline: number | undefined
 }
 
 export const MAX_BODY_BYTES = 3 * 1024 * 1024
 const WATCH_BUFFER = 8 * 1024 * 1024
 
-/** Answers a resource request. @throws StatusError */
+/** Serves a resource request. @throws StatusError */
 export async function serveResource(request: Request): Promise<void> {
   const { asked, options } = request
   const resource = options.api.catalog.find(asked.group, asked.version, asked.resource)
@@ -77,13 +77,13 @@ function served(resource: ServedResource, subresource: string): boolean {
   return resource.subresources.has(subresource)
 }
 
-/** A namespaced resource has no object outside of namespaces; a cluster-scoped one none inside. */
+/** Whether the request names a namespaced object without a namespace, or a cluster-scoped resource with one. */
 function wrongScope(resource: ServedResource, asked: ResourceRequest): boolean {
   if (resource.info.namespaced) return asked.namespace === '' && asked.named
   return asked.namespace !== '' && asked.resource !== 'namespaces'
 }
 
-/** 404, but only for those who may know it: a Status in what is built in, plain text outside. */
+/** Responds 404, but only to authorized callers: with a Status for built-in groups, otherwise with plain text. */
 function unknown(request: Request): void {
   authorize(request)
   if (isBuiltinGroup(request.asked.group)) throw errors.notFoundPath()
@@ -107,7 +107,7 @@ function authorize({ options, info, asked, user, reply, query }: Request, as = i
   authorizeRequest(options, attributes, reply)
 }
 
-/** From here on the request counts as one of its route. */
+/** Attributes the request to its route in the metrics. */
 function count({ options, info, asked, query, reply }: Request, target: Target, connects = false): void {
   const { metrics } = options
   const deprecated = deprecationOf(target.resource) !== undefined
@@ -119,12 +119,12 @@ function count({ options, info, asked, query, reply }: Request, target: Target, 
   if (query.has('fieldValidation')) metrics.requests.validated(validationOf(query))
 }
 
-/** Whether there is a route: the verb on this resource, with a name where one belongs and only there. */
+/** Whether the resource supports the verb, and the request has a name exactly if the verb needs one. */
 function allows({ resource, ...target }: Target, asked: ResourceRequest, verb: string): boolean {
   const named = verb === 'get' || verb === 'update' || verb === 'patch' || verb === 'delete'
   const either = verb === 'watch'
   const nested = target.subresource !== undefined
-  // Of all namespaces at once there are lists and watches only.
+  // Only list and watch work across all namespaces.
   const write = verb === 'create' || verb === 'deletecollection'
   if (write && resource.info.namespaced && asked.namespace === '') return false
   if (!either && asked.named !== (named || nested)) return false
@@ -152,14 +152,17 @@ async function connect(request: Request, target: Target, connector: NonNullable<
   await connector({ reply, target, query, options: object as KubeObject, path: info.path })
 }
 
-/** What stands behind a proxy, with its slash at the end. */
+/** Returns the path after `proxy`, including a trailing slash. */
 function subpathOf(rest: readonly string[], path: string): string {
   const joined = rest.join('/')
   const rooted = joined === '' || joined.startsWith('/') ? joined : `/${joined}`
   return path.endsWith('/') && !rooted.endsWith('/') ? `${rooted}/` : rooted
 }
 
-/** Connections that are opened by GET (WebSocket) run commands all the same. @throws StatusError 403 */
+/**
+ * Requires the `create` verb, because a connection opened by GET (WebSocket) also runs commands.
+ * @throws StatusError 403
+ */
 function mayCreate({ options, info, asked, user }: Request): void {
   if (info.verb === 'create') return
   const { group, version, resource, subresource, namespace, name } = asked
@@ -171,7 +174,7 @@ function mayCreate({ options, info, asked, user }: Request): void {
 async function verb(request: Request, target: Target): Promise<void> {
   authorize(request)
   count(request, target)
-  // A patch of a type that there is not has no route.
+  // An unsupported patch type is rejected at routing.
   if (request.info.verb === 'patch') patchType(request.reply.exchange.headers['content-type'], target)
   deprecation(request, target)
   switch (request.info.verb) {
@@ -202,7 +205,7 @@ function call(request: Request, write?: WriteOptions): Call {
   const { user, reply } = request
   const call: Writable<Call> = {
     user,
-    // Made when first asked for: most verbs never do.
+    // The signal is created on first use, and most verbs never use it.
     get signal() {
       return reply.exchange.signal
     },
@@ -235,12 +238,12 @@ function accepted(request: Request, target: Target): Negotiated {
     metadata: true,
     kind: { name: goType(target.resource, list), list },
     custom,
-    // The audit log shows JSON, and needs it made.
+    // The audit log records the response as JSON, so an audited list is not encoded as protobuf.
     messages: list && !custom && request.reply.audit?.wantsResponse !== true,
   })
 }
 
-/** As upstream's messages name a type: `*core.ConfigMap`. */
+/** Returns the Go type name that upstream's messages use, such as `*core.ConfigMap`. */
 function goType({ info, custom }: ServedResource, list: boolean): string {
   if (custom !== undefined) return list ? '*unstructured.UnstructuredList' : '*unstructured.Unstructured'
   return `*${info.group === '' ? 'core' : info.group.split('.', 1)[0]}.${list ? info.listKind : info.kind}`
@@ -249,12 +252,12 @@ function goType({ info, custom }: ServedResource, list: boolean): string {
 function deprecation(request: Request, target: Target): void {
   const text = deprecationOf(target.resource)
   if (text === undefined) return
-  // An answer that nobody can read has no route.
+  // A request without an acceptable media type is rejected at routing, before the warning is added.
   if (request.info.verb !== 'watch') accepted(request, target)
   request.reply.warnings.push(text)
 }
 
-/** What clients of a deprecated resource are told. */
+/** Returns the warning for clients of a deprecated resource. */
 function deprecationOf({ info, custom }: ServedResource): string | undefined {
   if (custom?.deprecationWarning !== undefined) return custom.deprecationWarning
   if (info.group !== '' || (info.resource !== 'endpoints' && info.resource !== 'componentstatuses')) return undefined
@@ -271,13 +274,13 @@ async function answer(
   stored: StoredObject | WriteResult | { object: KubeObject },
 ) {
   const { reply, query, options } = request
-  // One commit may have written many large objects: their answers do not go in the same turn.
+  // One commit may have written many large objects, whose responses must not all be sent in the same tick.
   const turn = reply.large ? reply.seat?.turn() : undefined
   if (turn !== undefined) await turn
   const entry =
     'entry' in stored && stored.entry !== undefined && entryHasManyMembers(stored.entry) ? stored.entry : undefined
   if (entry !== undefined && as.as !== undefined) await loadLarge(entry, reply.seat)
-  // What is no object but a Status is shown as it is.
+  // A Status is never transformed.
   if (as.as !== undefined && !isStatus(stored.object)) {
     const shown = { version: as.version, include: includeObject(query), now: options.now() }
     const made = transformed(target.resource, stored.object, as, shown)
@@ -310,7 +313,7 @@ async function list(request: Request, target: Target): Promise<void> {
   await answerList(request, target, as, listed, { version: as.version, include, now: options.now() })
 }
 
-/** Whole objects in compact JSON are spliced from what is stored; everything else is made item by item. */
+/** Whole objects in compact JSON are spliced from the stored bytes. Other formats are rendered item by item. */
 async function answerList(request: Request, target: Target, as: Negotiated, listed: Listed, shown: TableOptions) {
   const { reply } = request
   if (as.as === undefined && as.encoding === 'json' && !reply.pretty)

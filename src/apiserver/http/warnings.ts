@@ -2,10 +2,10 @@
 
 const TOTAL = 4096
 const SHORT = 256
-/** Characters of a text of a Warning header, with what stands around it. */
+/** Minimum length of one warning in the header, including its framing. */
 const SHORTEST = 9
 
-/** Control characters and what cannot stand in a header become spaces; quotes and backslashes are escaped. */
+/** Replaces control characters and others that are invalid in a header with spaces. Escapes quotes and backslashes. */
 function quoted(text: string): string {
   // oxlint-disable-next-line no-control-regex -- control characters are what is removed
   const clean = text.replace(/[\u0000-\u001f\u007f]+/g, ' ')
@@ -15,7 +15,10 @@ function quoted(text: string): string {
 /** Header values are latin-1 bytes to Node: UTF-8 goes out as its bytes. */
 const asHeader = (text: string): string => Buffer.from(text, 'utf8').toString('latin1')
 
-/** The value of the Warning header, undefined for none. Beyond 4 KiB in all, texts are cut to 256 characters, then dropped. */
+/**
+ * The value of the Warning header, undefined for none. Beyond 4 KiB in all, warnings are cut to 256 characters, then
+ * dropped.
+ */
 export function warningHeader(texts: readonly string[]): string | undefined {
   if (texts.length === 0) return undefined
   const unique = new Set<string>()
@@ -24,7 +27,7 @@ export function warningHeader(texts: readonly string[]): string | undefined {
     if (unique.has(text)) continue
     unique.add(text)
     total += text.length
-    // What follows has no room.
+    // Further warnings cannot fit into the header.
     if (total > TOTAL && unique.size > TOTAL / SHORTEST) break
   }
   const parts: string[] = []

@@ -1,6 +1,6 @@
 /**
- * One watch as a stream: one JSON document a line. Lines of an event are shared by its watchers;
- * what waits for a slow client are references to entries, and their number of bytes is bounded.
+ * Streams a watch as one JSON document per line. All watchers of an event share its line. The queue of a slow client
+ * holds references to entries, and their total size is bounded.
  */
 import { apiVersionOf } from '../../machinery/object.ts'
 import { errors } from '../../machinery/status.ts'
@@ -28,22 +28,25 @@ export interface WatchRequest {
   readonly options: WatchCall
   readonly negotiated: Negotiated
   readonly include: IncludeObject
-  /** Bytes that may wait beyond the initial state. */
+  /** Bytes that may be queued beyond the initial state. */
   readonly limit: number
   readonly seat: Seat | undefined
-  /** Where what is sent is counted. */
+  /** The metrics for sent events. */
   readonly count?: WatchCount
   now(): number
   random(): number
 }
 
-/** What is in flight to the kernel before events wait here. */
+/** Bytes that may be buffered for the socket before events are queued. */
 const AHEAD = 256 * 1024
-/** Lines are gathered to about so many bytes a write. */
+/** Lines are batched into writes of about this many bytes. */
 const CHUNK = 64 * 1024
 const MIN_SECONDS = 1800
 
-/** Answers a watch until the client, the deadline or the server ends it. @throws StatusError before the head is sent */
+/**
+ * Serves a watch until the client, the deadline or the server ends it.
+ * @throws StatusError before the headers are sent
+ */
 export async function serveWatch(request: WatchRequest, reply: Reply): Promise<void> {
   const feed = new Feed(request, reply)
   const { signal } = reply.exchange
@@ -70,11 +73,11 @@ export async function serveWatch(request: WatchRequest, reply: Reply): Promise<v
   }
 }
 
-/** Browsers get the events as messages of a WebSocket, which have no other form than JSON. */
+/** Opens the response stream. Browsers get the events as WebSocket messages, which are always JSON. */
 function streamOf({ negotiated }: WatchRequest, reply: Reply): ResponseStream {
   if (negotiated.encoding === 'protobuf') return reply.stream(200, `${PROTOBUF};stream=watch`)
   if (!wantsWebSocket(reply.exchange)) return reply.stream(200, 'application/json')
-  // One protocol is agreed on, whatever it is; browsers give up when they hear of none.
+  // Accept whichever subprotocol is offered: browsers fail the handshake if the server selects none.
   const [protocol, ...more] = offeredProtocols(reply.exchange.headers)
   if (more.length > 0) throw errors.badRequest('one WebSocket protocol at most can be agreed on')
   const agreed = protocol === undefined ? {} : { 'Sec-WebSocket-Protocol': protocol }
@@ -86,7 +89,7 @@ class Feed {
   readonly #request: WatchRequest
   readonly #started = performance.now()
   #queue: ApiWatchEvent[] = []
-  /** Bytes of the entries that wait. */
+  /** Bytes of the queued entries. */
   #waiting = 0
   #allowed = Infinity
   #state: 'open' | 'finishing' | 'cut' | 'slow' = 'open'
@@ -94,7 +97,7 @@ class Feed {
   #giveUp: (() => void) | undefined
   #initial = true
   #headless = false
-  /** What the server ends the watch with. */
+  /** The error with which the server ends the watch. */
   #error: unknown
 
   readonly #reply: Reply
@@ -116,7 +119,7 @@ class Feed {
     if (this.#state !== 'open') return
     this.#queue.push(event)
     if (event.type !== 'BOOKMARK') this.#waiting += event.entry.bytes.length
-    // Only while the client is waited for: a burst that it has not been offered yet says nothing about it.
+    // Apply the limit only while blocked on the client. A burst that was not written yet does not make a client slow.
     if (this.#giveUp !== undefined && this.#waiting > this.#allowed) {
       this.#state = 'slow'
       this.#giveUp()
@@ -124,7 +127,7 @@ class Feed {
     this.#signal()
   }
 
-  /** Ends behind what waits, with an ERROR event if there was one. */
+  /** Ends the watch after the queued events, with an ERROR event if `error` is set. */
   finish(error?: unknown): void {
     if (this.#state === 'open') {
       this.#state = 'finishing'
@@ -145,7 +148,7 @@ class Feed {
     return this.#state === 'cut' || this.#state === 'slow'
   }
 
-  /** The initial state is in: from here on the bound holds. */
+  /** Marks the initial state as queued. The buffer limit applies from here on. */
   live(): void {
     this.#allowed = this.#waiting + this.#request.limit
   }
@@ -179,7 +182,7 @@ class Feed {
     }
   }
 
-  /** Until the client has taken what is in flight, or nothing is to be sent any more. */
+  /** Waits until the client has read the buffered bytes or the watch is aborted. */
   async #drained(stream: ResponseStream): Promise<void> {
     this.#untrack ??= this.#reply.trackBacklog(
       stream,
@@ -193,7 +196,7 @@ class Feed {
     this.#giveUp = undefined
   }
 
-  /** Writes what waits, up to what is in flight. False when the stream must end behind it. */
+  /** Writes queued events until the socket buffer limit is reached. Returns false if the stream must end. */
   #flush(stream: ResponseStream): boolean {
     const queue = this.#queue
     let taken = 0
@@ -236,7 +239,7 @@ class Feed {
     return ok
   }
 
-  /** The initial state was asked for and is sent. */
+  /** Records the time it took to send the requested initial state. */
   #listed(): void {
     this.#request.count?.listed((performance.now() - this.#started) / 1000)
   }

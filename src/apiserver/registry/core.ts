@@ -1,4 +1,4 @@
-/** What the verbs of one cluster share. */
+/** State and helpers shared by all verbs of one cluster. */
 import type { Authorizer, Call, ServedResource, Target } from '../contract.ts'
 import type { KindRules } from '../../machinery/kinds/contract.ts'
 import { rulesFor } from '../../machinery/kinds/index.ts'
@@ -33,11 +33,14 @@ export interface Core {
 type Encode = (revision: number) => Encoded
 
 export interface WriteLimiter {
-  /** Wraps the encoder of a create or an update. The returned encoder throws StatusError 403 if the write has no room. */
+  /**
+   * Wraps the encoder of a create or an update. The returned encoder throws StatusError 403 if the write exceeds the
+   * limit.
+   */
   guard(call: Call, target: Target, key: string, previous: Entry | undefined, encode: Encode): Encode
 }
 
-/** What versions of a kind and times need. */
+/** The part of Core that version conversion and timestamps need. */
 export type Versioned = Pick<Core, 'catalog' | 'now'>
 
 /** The rules of a resource's kind. Custom resources have none. */
@@ -47,7 +50,7 @@ export function rulesOf(served: ServedResource): KindRules {
 
 const CUSTOM: KindRules = {}
 
-/** What is asked of what was written through `requested` and is stored as `storage`. */
+/** The rules for an object that is written through `requested` and stored as `storage`. */
 export function writtenRules(requested: ServedResource, storage: ServedResource): KindRules {
   const rules = rulesOf(storage)
   return rules.through === undefined ? rules : (rules.through[requested.info.group] ?? rules)
@@ -56,7 +59,7 @@ export function writtenRules(requested: ServedResource, storage: ServedResource)
 /** `details` and messages of errors: `pods`, `deployments.apps`. */
 export function groupResource(served: ServedResource): { group: string; resource: string } {
   const { group, resource, singular } = served.info
-  // Upstream has no store for them, and another name.
+  // Upstream does not store componentstatuses, and its errors use the singular name.
   return { group, resource: resource === 'componentstatuses' ? singular : resource }
 }
 
@@ -65,7 +68,7 @@ export function groupKind(served: ServedResource): { group: string; kind: string
   return { group: served.info.group, kind: served.info.kind }
 }
 
-/** Newest state of an object by key, also where its commit is under way. */
+/** Returns the latest state of an object, including a write whose commit is in flight. */
 export function newest(
   range: Range,
   group: string,
@@ -81,31 +84,31 @@ export function reworded({ status }: StatusError, message: string): StatusError 
   return new StatusError({ ...status, message })
 }
 
-/** Adds a text for a Warning header once. */
+/** Adds a message for the Warning header, unless it is a duplicate. */
 export function warn(call: Call, text: string): void {
   if (call.warnings !== undefined && !call.warnings.includes(text)) call.warnings.push(text)
 }
 
-/** Bytes of a stored object from which on work on it gives way to others between its steps. */
+/** Stored size in bytes from which work on an object yields to other tenants between steps. */
 const LARGE = 64 * 1024
 
-/** Between two steps of a write: waits while others come first, if the object is so large that its steps are long. */
+/** Yields to other tenants between two steps of a write, if the object is large enough to make the steps slow. */
 export function yieldIfLarge(call: Call, entry?: Entry): Promise<void> | undefined {
   if (call.large !== true && (entry === undefined || entry.bytes.length < LARGE)) return undefined
   return call.seat?.turn()
 }
 
-/** Waits for somebody outside without the caller's seat. */
+/** Releases the caller's seat while waiting for an external party, such as a webhook. */
 export function outside<T>(call: Call, wait: Promise<T>): Promise<T> {
   return call.seat === undefined ? wait : call.seat.without(() => wait)
 }
 
-/** How long an answer waits for a write of somebody else that it shows, in milliseconds. */
+/** Milliseconds that a response waits for the commit of another request's write that it includes. */
 const COMMIT_WAIT = 10_000
 
 /**
- * Resolves once what `entry` shows is committed: an answer may not show a state that a crash could take back.
- * @throws StatusError 504 when the write that made it does not commit
+ * Resolves once `entry` is committed. A response must not expose state that a crash could roll back.
+ * @throws StatusError 504 when the write does not commit
  */
 export async function committed(range: Range, entry: Entry): Promise<void> {
   if (entry.revision <= range.revision) return

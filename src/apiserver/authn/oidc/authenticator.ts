@@ -1,4 +1,6 @@
-/** Identity tokens of the issuers that a configuration names. Nothing is called before the first token of an issuer. */
+/**
+ * Authenticates ID tokens of the configured OIDC issuers. An issuer is not contacted before its first token arrives.
+ */
 import { createHash } from 'node:crypto'
 import type { UserInfo } from '../../contract.ts'
 import type { Dialer } from '../../dial/contract.ts'
@@ -15,17 +17,17 @@ export interface IdTokenOptions {
   readonly dialler: Pick<Dialer, 'call'>
   /** Milliseconds since the epoch. */
   now(): number
-  /** Milliseconds since some moment. */
+  /** Monotonic milliseconds. */
   steady(): number
 }
 
-/** Milliseconds for which a token that was found good is not checked again, as upstream. */
+/** Milliseconds for which a verified token is cached, as upstream. */
 const REMEMBERED = 10_000
 const MAX_REMEMBERED = 1024
 interface Issuer {
   readonly jwt: JwtAuthenticator
   readonly keys: IssuerKeys
-  /** Of groups that are read by a claim's name. */
+  /** Resolves the groups claim if it is distributed. Set only if groups are mapped by claim name. */
   readonly distributed: DistributedClaim | undefined
 }
 

@@ -1,4 +1,4 @@
-/** From the claims of a checked identity token to a user, by claim names or by CEL expressions. */
+/** Maps the claims of a verified ID token to a user, by claim names or by CEL expressions. */
 import type { CelProgram, CelType } from '../../../machinery/cel/contract.ts'
 import { toJson } from '../../../machinery/cel/output.ts'
 import type { UserInfo } from '../../contract.ts'
@@ -13,13 +13,13 @@ import {
 
 type Claims = Readonly<Record<string, unknown>>
 
-/** What all expressions of one token may cost together, in CEL's units. */
+/** The CEL cost budget for all expressions of one token. */
 const BUDGET = 10_000_000
 
-/** Why a token's claims give no user. */
+/** A token's claims cannot be mapped to a user. */
 class ClaimsError extends Error {}
 
-/** The user, or why there is none. */
+/** Returns the user, or the reason why the claims were rejected. */
 export function userOfClaims(
   jwt: JwtAuthenticator,
   programs: CheckedAuthentication['programs'],

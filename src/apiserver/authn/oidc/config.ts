@@ -19,7 +19,7 @@ export interface JwtAuthenticator {
   readonly issuer: {
     readonly url: string
     readonly discoveryURL?: string
-    /** PEM; nobody else is trusted then. */
+    /** CA bundle in PEM. If set, no other CA is trusted. */
     readonly certificateAuthority?: string
     readonly audiences: readonly string[]
     readonly audienceMatchPolicy?: string
@@ -40,30 +40,30 @@ export interface JwtAuthenticator {
   readonly userValidationRules?: readonly { readonly expression: string; readonly message?: string }[]
 }
 
-/** As in its file, without kind and version. */
+/** The content of the configuration file, without kind and apiVersion. */
 export interface AuthenticationConfig {
   readonly jwt?: readonly JwtAuthenticator[]
   readonly anonymous?: { readonly enabled: boolean; readonly conditions?: readonly { readonly path: string }[] }
 }
 
-/** A configuration that was found good; made by {@link checkAuthentication} only. */
+/** A validated configuration. Only {@link checkAuthentication} creates one. */
 export interface CheckedAuthentication {
   readonly config: AuthenticationConfig
   /** Compiled expressions by their text. */
   readonly programs: ReadonlyMap<string, CelProgram>
 }
 
-/** What a broken configuration is refused with. */
+/** The authentication configuration is invalid. */
 export class AuthenticationConfigError extends Error {
   override readonly name = 'AuthenticationConfigError'
 }
 
-/** Bounds against configurations that tenants write. Upstream has the first one. */
+/** Limits on tenant-supplied configurations. Only the first also exists upstream. */
 const MAX_JWT = 64
 const MAX_ITEMS = 256
 const MAX_EXPRESSION = 16 * 1024
 
-/** Reads a file's text, with its kind. @throws AuthenticationConfigError */
+/** Parses and validates a configuration file, including its kind. @throws AuthenticationConfigError */
 export function readAuthentication(
   text: string | Uint8Array,
   disallowedIssuers: readonly string[] = [],
@@ -86,8 +86,8 @@ export function readAuthentication(
 }
 
 /**
- * @param disallowedIssuers whose tokens are checked otherwise: the cluster's own
- * @throws AuthenticationConfigError with upstream's words for each field
+ * @param disallowedIssuers issuers that another authenticator handles: the cluster's own
+ * @throws AuthenticationConfigError with upstream's message for each field
  */
 export function checkAuthentication(value: unknown, disallowedIssuers: readonly string[] = []): CheckedAuthentication {
   const shape = shapeProblem(value)
@@ -145,7 +145,7 @@ const SHAPE: Shape = {
   anonymous: { enabled: FLAG, conditions: [{ path: TEXT }] },
 }
 
-/** What is of a wrong type or unknown, as Go's strict decoder tells it; undefined: nothing. */
+/** Reports a wrong type or an unknown field like Go's strict decoder. Returns undefined if the shape is valid. */
 function shapeProblem(value: unknown, shape: Shape = SHAPE, path = ''): string | undefined {
   if (value === undefined || value === null) return undefined
   if (shape === TEXT) return typeof value === 'string' ? undefined : `${path}: must be a string`
@@ -352,7 +352,7 @@ class Check {
     }
   }
 
-  /** Whether it is an expression that compiles. */
+  /** Validates a claim mapping. Returns whether the mapping is an expression that compiles. */
   #mapping(mapping: PrefixedClaim, at: string, needed: boolean): boolean {
     const { claim = '', expression = '', prefix } = mapping
     if (claim !== '' && expression !== '') this.problems.push(invalid(at, '', "claim and expression can't both be set"))

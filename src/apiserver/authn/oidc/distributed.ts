@@ -1,6 +1,6 @@
 /**
- * A claim that stands with another server (OpenID Connect Core 1.0, section 5.6.2): who has too many groups for a token
- * names an endpoint, which answers a token of its own with them.
+ * Distributed claims (OpenID Connect Core 1.0, section 5.6.2). If a user has too many groups for a token, the token
+ * names an endpoint that returns the groups in a second token.
  */
 import type { Dialer } from '../../dial/contract.ts'
 import { IssuerKeys } from './keys.ts'
@@ -8,28 +8,28 @@ import { isKnownAlgorithm, parseIdToken } from './signature.ts'
 import { audienceProblem, issuerOf, timeProblem } from './token-claims.ts'
 
 export interface DistributedOptions {
-  /** The claim that may stand elsewhere. */
+  /** The name of the claim that may be distributed. */
   readonly claim: string
-  /** Of which the endpoint's token must be for one. */
+  /** The endpoint's token must match one of these audiences. */
   readonly audiences: readonly string[]
-  /** PEM. @default the system's authorities */
+  /** PEM. @default the system's CAs */
   readonly ca?: string
   readonly dialler: Pick<Dialer, 'call'>
   /** Milliseconds since the epoch. */
   now(): number
-  /** Milliseconds since some moment. */
+  /** Monotonic milliseconds. */
   steady(): number
 }
 
 type Claims = Readonly<Record<string, unknown>>
 
 const TIMEOUT = 10_000
-/** Bytes of an endpoint's token. */
+/** Maximum size of an endpoint's token in bytes. */
 const MAX_TOKEN = 1024 * 1024
-/** Issuers of endpoints' tokens whose keys are kept. */
+/** Maximum number of issuers whose keys are cached. */
 const MAX_ISSUERS = 16
 
-/** Where the claim is, as the token says. */
+/** The claim source that the token names. */
 interface Source {
   readonly endpoint: string
   readonly accessToken: string
@@ -37,7 +37,7 @@ interface Source {
 
 export class DistributedClaim {
   readonly #options: DistributedOptions
-  /** Those used last come last. */
+  /** Ordered from least to most recently used. */
   readonly #issuers = new Map<string, IssuerKeys>()
 
   constructor(options: DistributedOptions) {
@@ -45,8 +45,9 @@ export class DistributedClaim {
   }
 
   /**
-   * The claims with what stands elsewhere; the same object, in the same turn, when nothing does.
-   * @throws Error with upstream's words
+   * Returns the claims with the distributed claim resolved. If the claim is not distributed, returns the same object
+   * synchronously.
+   * @throws Error with upstream's message
    */
   expand(claims: Claims): Claims | Promise<Claims> {
     const source = this.#source(claims)
@@ -72,7 +73,7 @@ export class DistributedClaim {
     const { endpoint = '', access_token: accessToken = '' } = source
     if (typeof endpoint !== 'string' || typeof accessToken !== 'string')
       throw new Error('oidc: could not parse claim sources: json: cannot unmarshal into Go value of type string')
-    // Without one it may be an aggregated claim, which counts as none.
+    // A source without an endpoint may be an aggregated claim, which is ignored.
     return endpoint === '' ? undefined : { endpoint, accessToken }
   }
 

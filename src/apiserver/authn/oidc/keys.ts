@@ -1,4 +1,4 @@
-/** The keys of one issuer: found by its discovery document when the first token comes, and again when keys change. */
+/** The signing keys of one issuer, fetched through OIDC discovery for the first token and again after key rotation. */
 import type { Dialer } from '../../dial/contract.ts'
 import { isSigned, readKeySet, type IdToken, type PublicKey } from './signature.ts'
 import { parseJson } from '../../../machinery/codec/json.ts'
@@ -7,13 +7,13 @@ export interface IssuerPlace {
   readonly issuer: string
   /** @default the issuer's `/.well-known/openid-configuration` */
   readonly discoveryUrl?: string
-  /** PEM. @default the system's authorities */
+  /** PEM. @default the system's CAs */
   readonly ca?: string
 }
 
 const TIMEOUT = 10_000
 const MAX_DOCUMENT = 1024 * 1024
-/** Between two looks for keys: a token with an unknown key, which anybody can make, does not call the issuer each time. */
+/** Minimum milliseconds between key fetches, so that forged tokens with unknown keys cannot flood the issuer. */
 const PAUSE = 10_000
 
 export class IssuerKeys {
@@ -31,7 +31,7 @@ export class IssuerKeys {
     this.#steady = steady
   }
 
-  /** Why the token's signature does not count; undefined: it does. In the caller's turn when the key is known. */
+  /** Returns why the signature is invalid, or undefined if it is valid. Synchronous if the key is cached. */
   check(token: IdToken): string | undefined | Promise<string | undefined> {
     if (this.#keys !== undefined && isSigned(token, this.#keys)) return undefined
     return this.#again(token)
@@ -47,7 +47,7 @@ export class IssuerKeys {
     return isSigned(token, this.#keys) ? undefined : 'failed to verify signature: failed to verify id token signature'
   }
 
-  /** Why there are no new keys; undefined: there are. */
+  /** Fetches the keys. Returns the reason for a failure, or undefined on success. */
   async #ask(): Promise<string | undefined> {
     const { issuer, discoveryUrl } = this.#place
     try {

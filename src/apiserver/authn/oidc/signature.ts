@@ -1,9 +1,9 @@
-/** Signatures of identity tokens: the asymmetric algorithms of JSON Web Signature that kube-apiserver takes. */
+/** Verifies ID token signatures with the asymmetric JSON Web Signature algorithms that kube-apiserver accepts. */
 import { constants, createPublicKey, verify, type KeyObject, type VerifyKeyObjectInput } from 'node:crypto'
 import { isRawNumber, parseJson } from '../../../machinery/codec/json.ts'
 import { readRecord } from '../jwt.ts'
 
-/** Bytes; larger ones are not looked at. */
+/** Maximum token size in bytes. Larger tokens are not parsed. */
 const MAX_TOKEN = 64 * 1024
 const MAX_KEYS = 256
 const TIMES = ['exp', 'nbf', 'iat'] as const
@@ -52,7 +52,7 @@ export interface IdToken {
   readonly signature: Buffer
 }
 
-/** Takes a token apart; nothing in it is to be believed yet. Undefined: no such token. */
+/** Parses a token without verifying it, so the result is untrusted. Returns undefined for a malformed token. */
 export function parseIdToken(token: string): IdToken | undefined {
   if (token.length > MAX_TOKEN) return undefined
   const parts = token.split('.')
@@ -72,14 +72,14 @@ export function parseIdToken(token: string): IdToken | undefined {
 
 function decoded(part: string): Record<string, unknown> | undefined {
   const claims = readRecord(Buffer.from(part, 'base64url'))
-  // Upstream reads times as doubles, however far away they are.
+  // Upstream reads timestamps as doubles, regardless of their magnitude.
   for (const name of TIMES) if (isRawNumber(claims?.[name])) claims[name] = Number(claims[name].rawJSON)
   return claims
 }
 
 export interface PublicKey {
   readonly id: string | undefined
-  /** The only algorithm it is for, if it says so. */
+  /** The only algorithm that the key may be used with, if the key specifies one. */
   readonly algorithm: string | undefined
   readonly key: KeyObject
 }
@@ -93,7 +93,7 @@ export function readKeySet(text: string): PublicKey[] {
     if (typeof each !== 'object' || each === null) continue
     const { kty, use, kid, alg, n, e, crv, x, y } = each as Record<string, unknown>
     if (use !== undefined && use !== 'sig') continue
-    // Only what is public, so that a set with a private or a symmetric key is never more than that.
+    // Import only the public parameters, so that private or symmetric key material in the set is never used.
     const jwk = kty === 'RSA' ? { kty, n, e } : kty === 'EC' ? { kty, crv, x, y } : undefined
     if (jwk === undefined) continue
     try {
@@ -105,7 +105,7 @@ export function readKeySet(text: string): PublicKey[] {
         key,
       })
     } catch {
-      // One key that cannot be read does not spoil the others.
+      // An unreadable key does not invalidate the other keys.
     }
   }
   return out

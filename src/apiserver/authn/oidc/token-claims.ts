@@ -1,4 +1,4 @@
-/** What must hold for the claims of every identity token. Pure; problems are in upstream's words. */
+/** Checks that apply to the claims of every ID token. The functions are pure and return upstream's messages. */
 
 /** Seconds by which a token may be from the future. */
 const LEEWAY = 60

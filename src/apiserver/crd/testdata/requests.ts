@@ -1,4 +1,4 @@
-/** The requests that cases.yaml stands for. */
+/** Builds the requests that cases.yaml describes. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { load } from 'js-yaml'
@@ -28,7 +28,7 @@ const cases = load(readFileSync(join(import.meta.dirname, 'cases.yaml'), 'utf8')
 export const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 export const OBJECTS = '/apis/example.com/v1/namespaces/default/widgets'
 
-/** Definitions: those that are created must be deleted again before the next. */
+/** The CRD requests. The caller must delete each created CRD before the next request. */
 export function definitionRequests(): Request[] {
   return cases.definitions.map((one: Any) => {
     const body = structuredClone(merge(cases.base, one.patch ?? {}))
@@ -42,7 +42,7 @@ export function definitionRequests(): Request[] {
   })
 }
 
-/** The definition that the objects belong to. */
+/** The CRD that the objects belong to. */
 export const definition = (): Any => structuredClone(cases.base)
 
 export function objectRequests(): Request[] {
@@ -66,7 +66,7 @@ export interface Recorded {
   readonly answer: Any
 }
 
-/** Leaves out what differs from run to run. */
+/** Removes the fields that differ between runs. */
 export function stable(answer: Any): Any {
   if (answer?.metadata === undefined || answer.kind === 'Status') return answer
   const { managedFields: _f, creationTimestamp: _t, uid: _u, resourceVersion: _v, ...metadata } = answer.metadata

@@ -1,4 +1,4 @@
-/** Runs what scenarios.yaml tells against a server, and keeps what is comparable of its answers. */
+/** Runs scenarios.yaml against a server and keeps the comparable parts of the responses. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { load } from 'js-yaml'
@@ -13,10 +13,10 @@ export interface Answered {
   readonly answer: Any
 }
 
-/** One server. */
+/** The server under test. */
 export interface Asked {
   ask(method: string, path: string, body?: unknown, headers?: Readonly<Record<string, string>>): Promise<Answered>
-  /** Resolves when the server has taken notice of the last change of a definition. */
+  /** Resolves when the server has observed the last change of a CRD. */
   settled(definition: string, path: string): Promise<void>
 }
 
@@ -26,7 +26,7 @@ export interface Scenario {
   readonly [field: string]: Any
 }
 
-/** What is compared of one step. */
+/** The comparable result of one step. */
 export interface Outcome {
   readonly step: string
   readonly code: number
@@ -66,13 +66,13 @@ function definitionOf(scenario: Scenario, plural: string): Any {
   }
 }
 
-/** Names that differ from scenario to scenario are the same in what is compared. */
+/** Normalizes the names that differ between scenarios. */
 function comparable(step: string, { code, warnings, answer }: Answered, plural: string): Outcome {
   const text = (value: unknown): Any =>
     JSON.parse(
       JSON.stringify(value ?? null)
         .replaceAll(plural, 'things')
-        // A name that upstream makes up anew each time.
+        // Upstream generates this name for each request.
         .replaceAll(/selfType\d+/g, 'selfType'),
     ) as unknown
   const base = { step, code, ...(warnings.length === 0 ? {} : { warnings: text(warnings) as string[] }) }

@@ -1,4 +1,4 @@
-/** Where a request is counted: by its route, as upstream's handlers are instrumented. */
+/** Maps requests to the route labels of the request metrics, as upstream's handlers do. */
 import type { ServedResource, Target } from '../../contract.ts'
 import type { ClusterMetrics } from '../../metrics/cluster.ts'
 import type { Route, RouteMetrics } from '../../metrics/requests.ts'
@@ -16,7 +16,7 @@ const VERBS: Readonly<Record<string, string>> = {
   deletecollection: 'DELETE',
 }
 
-/** Those with bodies, as their sizes are labelled. */
+/** The verbs that have a body, with their label in the body size metric. */
 const BODIES: Readonly<Record<string, string>> = {
   create: 'create',
   update: 'update',
@@ -25,7 +25,7 @@ const BODIES: Readonly<Record<string, string>> = {
   deletecollection: 'delete_collection',
 }
 
-/** Paths that are counted, by how they begin; upstream counts no others. */
+/** Prefixes of the non-resource paths that are counted. Upstream counts no others. */
 const PATHS: ReadonlyMap<string, string> = new Map([
   ['/healthz', '/healthz'],
   ['/livez', '/livez'],
@@ -34,13 +34,13 @@ const PATHS: ReadonlyMap<string, string> = new Map([
   ['/openapi/v3', 'openapi/v3'],
 ])
 
-/** What is known of a request where its route is asked for. */
+/** The request properties that determine its route. */
 export interface Routed {
   readonly info: RequestInfo
   readonly asked: ResourceRequest
   readonly query: Query
   readonly contentType: string | undefined
-  /** Whether it is a connection. */
+  /** Whether the request is a connect request. */
   readonly connects: boolean
 }
 
@@ -51,11 +51,11 @@ export function resourceRoute(metrics: ClusterMetrics, { resource }: Target, rou
   return metrics.requests.route(resource, routeOf(resource, asked, verbOf(routed), routed.info.verb), dryRun)
 }
 
-/** As it is labelled. */
+/** Returns the `verb` label. */
 function verbOf({ info: { verb }, query, contentType, connects }: Routed): string {
   if (connects) return 'CONNECT'
   if (verb === 'patch' && contentType?.startsWith('application/apply-patch') === true) return 'APPLY'
-  // One object is not watched, whatever is asked.
+  // Upstream labels this request WATCH, although a GET of one object never starts a watch.
   if (verb === 'get' && query.has('watch') && query.flag('watch') !== false) return 'WATCH'
   return VERBS[verb] ?? 'other'
 }
@@ -65,13 +65,13 @@ function routeOf({ info }: ServedResource, asked: ResourceRequest, verb: string,
   return { info, verb, subresource, scope: scopeOf(asked, verb), endless: kind === 'watch' }
 }
 
-/** Whether one object is meant, those of a namespace, or all. */
+/** Returns the `scope` label: resource, namespace or cluster. */
 function scopeOf({ named, namespace, resource }: ResourceRequest, verb: string): Route['scope'] {
   if (named || verb === 'POST' || verb === 'CONNECT') return 'resource'
   return namespace === '' || resource === 'namespaces' ? 'cluster' : 'namespace'
 }
 
-/** A request whose resource is known here and that no route was found for yet: for what is counted of its end. */
+/** The route for a request to a known resource that ended before it was routed. */
 export function plainRoute(
   metrics: ClusterMetrics,
   resource: ServedResource,
@@ -83,7 +83,7 @@ export function plainRoute(
   return metrics.requests.route(resource, routeOf(resource, { ...asked, subresource }, VERBS[verb] ?? 'other', verb))
 }
 
-/** Undefined: such a path is not counted. */
+/** Returns undefined for a path that is not counted. */
 export function pathRoute(metrics: ClusterMetrics, path: string): RouteMetrics | undefined {
   const subresource = PATHS.get(path) ?? (path.startsWith('/openapi/v3/') ? 'openapi/v3/' : undefined)
   if (subresource === undefined) return undefined
@@ -92,14 +92,14 @@ export function pathRoute(metrics: ClusterMetrics, path: string): RouteMetrics |
 
 const VALIDATIONS: ReadonlySet<string> = new Set(['Ignore', 'Warn', 'Strict'])
 
-/** The field validation that was asked for, as it is labelled. */
+/** Returns the label for the requested field validation. */
 export function validationOf(query: Query): string {
   const asked = query.all('fieldValidation')
   if (asked.length !== 1) return 'invalid'
   return VALIDATIONS.has(asked[0]!) ? asked[0]! : 'invalid'
 }
 
-/** How the sizes of a verb's bodies are labelled; undefined: it has none. */
+/** Returns the verb's label in the body size metric, or undefined for a verb without a body. */
 export function bodyVerb(verb: string): string | undefined {
   return BODIES[verb]
 }

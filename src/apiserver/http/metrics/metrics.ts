@@ -1,12 +1,12 @@
-/** `/metrics` and `/metrics/slis`. As upstream they answer every method, and DELETE starts the counts anew. */
+/** `/metrics` and `/metrics/slis`. As upstream, both accept every method, and DELETE resets the counters. */
 import type { HandlerOptions } from '../contract.ts'
 import { healthMetrics } from '../health.ts'
 import type { Reply } from '../reply.ts'
 
-/** Since the epoch, in whole seconds. */
+/** Process start time in whole seconds since the epoch. */
 const STARTED = Math.floor(Date.now() / 1000 - process.uptime())
 
-/** Answers; false when the path is another. */
+/** Serves a metrics endpoint. Returns false for any other path. */
 export function serveMetrics({ metrics, checks = [] }: HandlerOptions, path: string, reply: Reply): boolean {
   const { method, headers } = reply.exchange
   if (path === '/metrics' && metrics !== undefined) {
@@ -25,12 +25,12 @@ function show(reply: Reply, accept: string | undefined, text: string): void {
   reply.raw(200, contentType(accept), text, { 'process-start-time-unix': String(STARTED) })
 }
 
-/** How names are escaped that need it; none do. */
+/** The Prometheus name escaping schemes. No metric name of this server needs escaping. */
 const ESCAPINGS: ReadonlySet<string> = new Set(['allow-utf-8', 'underscores', 'dots', 'values'])
 
 /**
- * The text format, whatever else is asked for: upstream negotiates no OpenMetrics. Its library tells how it escapes, and
- * does it as the first format asks that it takes.
+ * Always selects the text format, because upstream does not negotiate OpenMetrics. Like upstream's library, the content
+ * type names the escaping scheme of the first acceptable format.
  */
 export function contentType(accept = ''): string {
   let escaping = 'underscores'

@@ -1,4 +1,4 @@
-/** The server's side of how a WebSocket begins (RFC 6455). */
+/** The server side of the WebSocket opening handshake (RFC 6455). */
 import { computeAcceptKey } from '../../../client/streams/websocket-frames.ts'
 import { errors } from '../../../machinery/status.ts'
 import type { Exchange } from '../../exchange.ts'
@@ -8,7 +8,10 @@ export function wantsWebSocket({ upgrade, headers }: Exchange): boolean {
   return upgrade !== undefined && headers['upgrade']?.toLowerCase() === 'websocket'
 }
 
-/** The head that accepts. @throws StatusError 400 for a handshake of another version, or without a key */
+/**
+ * Returns the response head that accepts the upgrade.
+ * @throws StatusError 400 for a handshake of another version, or without a key
+ */
 export function handshake({ headers }: Exchange, extra: Readonly<Record<string, string>>): string {
   const key = headers['sec-websocket-key'] ?? ''
   if (headers['sec-websocket-version'] !== '13' || !/^[A-Za-z0-9+/]{22}==$/.test(key))

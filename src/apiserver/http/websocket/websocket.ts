@@ -1,14 +1,14 @@
-/** Watches and logs over WebSocket, for browsers. Only what a one-way stream needs. */
+/** Watches and logs over WebSocket, for browsers. Implements only the parts that a one-way stream needs. */
 import type { Duplex } from 'node:stream'
 import { BINARY, closeFrame, frameHead, Frames, TEXT } from '../../../client/streams/websocket-frames.ts'
 import type { ResponseStream } from '../../exchange.ts'
 
 const NEWLINE = 10
 
-/** Makes messages of what is written. */
+/** Splits written bytes into WebSocket frames. */
 export type Framing = (bytes: Buffer) => Buffer[]
 
-/** A text a line: an event of a watch. */
+/** One text message per line, that is, per watch event. */
 export const lines: Framing = (bytes) => {
   const parts: Buffer[] = []
   for (let at = 0; at < bytes.length;) {
@@ -25,13 +25,13 @@ const base64: Framing = (bytes) => {
   return [frameHead(TEXT, text.length), text]
 }
 
-/** Of bytes without an order of their own, by protocol; the first where none is asked for. */
+/** Framings for unstructured bytes, by subprotocol. The first is the default. */
 export const byteFramings: ReadonlyMap<string, Framing> = new Map([
   ['binary.k8s.io', (bytes: Buffer) => [frameHead(BINARY, bytes.length), bytes]],
   ['base64.binary.k8s.io', base64],
 ])
 
-/** What the client sends is read for its end alone. */
+/** A response stream over WebSocket. Client frames are read only to detect the end of the connection. */
 export class WebSocketStream implements ResponseStream {
   readonly #socket: Duplex
   readonly #framing: Framing

@@ -1,15 +1,15 @@
 /**
- * Services that are another cluster's in truth: it gives their addresses and ports, and is asked for them before a Service
- * is written here, so that the answer to the write has them for good.
+ * Allocates Service IPs and ports on the host cluster. The host is called before the Service is written, so the
+ * response to the write already contains the final values.
  *
- * The host Service is made with the uid that the tenant's will have. What the host refuses, the tenant is refused in
- * the same words. If the write fails, the host Service goes again; what a crash leaves has no twin and goes with the
- * next look. The request lends its seat, and waits in a fair queue of its own (`syncer/lifecycle/service/requests.ts`).
- * Updates ask only for what the Service does not have yet. Dedicated virtual clusters ask over the channel to the
- * manager.
+ * The host Service is created with the UID that the tenant's Service will have. If the host rejects it, the tenant gets
+ * the same error. If the write fails, the host Service is deleted; after a crash, the next resync deletes the orphan.
+ * The request releases its seat and waits in a separate fair queue (`syncer/lifecycle/service/requests.ts`). An update
+ * requests only values that the Service does not have yet. Virtual clusters on the dedicated engine send the request
+ * over their channel to the manager.
  *
- * Where both sides still differ (Services from before, the host rebuilt), the host's addresses are written into the
- * tenant; only the syncer's identity may do that.
+ * If the two sides still differ (older Services, a rebuilt host), the syncer writes the host's addresses into the
+ * tenant's Service. No other identity may do that.
  */
 import type { Call } from '../../contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
@@ -23,31 +23,31 @@ import { hasIps, ipsOf, isHeadless, nodePortsOf, specOf, usesHealthPort, usesPor
 
 /** A Service that is about to be written. */
 export interface AskedService {
-  /** As it will be, with its uid. What is absent is to be chosen. */
+  /** The Service to be written, with its UID. The host allocates the absent values. */
   readonly service: KubeObject
-  /** As it is; absent for a new one. */
+  /** The current Service. Undefined for a create. */
   readonly old?: KubeObject
   readonly dryRun: boolean
 }
 
 export interface GivenService {
-  /** The Service's spec there. */
+  /** The spec of the host Service. */
   readonly spec: ServiceSpec
-  /** What is not as asked, for the one who writes. */
+  /** Warnings for the client about values that differ from the request. */
   readonly warnings: readonly string[]
   /**
-   * Called once: with the revision at which the Service was written here, or without one when it was not, so that what was
-   * given is taken back. Not called for dry runs.
+   * Called once, with the revision at which the Service was written. If the write failed, the revision is omitted and
+   * the allocation is rolled back. Not called for dry runs.
    */
   end(revision?: number): void
 }
 
 export interface ServiceHost {
-  /** @throws StatusError its refusal, in the names of this cluster */
+  /** @throws StatusError the host's rejection, with names translated to the virtual cluster */
   ask(asked: AskedService): Promise<GivenService>
 }
 
-/** Fields that the other cluster decides. */
+/** Fields that the host decides. */
 const GIVEN = [
   'clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'healthCheckNodePort', 'loadBalancerIP', 'loadBalancerClass',
 ] as const // prettier-ignore
@@ -56,7 +56,7 @@ const FAMILY_FIELDS = ['clusterIPs', 'ipFamilies', 'ipFamilyPolicy'] as const
 
 const NOTHING: Reservation = { commit: () => {}, revert: () => {} }
 
-/** @param first the cluster IP of the Service `default/kubernetes`, which is this cluster's own */
+/** @param first the cluster IP of the Service `default/kubernetes`, which is not allocated on the host */
 export function hostedServices(host: ServiceHost, first: string): ServiceAllocator {
   return {
     create(service, dryRun) {
@@ -123,14 +123,14 @@ function take(spec: ServiceSpec, given: ServiceSpec): void {
   }
 }
 
-/** An update that says nothing of the families leaves them as they are. */
+/** An update that omits the IP families keeps the current ones. */
 function keepFamilies(spec: ServiceSpec, before: ServiceSpec): void {
   if (spec.type === 'ExternalName' || before.type === 'ExternalName') return
   if (before.ipFamilyPolicy !== undefined) spec.ipFamilyPolicy ??= before.ipFamilyPolicy
   if (before.ipFamilies !== undefined && (spec.ipFamilies ?? []).length === 0) spec.ipFamilies = before.ipFamilies
 }
 
-/** Whether an update needs something that the Service does not have yet. What it gives up is taken from it later. */
+/** Whether an update needs a new allocation. Values that the update drops are released later. */
 function wantsMore(spec: ServiceSpec, before: ServiceSpec): boolean {
   if (spec.type === 'ExternalName') return false
   if (before.type === 'ExternalName' || isHeadless(spec) !== isHeadless(before)) return true

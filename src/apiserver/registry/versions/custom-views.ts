@@ -1,13 +1,13 @@
 /**
- * Custom resources in the versions of their definition. What is stored is shown by the schema of now: defaults of the
- * version that it is stored in, then the conversion, then pruning by the version that is asked for, as upstream has it.
+ * Serves custom resources in each version of their CRD. As upstream, a read applies the current schema: defaulting in
+ * the stored version, then conversion, then pruning in the requested version.
  *
- * Views are kept as long as their entry and the definition, so that every watcher gets the same one. Where a webhook
- * converts, somebody waits for {@link converted} first; everything else stays synchronous and pays nothing.
+ * A view is cached as long as its entry and the CRD live, so all watchers share it. With a conversion webhook, the
+ * caller must await {@link converted} first. Without one, reads stay synchronous.
  *
- * Webhooks convert in pieces of 500 objects or 1 MiB. A watch keeps its order in a line of its own
- * (`conversion-queue.ts`) and ends with an ERROR event when the webhook fails. A definition is emptied, and the garbage
- * collector reads, in the storage version: neither needs the webhook.
+ * Webhooks convert batches of 500 objects or 1 MiB. A watch preserves event order with its own queue
+ * (`conversion-queue.ts`) and ends with an ERROR event if the webhook fails. CRD deletion and the garbage collector use
+ * the storage version, so neither needs the webhook.
  */
 import type { ConversionInput, CustomResource, ServedResource } from '../../contract.ts'
 import { objectOf } from '../../contract.ts'
@@ -35,7 +35,7 @@ function viewsOf(custom: CustomResource): WeakMap<Entry, Entry> {
   return known
 }
 
-/** A view that a webhook must make was asked for before it was waited for. A bug, never an answer. */
+/** A view that needs a webhook was read before its conversion was awaited. This is a bug, never an API error. */
 class NotConverted extends Error {
   constructor(entry: Entry) {
     super(`${entry.key} at ${entry.revision} has not been converted`)
@@ -53,7 +53,7 @@ function storedVersion(entry: Entry): string {
   return bytes.toString('latin1', slash + 1, bytes.indexOf(QUOTE, start))
 }
 
-/** The entry as this version shows it: the entry itself when it is stored so. Webhooks are waited for before. */
+/** Returns the entry in this version, or the entry itself if nothing differs. Await webhook conversions first. */
 export function customView(entry: Entry, served: ServedResource, custom: CustomResource): Entry {
   const version = storedVersion(entry)
   if (version === served.info.version && !custom.mayDiffer(entry.revision)) return entry
@@ -69,14 +69,14 @@ export function customView(entry: Entry, served: ServedResource, custom: CustomR
   return view
 }
 
-/** As {@link customView}, but what would have to be waited for is shown as it is stored. For readers of metadata. */
+/** Like {@link customView}, but returns the stored form if a webhook conversion is missing. For metadata readers. */
 export function getCachedCustomView(entry: Entry, served: ServedResource, custom: CustomResource): Entry {
   return needsWebhook(entry, served, custom) ? entry : customView(entry, served, custom)
 }
 
 const shapes = new WeakMap<CustomResource, WeakMap<Entry, Entry>>()
 
-/** Pruned and with defaults, as the schema of the version that it is stored in wants it now. */
+/** Prunes and defaults an entry with the current schema of its stored version. */
 function shaped(entry: Entry, custom: CustomResource | undefined): Entry {
   if (custom === undefined || !custom.mayDiffer(entry.revision)) return entry
   let known = shapes.get(custom)
@@ -91,7 +91,7 @@ function shaped(entry: Entry, custom: CustomResource | undefined): Entry {
   return out
 }
 
-/** Another apiVersion, and what the schema of that version does not know is gone. */
+/** Changes the apiVersion and prunes the fields that the target version's schema does not define. */
 function renamed(
   source: Entry,
   served: ServedResource,
@@ -116,16 +116,16 @@ function needsWebhook(entry: Entry, served: ServedResource, custom: CustomResour
   )
 }
 
-/** Conversions under way: who asks for the same one waits with the first. */
+/** Conversions in flight. Concurrent requests for the same entry share one promise. */
 const underWay = new WeakMap<CustomResource, WeakMap<Entry, Promise<void>>>()
 
-/** Objects and bytes that go to a webhook at a time: what is parsed in one turn stays small. */
+/** Maximum objects and bytes per webhook call, which bounds the parsing work in one tick. */
 const PIECE = 500
 const PIECE_BYTES = 1024 * 1024
 
 /**
- * Resolves when all entries have a view in this version; undefined when they have it already, which is always so without
- * a webhook.
+ * Resolves when all entries have a view in this version. Returns undefined if they already do, which is always the case
+ * without a webhook.
  * @throws StatusError 500 (rejects) when the webhook fails
  */
 export function converted(entries: readonly (Entry | undefined)[], served: ServedResource): Promise<void> | undefined {
@@ -187,8 +187,8 @@ async function convertPiece(entries: readonly Entry[], served: ServedResource, c
 }
 
 /**
- * A finished object in the version that its definition stores. The object itself when it is in that version; metadata
- * may be shared with it. A promise where a webhook converts.
+ * Converts a finished object to its CRD's storage version, asynchronously if a webhook converts. Returns the object
+ * itself if it is already in that version. Otherwise the result may share its metadata.
  */
 export function storedForm(
   object: KubeObject,
@@ -208,14 +208,14 @@ export function storedForm(
   return finished(orderFields(copyJson(object), info.kind, apiVersion), storage)
 }
 
-/** What is stored holds nothing that its version does not know, and the defaults that readers would see. */
+/** Prunes and defaults an object in the storage version, so that the stored form is the one that readers see. */
 function finished(form: KubeObject, storage: CustomResource | undefined): KubeObject {
   storage?.prune(form)
   storage?.defaults(form)
   return form
 }
 
-/** One object in another version, by webhook. A new object. */
+/** Converts one object to another version by webhook. Returns a new object. */
 export async function convertObject(
   object: KubeObject,
   custom: CustomResource,

@@ -1,6 +1,6 @@
 /**
- * A change of a stored object: what update, patch and the subresources have in common. The new object is made from
- * the newest state, checked, and written only if that state is still the newest.
+ * The logic that update, patch and the subresources share. The new object is built from the latest state, validated,
+ * and written only if that state is still the latest (optimistic concurrency).
  */
 import type { Call, ServedResource, Target, WriteResult } from '../../contract.ts'
 import { objectOf } from '../../contract.ts'
@@ -46,47 +46,51 @@ import { createEncoder, orderFields, orderedMeta, createReencoder, sideWrites, s
 import { ObjectWrite, type Wait } from './object-write.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
-/** What kind of change it is. */
+/** Describes one kind of change to a stored object. */
 export interface Change {
   /** '' for the object itself. Admission and validation depend on it. */
   readonly subresource: string
   /**
-   * The new object, in the target's version, made from what is stored (also in the target's version). It must be
-   * private as a whole: nothing of `old` may be in it, except for internal changes and the spec of a status change. Called again when somebody else
-   * wrote in between.
+   * Builds the new object from the stored one; both are in the target's version. The result must share nothing with
+   * `old`, except in internal changes and for the spec of a status change. Called again after a conflicting write.
    */
   build(old: KubeObject, entry: Entry): KubeObject | Promise<KubeObject>
-  /** Puts back what a subresource may not change; both are in storage version. @default the kind's prepareUpdate */
+  /**
+   * Restores the fields that a subresource may not change. Both objects are in the storage version.
+   * @default the kind's prepareUpdate
+   */
   restrict?(object: KubeObject, old: KubeObject, now: () => string): void
-  /** Everything wrong with the change, instead of the kind's own validation. */
+  /** Replaces the kind's own validation. Returns all errors. */
   validate?(object: KubeObject, old: KubeObject, now: () => string): FieldError[]
-  /** Of custom resources: only the status may change. */
+  /** For custom resources: only the status may change. */
   readonly part?: 'status'
-  /** How often a conflict is tried again when the new object carries no resourceVersion. @default 5 */
+  /** Maximum number of attempts on conflict when the new object has no resourceVersion. @default 5 */
   readonly attempts?: number
-  /** Makes the object when there is none. */
+  /** Creates the object if it does not exist. */
   create?(): Promise<WriteResult>
-  /** The new object is made from the newest state, so that it needs no resourceVersion. @default false */
+  /** Whether the new object is built from the latest state and therefore needs no resourceVersion. @default false */
   readonly fresh?: boolean
-  /** Whether what `build` made has lost the version that it was made from, asked for after it: then it needs one. */
+  /** Called after `build`: whether the result lost its resourceVersion, in which case one is required. */
   unversioned?(): boolean
-  /** metadata.managedFields of what `build` made, asked for after it. @default the change is recorded as an update */
+  /** Called after `build`: the result's metadata.managedFields. @default the change is recorded as an update */
   managed?(): readonly unknown[] | undefined
-  /** What was empty in what `build` made, asked for after it. */
+  /** Called after `build`: the fields that were empty in the result. */
   emptied?(): readonly Emptied[] | undefined
-  /** Whether `build` made an object of many members of one of few, asked for after it. @default false */
+  /** Called after `build`: whether the change gave a small object many members. @default false */
   many?(): boolean
-  /** The server changes its own bookkeeping: neither admission nor validation. @default false */
+  /** Whether this is the server's own bookkeeping, which skips admission and validation. @default false */
   readonly internal?: boolean
 }
 
-/** Subresources whose changes are no new generation. */
+/** Subresources whose changes do not increment the generation. */
 const UNCOUNTED: ReadonlySet<string> = new Set(['status', 'binding'])
 
-/** In the place of what is not read yet. */
+/** Placeholder until the object has been read. */
 const NOTHING: KubeObject = { metadata: {} }
 
-/** Whether the writer may give a Service another cluster IP: who knows the host, and for its own Service the server. */
+/**
+ * Whether the caller may change a Service's cluster IP. The syncer may, and so may the server for `default/kubernetes`.
+ */
 function decidesAddresses({ user }: Call, { metadata }: KubeObject): boolean {
   const own = metadata.name === 'kubernetes' && metadata.namespace === 'default'
   return user === SYNCER_USER || (own && user === PROCESS_USER)
@@ -107,22 +111,22 @@ export async function changeObject(core: Core, call: Call, target: Target, chang
       return await write.run()
     } catch (error) {
       if (!(error instanceof RevisionMismatchError)) throw error
-      // Somebody else wrote. Who did not say which state the new object is made from may make it again.
+      // A concurrent write won. Retry only if the request did not specify a resourceVersion.
       if (write.pinned || attempt >= attempts) throw errors.conflict(groupResource(target.resource), target.name)
     }
   }
 }
 
-/** The way of a stored object's new state. */
+/** The write steps for an existing object. */
 class Changing extends ObjectWrite {
   readonly #change: Change
   readonly #stored: Entry
-  /** What is stored, in the working version. */
+  /** The stored object, in the working version. */
   #old: KubeObject
   #request: AdmissionRequest | undefined
-  /** Whether the writer may give a Service another address. */
+  /** Whether the caller may change a Service's addresses. */
   #trusted = false
-  /** Whether the new object says which state it is made from. */
+  /** Whether the new object specifies the resourceVersion that it is based on. */
   pinned = false
   readonly #now = (): string => timestamp(this.core.now())
 
@@ -162,7 +166,7 @@ class Changing extends ObjectWrite {
     const { call } = this
     const [change, entry] = [this.#change, this.#stored]
     this.object = await built
-    // Its object may be forgotten meanwhile.
+    // The decoded object may have been evicted during the wait.
     if (entryHasManyMembers(entry)) await loadLarge(entry, call.seat)
     if (change.many?.() === true && call.many !== true) this.call = { ...call, large: true, many: true }
   }
@@ -189,7 +193,7 @@ class Changing extends ObjectWrite {
     const stored = this.#old.metadata.managedFields
     const named = { written: metadata.managedFields, stored, emptied: emptied?.() }
     keepMetadata(metadata, this.#old.metadata)
-    // Of a patch only after admission.
+    // A patch's owner references are deduplicated only after admission.
     if (fresh !== true && internal !== true) dedupeOwners(call, object)
     if (managed !== undefined) return setManagers(metadata, managed())
     if (internal === true) return undefined
@@ -203,7 +207,7 @@ class Changing extends ObjectWrite {
     const { core, call, target, storage, object } = this
     const { fresh, internal, subresource } = this.#change
     const old = this.#old
-    // What is made from the newest state says so.
+    // An object built from the latest state inherits that state's resourceVersion.
     if (fresh === true && old.metadata.resourceVersion !== undefined) {
       object.metadata.resourceVersion ??= old.metadata.resourceVersion
     }
@@ -243,7 +247,7 @@ class Changing extends ObjectWrite {
       rulesOf(storage).prepareUpdate?.(object, old, this.#now)
       if (storage.custom?.hasStatus === true) keepStatus(object, old)
     }
-    // Annotations count for some kinds, but never when they come with a status; and a pod's node is its scheduler's say.
+    // Annotations increment the generation of some kinds, but never in a status update. Nor does binding a pod.
     const counts = !UNCOUNTED.has(subresource) && hasGeneration(storage)
     if (!counts || call.many !== true)
       return this.#number(counts && bumpsGeneration(storage, object, old), managedFields)
@@ -252,7 +256,7 @@ class Changing extends ObjectWrite {
     )
   }
 
-  /** @param bumps whether it is a new generation */
+  /** @param bumps whether to increment the generation */
   #number(bumps: boolean, managedFields: readonly unknown[] | undefined): void {
     const { core, call, storage, object } = this
     const old = this.#old
@@ -278,7 +282,7 @@ class Changing extends ObjectWrite {
   protected approve(): Wait {
     const { call, object } = this
     if (this.#request === undefined) return
-    // Those of many members came with what is wrong.
+    // For objects with many members, the helper thread already added the warnings during validation.
     if (this.#change.subresource === '' && (call.many !== true || this.#trusted))
       addWarnings(call, this.target.resource, object, this.#old)
     return this.lastWord(this.#request)
@@ -293,7 +297,7 @@ class Changing extends ObjectWrite {
     const object = form instanceof Promise ? await form : form
     const ends = isFinished(object, this.#old)
     if (entryHasManyMembers(entry)) await loadLarge(entry, call.seat)
-    // An object that is shown otherwise than it is stored is stored anew, whatever else changes.
+    // Compare with the stored form, so that an object whose served form differs from it is always rewritten.
     const before = objectOf(entry)
     if (
       !ends &&
@@ -322,7 +326,7 @@ class Changing extends ObjectWrite {
   }
 }
 
-/** With a status endpoint, no other one changes the status. */
+/** If a status subresource exists, no other endpoint may change the status. */
 function keepStatus(object: KubeObject, old: KubeObject): void {
   if (Object.hasOwn(old, 'status')) object['status'] = old['status']
   else delete object['status']
@@ -349,10 +353,10 @@ function problems(
   trusted: boolean,
   now: () => string,
 ): FieldError[] | Promise<FieldError[]> {
-  // The syncer's services are small.
+  // The syncer's Services are small, so they need no helper thread.
   if (call.many === true && !trusted) return manyProblems(call, target, storage, change, made, old, now)
   const rules = writtenRules(target.resource, storage)
-  // What a subresource made is not all of what was sent.
+  // The emptied fields describe the request body, which for a subresource is not the whole object.
   const object = change.subresource === '' ? withEmptied(made, change.emptied?.(), 'all') : made
   const meta = metadataRules(storage, rules, object)
   const wrong = validateMetadata(object.metadata, meta)
@@ -372,7 +376,7 @@ function problems(
   return found instanceof Promise ? found.then(all) : all(found)
 }
 
-/** As {@link problems}, of many members. */
+/** Like {@link problems}, but validates an object with many members on the helper thread. */
 async function manyProblems(
   call: Call,
   target: Target,
@@ -393,7 +397,7 @@ async function manyProblems(
   return content ? wrong : wrong.concat(change.validate!(object, old, now))
 }
 
-/** The old service as if it had already what stays for all but the one writer that brings the host's word. */
+/** Copies the new addresses into the old Service, so that a trusted caller passes the immutability checks. */
 function asGiven(service: KubeObject, old: KubeObject): KubeObject {
   if (service.kind !== 'Service' || service['spec'] === undefined) return old
   const { clusterIP, clusterIPs, ipFamilies, healthCheckNodePort } = service['spec']

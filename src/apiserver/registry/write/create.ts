@@ -1,4 +1,4 @@
-/** create: what the steps of a write are for a new object. */
+/** The create verb: the write steps for a new object. */
 import type { Call, ServedResource, Target, WriteResult } from '../../contract.ts'
 import { objectOf } from '../../contract.ts'
 import { RevisionMismatchError } from '../../../store/contract.ts'
@@ -32,7 +32,7 @@ import { createEncoder, orderedMeta, sideWrites, synthetic } from '../stored.ts'
 import { ObjectWrite, type Wait } from './object-write.ts'
 import { timestamp } from '../../../machinery/codec/times.ts'
 
-/** How often another name is tried when a generated one is taken. */
+/** Maximum number of attempts to generate a name that is not taken. */
 const NAME_ATTEMPTS = 8
 
 /**
@@ -49,7 +49,7 @@ export function createObject(
   return new Creation(core, call, target, input, managed).run()
 }
 
-/** The way of a new object. */
+/** The write steps for a new object. */
 class Creation extends ObjectWrite {
   readonly #managed: readonly unknown[] | undefined
   /** Metadata as it was sent. */
@@ -78,7 +78,7 @@ class Creation extends ObjectWrite {
   protected track(): Wait {
     const { core, call, target, object } = this
     if (call.audit !== undefined) {
-      // The namespace of the URL was not sent.
+      // The audit log must not show a namespace that came only from the URL.
       const { namespace: _namespace, ...metadata } = object.metadata
       call.audit.requestObject(this.#sent.namespace === undefined ? { ...object, metadata } : object)
     }
@@ -121,7 +121,7 @@ class Creation extends ObjectWrite {
     const rules = rulesOf(storage)
     name(core, this.target.resource, storage, this.#request!.namespace, object.metadata)
     if (storage.custom?.hasStatus === true) delete object['status']
-    // Kinds may write it into their own fields: a Job's selector has it.
+    // The UID is set early because kinds may copy it into their own fields, such as a Job's selector.
     object.metadata.uid = core.uuid()
     object.metadata.creationTimestamp = timestamp(core.now())
     if (rules.earlyWarnings !== undefined && call.warnings !== undefined)
@@ -143,10 +143,10 @@ class Creation extends ObjectWrite {
     const { resource } = this.target
     const { namespace, name: asked } = this.#request!
     const { name: given = '' } = object.metadata
-    // Those of many members came with what is wrong.
+    // For objects with many members, the helper thread already added the warnings during validation.
     if (call.many !== true) addWarnings(call, resource, object, undefined)
     if (this.reservation?.ask !== undefined) {
-      // Nobody is asked for what cannot be written.
+      // Do not call the host for a Service whose name is already taken.
       const existing = core.range.latest(keyOf(storage, namespace, given))
       if (existing !== undefined) throw taken(resource, objectOf(existing))
     }
@@ -232,7 +232,7 @@ function problems(
 }
 
 /**
- * What is done to the metadata of every new object, also of one that is an answer only.
+ * Prepares the metadata of a new object that may only be returned and never stored, such as a review.
  *
  * @throws StatusError 400
  */
@@ -256,7 +256,7 @@ function taken(resource: ServedResource, existing: KubeObject | undefined, given
   return meta?.deletionTimestamp === undefined ? error : reworded(error, `object is being deleted: ${error.message}`)
 }
 
-/** A definition that is being deleted gets no new objects, which its deletion would have to wait for. */
+/** Rejects new objects of a terminating CRD, because they would delay its deletion. */
 function refuseTerminating(core: Core, resource: ServedResource): void {
   const { group, resource: plural } = resource.info
   const definition = stateOf(core).find('apiextensions.k8s.io', 'customresourcedefinitions', '', `${plural}.${group}`)
@@ -265,7 +265,7 @@ function refuseTerminating(core: Core, resource: ServedResource): void {
   throw reworded(errors.methodNotAllowed(groupResource(resource), 'create'), text)
 }
 
-/** The body's namespace is the URL's, or empty; what lives in no namespace loses it. */
+/** Requires the body's namespace to be empty or match the URL. Clears the namespace of a cluster-scoped object. */
 export function checkNamespace(resource: ServedResource, namespace: string, meta: ObjectMeta): void {
   const expected = resource.info.namespaced ? namespace : ''
   if (resource.info.namespaced && namespace === '') throw errors.badRequest('Namespace parameter required.')
@@ -276,7 +276,7 @@ export function checkNamespace(resource: ServedResource, namespace: string, meta
   }
 }
 
-/** Takes away what only the server sets. */
+/** Removes the metadata that only the server may set. */
 function wipe(meta: ObjectMeta): void {
   delete meta.uid
   delete meta.creationTimestamp
@@ -302,17 +302,17 @@ function name(
   if ((meta.name ?? '') !== '' || base === '') return
   for (let attempt = 0; attempt < NAME_ATTEMPTS; attempt++) {
     meta.name = rulesOf(storage).suffixedNames === false ? base : generateName(base, core.random)
-    // A name that cannot be a key is refused by validation.
+    // Validation rejects a name that cannot be a key.
     if (meta.name.includes('/') || core.range.latest(keyOf(storage, namespace, meta.name)) === undefined) return
   }
   const error = errors.alreadyExists(groupResource(resource), meta.name!)
   throw reworded(error, `${error.message}, the server was not able to generate a unique name for the object`)
 }
 
-/** The last step before it is written. */
+/** The last step before the object is written. */
 function seal(object: KubeObject): void {
   const { metadata } = object
-  // The place of the revision; the write puts the number in.
+  // Placeholder for the revision, which the write fills in.
   metadata.resourceVersion = ''
   object.metadata = orderedMeta(metadata)
 }

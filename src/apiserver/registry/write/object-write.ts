@@ -1,4 +1,4 @@
-/** The way of every write: its steps, their order, and that others have their turn between them. */
+/** The steps that every write runs, in order. A write can yield to other tenants between steps. */
 import type { Call, ServedResource, StoredObject, Target, WriteResult } from '../../contract.ts'
 import type { KubeObject } from '../../../machinery/object.ts'
 import type { Encoded, Entry } from '../../../store/contract.ts'
@@ -12,24 +12,24 @@ import { formOf, workingVersion } from '../versions/convert.ts'
 /** The steps before the write itself, in their order. */
 const STEPS = ['read', 'default', 'track', 'admit', 'stamp', 'check', 'approve'] as const
 
-/** A promise where a step has to wait: others make none. */
+/** A step returns a promise only if it has to wait. */
 export type Wait = Promise<void> | void
 
 /**
- * One write of one object. Each step works on what those before it have made. `create.ts` says what they are for a new
- * object, `change.ts` for a stored one.
+ * One write of one object. Each step works on the result of the previous steps. `create.ts` implements the steps for a
+ * new object, and `change.ts` for an existing one.
  */
 export abstract class ObjectWrite {
   protected readonly core: Core
   protected call: Call
   protected readonly target: Target
-  /** What it is made from. Absent for a new one. */
+  /** The stored entry that the write is based on. Undefined for a create. */
   protected readonly entry: Entry | undefined
   /** The resource in whose version the steps work. */
   protected readonly storage: ServedResource
-  /** What is written: nobody else's, as far as `Change` does not say otherwise. */
+  /** The object being written. It shares nothing with other objects, except where `Change` allows it. */
   protected object: KubeObject
-  /** What a Service has taken for this write. */
+  /** The IPs and ports that a Service has reserved for this write. */
   protected reservation: Reservation | undefined
 
   constructor(core: Core, call: Call, target: Target, object: KubeObject, entry?: Entry) {
@@ -42,24 +42,24 @@ export abstract class ObjectWrite {
     this.reservation = undefined
   }
 
-  /** What was sent, or what a change makes of what is stored. */
+  /** Obtains the object from the request, or by applying a change to the stored object. */
   protected abstract read(): Wait
-  /** It is about what the URL names; in the working version, with defaults, and with the metadata that stays. */
+  /** Checks the object against the URL, converts it to the working version, and applies defaults and kept metadata. */
   protected abstract default(): Wait
-  /** Who manages which of its fields. */
+  /** Updates metadata.managedFields. */
   protected abstract track(): Wait
-  /** What admission makes of it. */
+  /** Runs mutating admission. */
   protected abstract admit(): Wait
-  /** What is the server's own to say: names, times, generations, addresses. */
+  /** Sets the server-owned fields: names, timestamps, generation and addresses. */
   protected abstract stamp(): Wait
-  /** Everything wrong with it. @throws StatusError 422 */
+  /** Validates the object. @throws StatusError 422 */
   protected abstract check(): Wait
-  /** Warnings; then who has the last word: validating admission, and for Services the host. */
+  /** Adds warnings, then runs validating admission and, for Services, the request to the host. */
   protected abstract approve(): Wait
-  /** One write to the range, together with what admission writes along. */
+  /** Writes the object and admission's side writes to the keyspace in one transaction. */
   protected abstract write(): Promise<WriteResult>
 
-  /** @throws StatusError, RevisionMismatch */
+  /** @throws StatusError, RevisionMismatchError */
   async run(): Promise<WriteResult> {
     try {
       for (const step of STEPS) {
