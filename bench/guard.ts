@@ -28,12 +28,12 @@ import { findChildByTitle } from '../test/support/process-title.ts'
 import { deploy } from './pod-target.ts'
 import { pause, readRss } from './report.ts'
 
-/** By what is measured and how. */
+/** Costs by scenario and metric. */
 type Costs = Record<string, Record<string, number>>
 
 const MEASURE = join(import.meta.dirname, 'guard.json')
 const DEARER = 1.1
-/** Differences that are no more than this are noise, whatever they are a share of. */
+/** Absolute differences up to these values are noise, regardless of their relative size. */
 const NOISE: Readonly<Record<string, number>> = {
   writes: 0.05,
   'bytes written': 16,
@@ -53,7 +53,7 @@ StoredRange.prototype.committed = function (this: StoredRange, transaction: Tran
   committed.call(this, transaction)
 }
 
-/** Bytes that are in use once nothing is left to collect. */
+/** Bytes in use after a full garbage collection. */
 async function kept(): Promise<number> {
   shrinkDecoded(0)
   for (let i = 0; i < 3; i++) {
@@ -64,7 +64,7 @@ async function kept(): Promise<number> {
   return heapUsed + external
 }
 
-/** What each of `count` costs. The first ones, which come before, are not counted. */
+/** Measures the cost per operation over `count` operations, excluding the warm-up. */
 async function each(
   count: number,
   work: (name: string, count: number) => Promise<void>,
@@ -83,7 +83,7 @@ async function each(
   return Object.fromEntries(Object.entries(costs).map(([name, value]) => [name, value / count]))
 }
 
-/** Resolves when so many objects are as they should be. */
+/** Resolves when the given number of objects satisfy the predicate. */
 async function until<T extends KubeObject>(
   client: Client,
   resource: Parameters<Client['informer']>[0],
@@ -148,7 +148,7 @@ async function pods(host: HostCluster, costs: Costs): Promise<void> {
 const RESTING = 5000
 
 async function dedicated(host: HostCluster, costs: Costs): Promise<void> {
-  // The first one compiles for those after it.
+  // The first run warms up the compiled code for the second.
   for (const name of ['first', 'then']) {
     await using tenant = await createVirtualCluster({ host, name, engine: 'dedicated' })
     await tenant.client.get(resources.namespaces, 'default')
@@ -250,14 +250,14 @@ const rows = (costs: Costs) =>
 const dearer = (costs: Costs) => rows(costs).filter(({ how, value, before }) => isDearer(how, value, before))
 
 const accepts = process.argv.includes('--accept')
-/** What comes in between by chance, and on machines that are busy, does not come each time. */
+/** Takes the minimum of two runs, because random interference on a busy machine does not repeat. */
 function least(one: Costs, other: Costs): Costs {
   const costs: Costs = {}
   for (const { what, how, value } of rows(one))
     (costs[what] ??= {})[how] = Number(Math.min(value, other[what]![how]!).toFixed(1))
   return costs
 }
-// The first time fills what all clusters share.
+// The first run fills the caches that all clusters share.
 let costs = least(await measure(), await measure())
 for (let more = 0; more < 2 && !accepts && dearer(costs).length > 0; more++) costs = least(costs, await measure())
 for (const { what, how, value, before } of rows(costs)) {

@@ -158,7 +158,7 @@ const starts = new Map([...places.keys()].map((name) => [name, [] as number[]]))
 for (const { client } of places.values()) await waitForServiceAccount(client)
 for (let round = 0; round < ROUNDS; round++) {
   const order = [...places]
-  // Nobody comes always after the same one.
+  // Alternate the order, so that no target always runs after the same other target.
   for (const [name, place] of round % 2 === 0 ? order : order.toReversed()) {
     const took = await place.start(`start-${round}`)
     await place.end(`start-${round}`)

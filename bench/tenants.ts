@@ -194,7 +194,7 @@ async function deleteAll(on: HostCluster): Promise<void> {
   await on.client.deleteCollection(resources.events, { namespace: 'tenantry' })
 }
 
-/** What 100 tenants cost that nobody uses. */
+/** Measures the cost of 100 idle tenants. */
 async function idle(): Promise<void> {
   await createAll(host, 100)
   // What a load leaves is no part of this: V8 collects up to three times more, eight seconds apart, and then never again.

@@ -1,23 +1,24 @@
 /**
- * Upstream's conformance tests as a gate: runs them against the embedded server (or another one) and fails when one of
- * those that are known to pass fails twice.
+ * Runs the upstream conformance tests against the embedded server or another one. The script fails if a test that is
+ * known to pass fails twice.
  *
  *   node scripts/conformance.ts [--list FILE] [--slow] [--server embedded|KUBECONFIG] [--procs N] [--minutes N]
- *                               [--nodes N | --node | --virtual | --trusted | --own | --webhooks] [--sample N] [--add] [WORDS …]
+ *                               [--nodes N | --node | --virtual | --trusted | --own | --webhooks]
+ *                               [--sample N] [--add] [WORDS …]
  *
- * Without words: the known green tests (test/conformance/known-green*.txt) or those of FILE. With words: the tests of the
- * place's class, or of FILE, whose names contain one of them. Tests of test/conformance/slow.txt run with --slow or when words
- * select them. The places, and what is in their class:
+ * Without WORDS, the script runs the tests in test/conformance/known-green*.txt, or those in FILE. With WORDS, it runs
+ * the tests of the target's class, or of FILE, whose names contain one of the words. The tests in
+ * test/conformance/slow.txt run only with --slow or when WORDS select them. Each target has a class of tests:
  *
- *   (none)       an embedded cluster without nodes; tests that need none
- *   --nodes N    with simulated nodes; tests that need no containers
- *   --node       as the whole control plane of two real nodes; tests that need containers
- *   --own        a virtual cluster with nodes of its own, two real ones; the same
- *   --virtual    a virtual cluster with default settings on two real nodes, and one runtime class; all of these together
- *   --trusted    the same with the isolation profile `trusted`
- *   --webhooks   an embedded cluster with upstream's webhook server beside it; tests of admission webhooks
+ *   (none)       an embedded cluster without nodes; tests that need no nodes
+ *   --nodes N    an embedded cluster with simulated nodes; tests that need no containers
+ *   --node       an embedded cluster as the control plane of two real nodes; tests that need containers
+ *   --own        a virtual cluster with two real private nodes; tests that need containers
+ *   --virtual    a default virtual cluster on two real nodes, with one RuntimeClass; all classes together
+ *   --trusted    like --virtual, with the isolation profile `trusted`
+ *   --webhooks   an embedded cluster and upstream's webhook server; admission webhook tests
  *
- * `--sample` runs so many of them, always the same ones. `--add` writes newly green ones to the known green list.
+ * `--sample N` runs a deterministic sample of N tests. `--add` adds newly passing tests to the known-green list.
  */
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,7 +1,8 @@
 /**
- * Runs the projects in `examples/` as their users do: copied elsewhere, each on another Node, with Tenantry installed by
- * another package manager; once from the repository's URL instead of the packed file. Then it runs the programs and scripts of
- * the released commits (NAME `released`), and the tests of the library and the launcher on older Nodes (NAME `older-node`).
+ * Runs the projects in `examples/` as a user would. Each project is copied out of the repository and uses a different
+ * Node version and package manager. One installs Tenantry from the repository's URL instead of the tarball. The script
+ * then runs the programs and scripts of the released commits (NAME `released`), and the library and launcher tests on
+ * older Node versions (NAME `older-node`).
  *
  * node scripts/examples.ts PACKAGE.tgz [NAME …]
  */

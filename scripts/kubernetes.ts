@@ -1,12 +1,12 @@
 /**
  * Builds the real Kubernetes programs that the tests and benchmarks run against, from their Go modules
- * (tools/kubernetes pins them), into a cache outside the tree.
+ * (tools/kubernetes pins them), into a cache outside the repository.
  *
- *   node scripts/kubernetes.ts [PROGRAM …]      all of them when none is named
+ *   node scripts/kubernetes.ts [PROGRAM …]      builds all programs if none is named
  *
- * Also the clients that tests try the server with: helm, and the Go programs of test/clients.
+ * The script also builds the clients that the tests use: helm and the Go programs of test/clients.
  *
- * Needs Go on PATH; without it nothing is built and the exit code is 0 (tests say what they skip), with CI=true it is 1.
+ * Requires Go on PATH. Without Go, the script builds nothing and exits with 0 (tests report skips), or 1 if CI=true.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, renameSync } from 'node:fs'

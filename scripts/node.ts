@@ -1,13 +1,14 @@
 /**
- * A real Kubernetes cluster of one node, for use by hand: the one that tests start (test/support/node).
+ * Runs a real single-node Kubernetes cluster for manual use. The tests start the same cluster (test/support/node).
  *
- *   node scripts/node.ts up                     starts it in the background and says how to use it
- *   node scripts/node.ts run PROGRAM [ARG …]    on the node, where its addresses and those of pods and Services are
- *   node scripts/node.ts load FILE.tar …        gives it the images of archives (of OCI or Docker)
+ *   node scripts/node.ts up                     starts the cluster in the background and prints how to use it
+ *   node scripts/node.ts run PROGRAM [ARG …]    runs a program on the node, which can reach pod and Service IPs
+ *   node scripts/node.ts load FILE.tar …        imports images from OCI or Docker archives
  *   node scripts/node.ts status
  *   node scripts/node.ts down
  *
- * `--name NAME`, before all other words, is for more than one. Needs root and the programs of scripts/kubernetes.ts.
+ * To run several clusters, pass `--name NAME` before the other arguments. The script requires root and the programs
+ * that scripts/kubernetes.ts builds.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,31 +1,31 @@
 /**
- * Sends the same requests to kube-apiserver and the embedded server, and reports differences: status code, reason,
- * causes and their fields, headers that clients read, messages, and the whole object after uids, times and versions were
- * replaced. Fails when something differs that test/parity/harmless.yaml does not hold.
+ * Sends the same requests to kube-apiserver and the embedded server, and reports differences in the status code,
+ * reason, causes and their fields, headers that clients read, messages, and the whole object with UIDs, timestamps and
+ * resource versions normalized. The script fails on any difference that test/parity/harmless.yaml does not list.
  *
  *   node scripts/parity.ts [--kind NAME …] [--group NAME …] [--case TEXT] [--class NAME …] [--show] [--raw] [--most N]
  *                          [--cached] [--open] [--sample N] [--gate] [--write-open] [--by-group]
  *
- *   --kind      kinds (`Pod`, `apps/v1/Deployment`); the others are skipped
- *   --group     API groups (`core`, `apps`, `batch`)
- *   --case      cases whose id has this text
- *   --class     differences of these classes only (code, reason, field, object, header, message)
- *   --show      prints differences, grouped by cause; without it the table alone
- *   --raw       prints the requests and both full responses of the selected cases that differ
- *   --most      kinds of differences that are shown                                        (default 60)
- *   --cached    reuses kube-apiserver's responses from an earlier run, and starts it only when some are missing
- *   --open      cases of test/parity/open.txt only
- *   --sample    this many of the generated cases, always the same ones, and the whole corpus
- *   --gate      fails only for cases that differ and are not in test/parity/open.txt, the list of what is left to do
- *   --write-open rewrites that list (after a whole run; it must get shorter)
- *   --by-group  one line for each API group in the table
+ *   --kind       runs only these kinds (`Pod`, `apps/v1/Deployment`)
+ *   --group      runs only these API groups (`core`, `apps`, `batch`)
+ *   --case       runs only the cases whose ID contains TEXT
+ *   --class      reports only these classes of differences (code, reason, field, object, header, message)
+ *   --show       prints the differences, grouped by cause, in addition to the table
+ *   --raw        prints the requests and both full responses of the selected cases that differ
+ *   --most       limits the number of distinct differences that are printed (default 60)
+ *   --cached     reuses kube-apiserver's responses from an earlier run, and starts it only when some are missing
+ *   --open       runs only the cases in test/parity/open.txt, the list of known differences
+ *   --sample     runs a deterministic sample of N generated cases, and the whole corpus
+ *   --gate       fails only for cases that differ and are not in test/parity/open.txt
+ *   --write-open rewrites test/parity/open.txt after a full run; the list must get shorter
+ *   --by-group   prints one table row per API group
  *
- * To work on a kind: `node scripts/parity.ts --cached --kind Ingress --show`, a few seconds a round.
+ * To work on one kind, run `node scripts/parity.ts --cached --kind Ingress --show`, which takes a few seconds.
  *
- * Where cases come from: test/parity/seeds/*.yaml hold a minimal and a full object of each kind (and others, as merge
- * patches of the minimal one); test/parity/generate makes requests of them by the type table; test/parity/corpus/*.yaml
- * holds handwritten cases. `{name}` in a seed is the object's name. A case changes nothing that another one reads: it
- * has names of its own, or it is a dry run.
+ * test/parity/seeds/*.yaml hold a minimal and a full object of each kind, plus variants as merge patches of the minimal
+ * object. test/parity/generate derives requests from the seeds and the type table. test/parity/corpus/*.yaml hold
+ * handwritten cases. `{name}` in a seed is replaced with the object's name. Cases are independent: each uses unique
+ * names or is a dry run.
  */
 import { parseArgs } from 'node:util'
 import { Answers } from '../test/parity/answers.ts'

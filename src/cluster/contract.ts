@@ -84,7 +84,7 @@ export interface ClusterOptions {
    * @default all addresses, which is safe only if the cluster's users may reach everything that the process can
    */
   readonly reach?: ReachOptions
-  /** Whether an address belongs to a simulated pod or node, so that nothing listens there. @default see Dialler */
+  /** Whether an address belongs to a simulated pod or node, so that nothing listens there. @default see Dialer */
   readonly vacant?: (address: string, nodes: () => readonly KubeObject[]) => boolean | Promise<boolean>
   /** Authentication in addition to the cluster's own certificates and tokens. @default none */
   readonly authentication?: CheckedAuthentication

@@ -102,10 +102,10 @@ const KINDS = {
 /** The kinds of the controllers that create the objects that every cluster has. */
 const RESTORING: ReadonlySet<ReadonlySet<string>> = new Set([KINDS.accounts, KINDS.trust, KINDS.maps, KINDS.kubernetes])
 
-/** What the garbage collector looks for. */
+/** Substrings that mark an object as relevant to the garbage collector. */
 const OWNED = ['"ownerReferences"', '"deletionTimestamp"'] as const
 
-/** What controllers must know of the cluster that they run in. */
+/** The cluster properties that controllers need. */
 export interface ControllerFacts {
   readonly ca: CertificateAuthority
   /** Signs tokens that are stored in Secrets. @default none: such Secrets stay empty */
@@ -120,7 +120,7 @@ export interface ControllerFacts {
   readonly bootstrapSigner?: boolean
   /** Whether the virtual cluster has its own nodes as well as the host's, see apiserver/mixed-nodes.ts. @default false */
   readonly mixed?: boolean
-  /** What other servers serve behind this one, for the garbage collector. @default nothing */
+  /** The resources of aggregated API servers, for the garbage collector. @default none */
   readonly aggregated?: AggregatedResources
 }
 
@@ -129,16 +129,16 @@ export interface NodeFacts extends Omit<SimulatedNodesOptions, 'count'> {
   readonly nodes: number
 }
 
-/** Which loops of a host cluster run in its process: `nodes` are the simulated nodes alone; `none` not even these. */
+/** The controllers that a host cluster runs in-process. `nodes` runs only the simulated nodes, and `none` nothing. */
 export type HostControllerSet = 'all' | 'nodes' | 'none'
 
-/** Undefined: a cluster with these facts has none. */
+/** Returns undefined if the controller does not apply to the cluster. */
 type Of = (facts: ControllerFacts) => ControllerFactory | undefined
 
 /** Adds the kinds that start the controller lazily. Without kinds, any object that contains the `words` starts it. */
 type Entry = readonly [Of, ReadonlySet<string>?, (readonly string[])?]
 
-/** What is kube-apiserver's own work. */
+/** The controllers that upstream runs inside kube-apiserver. */
 const SERVER: readonly Entry[] = [
   [
     ({ serviceIp, endpoint: { host, port } }) =>
@@ -250,7 +250,7 @@ const asleep = ([of, kinds, words]: Entry): LazyController<ControllerFacts> =>
 
 export const virtualControllers = VIRTUAL.map(asleep)
 
-/** In the label of nodes that have joined. */
+/** A substring of the label that joined nodes have. */
 const JOINS = [`"${NODES_LABEL}"`]
 
 /** The controllers of a virtual cluster with mixed nodes. The node controllers start with its first own node. */
@@ -270,7 +270,7 @@ export const mixedControllers = [
 
 const JOINED: Simulator = { by: 'joined', claimsRange: false }
 
-/** Simulated nodes that join any cluster. @param there the nodes that it has */
+/** Simulated nodes that join any cluster. @param there the cluster's existing nodes */
 export function joiningNodes(count: number, there: readonly KubeObject[]): ControllerFactory[] {
   const others = there.filter((node) => !isSimulatedBy(JOINED, node))
   return nodeControllers({ nodes: count, taken: new Set(others.map(({ metadata }) => metadata.name!)) }, JOINED)
@@ -280,7 +280,7 @@ function nodeControllers({ nodes, ...options }: NodeFacts, simulator: Simulator)
   return [
     simulatedNodes(simulator, { ...options, count: nodes }),
     simulatedKubelet(simulator),
-    // Real nodes can do nothing with simulated volumes: only a cluster of simulated ones gets a class of them.
+    // Real nodes cannot mount simulated volumes, so only a cluster with simulated nodes gets their StorageClass.
     ...(nodes > 0 ? [simulatedVolumes(simulator.by === 'cluster')] : []),
   ]
 }

@@ -1,4 +1,4 @@
-/** What a cluster serves, read from its discovery documents. */
+/** Reads the resources that a cluster serves from its discovery documents. */
 import type { Client, Resource } from '../client/contract.ts'
 import { isReason } from '../machinery/status.ts'
 import { parseJson } from '../machinery/codec/json.ts'
@@ -7,7 +7,7 @@ export interface DiscoveredResource extends Resource {
   readonly verbs: readonly string[]
 }
 
-/** What servers behind this one serve; it comes and goes. */
+/** The resources of aggregated API servers. The set changes at run time. */
 export interface AggregatedResources {
   served(): readonly DiscoveredResource[]
   onChange(listener: () => void): void
@@ -16,7 +16,7 @@ export interface AggregatedResources {
 export interface Discovered {
   /** Each resource once, in its group's preferred version if that has it. Subresources are left out. */
   readonly resources: readonly DiscoveredResource[]
-  /** What could not be read, by group version. */
+  /** Discovery errors by group version. */
   readonly failures: ReadonlyMap<string, unknown>
 }
 
@@ -97,7 +97,7 @@ function ranked({ versions, preferredVersion }: ApiGroupList['groups'][number]):
 const pathOf = (group: string, version: string): string =>
   group === '' ? `/api/${version}` : `/apis/${group}/${version}`
 
-/** Clusters of a process serve the same documents: each is read once, and what comes out of it is shared. */
+/** The clusters of a process serve identical documents, so each is parsed once and the result is shared. */
 const parsed = new Map<string, unknown>()
 const described = new WeakMap<ApiResourceList, readonly DiscoveredResource[]>()
 const REMEMBERED = 256

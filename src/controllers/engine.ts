@@ -15,9 +15,12 @@ export interface EngineMetrics {
 
 export interface EngineOptions {
   readonly log: Log
-  /** Keys worked on at once, over all clusters. @default 64 */
+  /** Maximum concurrent reconciles across all clusters. @default 64 */
   readonly concurrency?: number
-  /** Keys of one cluster worked on at once, so that one that hangs does not stop the others. @default half of concurrency */
+  /**
+   * Maximum concurrent reconciles per cluster, so that a stalled cluster cannot block the others.
+   * @default half of concurrency
+   */
   readonly clusterConcurrency?: number
   /** @default the process's clock */
   readonly clock?: Clock
@@ -40,7 +43,7 @@ export interface EngineCluster {
 
 /** The controllers of a cluster. */
 export interface RunningControllers {
-  /** One more. `old`: what it finds was there before, so that what is new in any cluster goes first. */
+  /** Starts another controller. If `old` is set, its initial objects are queued behind new work of any cluster. */
   start(factory: ControllerFactory, old?: boolean): void
   stop(): void
 }
@@ -51,12 +54,12 @@ interface Item {
   readonly key: string
 }
 
-/** Failing keys whose last log line is remembered; beyond, the oldest is forgotten. */
+/** Maximum number of failing keys whose last log line is tracked. The oldest is evicted first. */
 const REMEMBERED_FAILURES = 10_000
 
 /** Milliseconds per event-loop tick in which keys are started, because many reconciles complete synchronously. */
 const TURN = 4
-/** The same for what was there before a start. */
+/** The same budget for keys of objects that existed before startup. */
 const OLD_TURN = 1
 
 /** One per process. */
@@ -82,8 +85,9 @@ export class ControllerEngine {
   }
 
   /**
-   * Starts a cluster's controllers; what they find is old. The client stays the caller's: stop first, then close it.
-   * @throws Error when a cluster with this id runs already
+   * Starts a cluster's controllers and queues their initial objects at low priority. The caller still owns the client
+   * and must stop the controllers before closing it.
+   * @throws Error when a cluster with this id is already running
    */
   add(cluster: EngineCluster, factories: readonly ControllerFactory[]): RunningControllers {
     if (this.#stops.has(cluster.id)) throw new Error(`controllers of cluster ${cluster.id} are already running`)
@@ -110,7 +114,7 @@ export class ControllerEngine {
     this.#queue.setWeight(id, weight)
   }
 
-  /** Resolves when all that a cluster's controllers have to do has been tried. */
+  /** Resolves when every queued key of a cluster has been attempted. */
   settled(id: string): Promise<void> {
     return this.#queue.settled(id)
   }
@@ -152,7 +156,8 @@ export class ControllerEngine {
 
   async #work(): Promise<void> {
     for (;;) {
-      // Before and after: what is taken is in no order any more, and who waits for work is given it in the midst of other work.
+      // Check the time budget before and after taking a key: a taken key can no longer be reordered, and a waiting
+      // worker is woken in the middle of other work.
       for (let full = this.#stretches.waitIfExhausted(); full !== undefined; full = this.#stretches.waitIfExhausted())
         await full
       const taken = await this.#queue.take()
@@ -191,7 +196,7 @@ export class ControllerEngine {
       controller: taken.item.controller.name,
       key: taken.item.key,
       error: error instanceof Error ? error.message : String(error),
-      // An error of the program, not of the API: where it came from helps.
+      // Log the stack for programming errors, but not for API errors.
       ...(error instanceof Error && !(error instanceof StatusError) ? { stack: error.stack } : {}),
     }
     if (error instanceof StatusError && error.code === 409) {

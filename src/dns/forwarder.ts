@@ -170,7 +170,7 @@ function createResponseMatcher(id: number, { name, type }: Query): (bytes: Buffe
   }
 }
 
-/** @throws NotDns */
+/** @throws MalformedMessageError */
 function readForwarded(bytes: Buffer, query: Query): Forwarded & { readonly code: number } {
   const code = bytes[3]! & 15
   if (bytes.readUInt16BE(4) === 0) return { ...buildFailure(query), code }

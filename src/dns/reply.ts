@@ -33,7 +33,7 @@ export interface Reply {
 export const MAX_UDP_BYTES = 1232
 const MIN_UDP_BYTES = 512
 
-/** @param bytes a complete message without an OPT record, which is copied. @throws NotDns */
+/** @param bytes a complete message without an OPT record, which is copied. @throws MalformedMessageError */
 export function createReply(bytes: Buffer): Reply {
   // A cached slice of Node's buffer pool would keep the whole pool in memory.
   const own = Buffer.allocUnsafeSlow(bytes.length)
@@ -41,7 +41,7 @@ export function createReply(bytes: Buffer): Reply {
   return { bytes: own, run: findAddressRun(own) }
 }
 
-/** Yields the position of each record after a message's single question. @throws NotDns */
+/** Yields the position of each record after a message's single question. @throws MalformedMessageError */
 export function* readSpans(bytes: Buffer): Generator<Span & { readonly section: 0 | 1 | 2 }> {
   let at = HEADER_BYTES + readName(bytes, HEADER_BYTES).length + 4
   for (const section of [0, 1, 2] as const) {
@@ -71,7 +71,7 @@ export function getResponseCode({ bytes }: Reply): number {
   return bytes[3]! & 15
 }
 
-/** Returns the records of the answer section for use in another message. @throws NotDns */
+/** Returns the records of the answer section for use in another message. @throws MalformedMessageError */
 export function readAnswers({ bytes }: Reply): DnsRecord[] {
   const records: DnsRecord[] = []
   for (const span of readSpans(bytes)) if (span.section === 0) records.push(readRecord(bytes, span))

@@ -3,37 +3,37 @@
  * characters can take seconds.
  */
 
-/** Heavier patterns are not compiled: a step of the event loop is bounded. */
+/** Heavier patterns are not compiled, which bounds how long the event loop is blocked. */
 const MAX_WEIGHT = 25_000
-/** In Go's words. */
+/** Go's error message. */
 export const TOO_LARGE = 'error parsing regexp: expression too large'
 
-/** @throws Error in Go's words when compiling would take too long */
+/** @throws Error with Go's message when compiling would take too long */
 export function rejectExpensivePattern(pattern: string): void {
   if (patternWeight(pattern) > MAX_WEIGHT) throw new Error(TOO_LARGE)
 }
 
-/** Of a class of Unicode, and of one that is turned around; more where letters stand for both cases. */
+/** The weight of a Unicode class, negated or not. Case folding increases it. */
 const CLASS = 28
 const FOLDED = 80
 const NEGATED = 30
 
-/** How often something stands: `{2}`, `{2,5}`, `{2,}`. */
+/** A repetition count: `{2}`, `{2,5}`, `{2,}`. */
 const TIMES = /\{(\d{1,4})(?:,(\d{0,4}))?\}/y
 
-/** What a part takes to read, and its instructions, which repetitions multiply: a microsecond each. */
+/** The parsing cost of a subexpression and its instruction count, which repetitions multiply. A unit is 1 µs. */
 interface Part {
   read: number
   made: number
 }
 
-/** About the microseconds that compiling takes. Too much rather than too little. */
+/** Estimates the compile time in microseconds, erring on the high side. */
 export function patternWeight(pattern: string): number {
   const property = /\(\?[a-zA-Z]*i/.test(pattern) ? FOLDED : CLASS
-  /** Of the groups that are open, what stands before them. */
+  /** For each open group, the cost of the part before it. */
   const outer: Part[] = []
   let sum: Part = { read: 0, made: 0 }
-  /** What a repetition would repeat. */
+  /** The operand of a following repetition. */
   let last: Part = { read: 0, made: 0 }
   const add = (read: number, made = 1): void => {
     sum.read += last.read
@@ -95,7 +95,7 @@ export function patternWeight(pattern: string): number {
 function classEnd(pattern: string, from: number): number {
   let i = from + 1
   if (pattern[i] === '^') i++
-  // A bracket that comes first is one of the class.
+  // A leading bracket is a literal member of the class.
   if (pattern[i] === ']') i++
   for (; i < pattern.length; i++) {
     if (pattern[i] === '\\') i++

@@ -178,7 +178,7 @@ export interface Descriptor {
   /** Whether an object is synced to the host. @default all objects are */
   shouldSync?(object: KubeObject): boolean
   /**
-   * Set if the tenant object and the host object alone decide whether they are in sync: `wanted` and `toTenant` read
+   * Set if the tenant and host objects alone decide whether they are in sync: `shouldSync` and `toTenant` read
    * nothing else, and there are no `addresses`. A resync skips such a pair until one of the two changes.
    */
   readonly paired?: true
@@ -197,7 +197,7 @@ export interface Descriptor {
   toHost(object: KubeObject, view: TenantView, host?: KubeObject): Translation
   /**
    * Splits the mutable body into named parts, whose hashes show what the tenant has changed. By default the whole body
-   * is one part. A change by others is reverted once, unless `change` omits the parts that the tenant has not touched.
+   * is one part. A change by others is reverted once, unless `buildPatch` omits parts that the tenant has not touched.
    */
   parts?(desired: KubeObject, object: KubeObject): Readonly<Record<string, unknown>>
   /** Returns the changed fields as a patch of the host object, or undefined if there are none. Excludes metadata. */

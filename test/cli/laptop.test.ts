@@ -18,7 +18,7 @@ const program = goProgram('streaming-kubelet')
 const kubectl = findKubectl()
 const skip = skipWithout(program, 'test/clients/kubelet') || skipWithout(kubectl, 'kubectl')
 
-/** Whether a port of this machine is nobody's. */
+/** Whether a local port is free. */
 async function mayListen(port: number): Promise<boolean> {
   const server = createServer()
   try {
@@ -92,7 +92,7 @@ suite('over the host’s API server alone', { skip }, () => {
     assert.ok(await reached())
     balancer.cut()
     assert.ok(await reached())
-    // Nobody gets through for a while.
+    // The load balancer drops all connections for a while.
     balancer.lasts = 0
     balancer.cut()
     const { connections } = balancer

@@ -15,7 +15,7 @@ import { skipWithout } from '../support/kubernetes.ts'
 import { goProgram } from '../support/programs.ts'
 
 const program = goProgram('streaming-kubelet')
-/** Nobody listens on it. */
+/** A port without a listener. */
 const CLOSED = 1
 /** No waiting notice or timeout occurs, however busy the machine is. */
 const PATIENT = { tell: 600_000, giveUp: 600_000 }
@@ -104,7 +104,7 @@ suite('port-forward', { skip: skipWithout(program, 'test/clients/kubelet') }, ()
     const { port } = await listen(t)
     const total = 300_000_000
     const piece = Buffer.alloc(1_000_000)
-    /** Writes until nobody takes more for a while. */
+    /** Writes until backpressure blocks the socket for a while. */
     const pour = async (socket: Socket): Promise<number> => {
       for (let sent = 0; sent < total; sent += piece.length) {
         if (socket.write(piece)) continue

@@ -23,7 +23,7 @@ const statefulsets: Resource = { ...resources.deployments, resource: 'statefulse
 
 /** Pods of the application. */
 export const PODS = 4
-/** The Secret with a token that never ends. */
+/** The Secret with a token that never expires. */
 export const TOKEN = 'robot-token'
 
 const container = {
@@ -110,11 +110,11 @@ function object(apiVersion: string, kind: string, name: string, more: Record<str
   return { apiVersion, kind, metadata: { name, ...metadata }, ...rest }
 }
 
-/** What a user or a pod would notice if it were another one, as texts. */
+/** The state whose change a user or a pod would notice, as strings. */
 export interface Snapshot {
-  /** Of each tenant: kind, namespace, name, uid. */
+  /** The objects of each tenant: kind, namespace, name, uid. */
   readonly tenants: Readonly<Record<string, readonly string[]>>
-  /** Pods on the host, with node and how often each container was started again. */
+  /** Host pods, with their node and the restart count of each container. */
   readonly pods: readonly string[]
   /** Services on the host, with address. */
   readonly services: readonly string[]
@@ -149,12 +149,12 @@ function restarts(pod: KubeObject): string {
   return (pod['status']?.containerStatuses ?? []).map((c: { restartCount: number }) => c.restartCount).join()
 }
 
-/** What a recorded directory has in `then.json`. */
+/** The content of a recorded directory's `then.json`. */
 export interface Recording {
   readonly picture: Snapshot
-  /** Of the tenants' admins. */
+  /** The admin kubeconfig of each tenant. */
   readonly kubeconfigs: Readonly<Record<string, string>>
-  /** Of the tenants' service account `robot`. */
+  /** The token of each tenant's ServiceAccount `robot`. */
   readonly tokens: Readonly<Record<string, string>>
 }
 

@@ -240,7 +240,7 @@ const EACH: Readonly<Record<SyncedKind, readonly [body: object, change: object]>
     { spec: { from: [{ group: GATEWAY, kind: 'HTTPRoute', namespace: 'two' }] } },
   ],
 }
-/** Where all of a tenant is in one namespace nobody has to be let. */
+/** A tenant in a single host namespace needs no ReferenceGrant there. */
 const EVERY = KINDS.filter((kind) => kind !== 'ReferenceGrant')
 const MARKS = { app: 'taken', 'kubernetes.io/service-name': 'taken' }
 

@@ -163,7 +163,7 @@ async function ask(port: number, name: string, type: string): Promise<string[]> 
     answer = Buffer.concat([answer, piece as Buffer])
     if (answer.length >= 2 && answer.length >= 2 + answer.readUInt16BE(0)) break
   }
-  // Serial numbers are times; letters of names in records may be anybody's.
+  // SOA serial numbers are timestamps, and the letter case of names in records can vary.
   const lines = formatMessage(answer.subarray(2)).map((line) => line.replace(/(SOA \S+ \S+) \d+/, '$1 N').toLowerCase())
   return [lines[0]!, ...lines.slice(1).sort((a, b) => (a < b ? -1 : 1))]
 }

@@ -172,7 +172,7 @@ const ON_ITS_WAY = 500
 
 /** Observes all host writes in the order of their responses. */
 class Judge {
-  /** When the host last stood still: of what was sent to it meanwhile nobody knows what was first. */
+  /** When the host last stalled. The order of requests that were sent during a stall is unknown. */
   #still = 0
   #looked = Date.now()
   readonly #looking = setInterval(() => {

@@ -20,7 +20,7 @@ test('a pod finds the Services of its virtual cluster by name', async () => {
   await using host = await createCluster({ nodes: 1 })
   const kubeconfig = join(cli.home, 'host.kubeconfig')
   writeFileSync(kubeconfig, host.kubeconfig)
-  // Nobody dials that address here: the test goes to the ports that the EndpointSlices name.
+  // That address is never dialled: the test connects to the ports in the EndpointSlices.
   const manager = `manager --kubeconfig ${kubeconfig} --data-dir ${join(cli.home, 'data')} --address 127.0.0.1 --advertise-address 10.244.0.5,fd00:10:244::5`
   const port = async (slice: string) =>
     (await host.client.get(resources.endpointslices, slice, at))['ports'][0].port as number

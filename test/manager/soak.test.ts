@@ -32,7 +32,7 @@ import { eventually } from '../support/eventually.ts'
 const DAYS = Number(process.env['TENANTRY_MONTH_DAYS'] ?? 31)
 const HOUR = 3_600_000
 const DAY = 24 * HOUR
-/** How far the clock goes at once: what is renewed ends later than that. */
+/** The clock step. It must be shorter than the remaining lifetime of anything that is due for renewal. */
 const STEP = 2 * HOUR
 /** Certificates are renewed after eight years: on the tenth day. */
 const BEFORE = (8 * 365 - 10) * DAY
@@ -44,7 +44,7 @@ const container = { name: 'main', image: 'nginx:1.27' }
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc') as (how: object) => void
 
-/** What a user keeps for all the time. */
+/** The credentials and clients that a user keeps for the whole test. */
 interface User {
   readonly name: string
   readonly kubeconfig: string
@@ -80,7 +80,7 @@ test(`${DAYS} days without a restart`, async () => {
   ends.defer(() => manager.stop())
   await manager.start()
 
-  /** Until nothing is written any more. */
+  /** Waits until writes have stopped. */
   const quiet = async (): Promise<void> => {
     for (let last = '', same = 0; same < 2;) {
       await new Promise((resolve) => setTimeout(resolve, 2))
@@ -138,7 +138,7 @@ test(`${DAYS} days without a restart`, async () => {
     if (day % 7 === 0) measures.push(await measure())
   }
 
-  /** What users do on any day, with what they have had since the first. */
+  /** Runs a user's daily work with the credentials from the first day. */
   async function live({ name, kubeconfig, client, heard }: User, day: string): Promise<void> {
     await client.patch(resources.configmaps, 'today', { type: 'merge', body: { data: { day } } }, where)
     await eventually(`the watch tells day ${day}`, () => heard.has(day))
@@ -178,7 +178,7 @@ test(`${DAYS} days without a restart`, async () => {
     assert.ok((await client.list(workloads.jobs, where)).items.length <= 5)
   }
 
-  /** Of a virtual cluster's pods, as the host gives them to them. */
+  /** Returns the tokens that the host mounts into a virtual cluster's pods. */
   async function tokensOf(name: string): Promise<string[]> {
     const { items } = await host.client.list(resources.secrets, { labelSelector: 'tenantry.dev/managed-by=tenantry' })
     return items
@@ -226,7 +226,7 @@ interface Measure {
   readonly disk: number
 }
 
-/** What the server shows, once a real client has found nothing wrong with it. */
+/** Returns the serving certificate, after a real client has verified it. */
 async function certificateOf(kubeconfig: string): Promise<X509Certificate> {
   const { server, ca, clientCertificate: cert, clientKey: key } = parseKubeconfig(kubeconfig)
   const { hostname, port } = new URL(server)

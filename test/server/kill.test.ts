@@ -19,7 +19,7 @@ import { end, Tenantry } from '../support/tenantry.ts'
 const rounds = Number(process.env['TENANTRY_KILL_ROUNDS'] ?? 3)
 const WRITERS = 12
 
-/** Remembers the newest revision that anybody was shown. */
+/** Tracks the highest revision that any client has observed. */
 class Seen {
   revision = 0
   see(text: string): void {

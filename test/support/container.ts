@@ -14,7 +14,7 @@ export interface ContainedOptions {
   /** Shell commands before it: of files as containers show them. */
   readonly before?: string
   readonly env?: Readonly<Record<string, string>>
-  /** With a network of its own, in which there is nobody else. @default that of this machine */
+  /** Whether to run in an isolated network namespace. @default the machine's network */
   readonly alone?: boolean
   /** Runs this instead of the tree, as a user whom it does not know, and writes to its volumes only. */
   readonly image?: UnpackedImage

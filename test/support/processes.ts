@@ -9,7 +9,7 @@ import { closeSync, openSync, readFileSync } from 'node:fs'
 const [FIRST_PORT, PORTS] = [11_000, 9_000]
 const given = new Set<number>()
 
-/** A port for a program that is to listen on it: free here, and given to nobody else, in other processes neither. */
+/** Returns a free port for a program to listen on. The port is not handed out again, even in other processes. */
 export async function freePort(): Promise<number> {
   for (;;) {
     const port = FIRST_PORT + randomInt(PORTS)
@@ -24,7 +24,7 @@ export async function freePort(): Promise<number> {
   }
 }
 
-/** A port of this machine on which nobody listens, nor can: a connection has it until the owner is disposed. */
+/** Returns a local port that refuses connections. A connection occupies the port until the result is disposed. */
 export async function closedPort(): Promise<Disposable & { readonly port: number }> {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')

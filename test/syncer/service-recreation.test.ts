@@ -1,4 +1,4 @@
-/** A host Service that somebody deletes is created again. */
+/** A host Service that is deleted externally is recreated. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createCluster, createVirtualCluster, resources } from '../../src/index.ts'

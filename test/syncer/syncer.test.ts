@@ -487,7 +487,7 @@ for (const mode of ['namespaces', 'single'] as const) {
             now?.metadata.uid === again.metadata.uid && now?.metadata.resourceVersion !== again.metadata.resourceVersion
           )
         })
-        // What is no use any more may be written by anybody: it stops nothing.
+        // An invalid value in an annotation that is no longer used must not block the sync.
         const body = { metadata: { annotations: { 'tenantry.dev/token': 'not JSON' } } }
         await host.client.patch(resources.secrets, again.metadata.name!, { type: 'merge', body }, where)
         await later.scan()

@@ -45,17 +45,17 @@ import { mutatingWebhooks } from './webhooks/mutating.ts'
 import { validatingWebhooks } from './webhooks/validating.ts'
 
 export interface PluginOptions {
-  /** What roles hold, for the escalation check. @default no check: only for clusters without RBAC */
+  /** Resolves the rules of roles for the escalation check. @default no check: only for clusters without RBAC */
   readonly rules?: RuleSource
   /** Whether the controller that takes storage finalizers off is running. @default false */
   readonly storageProtection?: boolean
-  /** What webhooks are called over. @default none are called */
+  /** The dialer for webhook calls. @default webhooks are not called */
   readonly dialler?: Dialer
-  /** What pods may not be, whatever the cluster's own policies say. @default they decide */
+  /** Pod restrictions that override the cluster's own policies. @default only the cluster's policies apply */
   readonly podGuard?: () => PodGuard | undefined
-  /** What the cluster may use as a whole. @default its own quotas decide */
+  /** The cluster-wide quota. @default only the cluster's ResourceQuotas apply */
   readonly ledger?: QuotaLedger
-  /** Whether nodes of the cluster's own are beside those of its host, see ../mixed-nodes.ts. @default false */
+  /** Whether the cluster has its own nodes in addition to the host's, see ../mixed-nodes.ts. @default false */
   readonly mixed?: boolean
   /** Milliseconds since the epoch. @default the system's clock */
   readonly now?: () => number

@@ -9,11 +9,11 @@ import type { AdmissionPlugin } from './contract.ts'
 import { admissionDenied } from './errors.ts'
 
 export interface PodGuard {
-  /** Why a pod, or a pod with these debug containers, may not be: what comes after "is forbidden: ". */
+  /** Why a pod or its debug containers are rejected: the part of the message after "is forbidden: ". */
   refusal(pod: KubeObject): string | undefined
-  /** What keeps a new pod waiting that may be. */
+  /** A warning for a new pod that is admitted but will stay pending. */
   warning?(pod: KubeObject): string | undefined
-  /** What all of them may have together. @default no limit */
+  /** The cluster-wide quota. @default no limit */
   readonly allowance?: ClusterQuota
 }
 

@@ -1,4 +1,4 @@
-/** OpenAPI of a cluster with remote group versions. */
+/** Merges the OpenAPI documents of aggregated API servers into the cluster's own. */
 import { createHash } from 'node:crypto'
 import { encodeMembersV2, encodeV2 } from '../../machinery/openapi/index.ts'
 import type { Document, Documents } from '../http/contract.ts'
@@ -14,7 +14,7 @@ export interface RemoteSpecs {
   readonly generation: number
   all(): Iterable<RemoteService>
   url(remote: RemoteService): string | undefined
-  /** The version 3 document of `apis/G/V`, where its server has none of its own. */
+  /** The v3 document of `apis/G/V`, converted from v2 if its server publishes none. */
   converted(path: string): RenderedDocument | undefined
   specs(): SpecV2[]
 }
@@ -29,11 +29,11 @@ interface Merged {
   readonly own: string
   readonly hash: string
   body(): Document['body']
-  /** What is remote in protobuf, to be put behind what is here: messages one behind the other are one. */
+  /** The remote specs in protobuf, to append to the local spec. Concatenated protobuf messages merge into one. */
   protobuf?(): Buffer
 }
 
-/** Documents of `inner`, as they are while there is nothing remote. */
+/** Merges remote specs into the documents of `inner`, which pass through unchanged while there are none. */
 export function mergedOpenApi(inner: OpenApiDocuments, remotes: RemoteSpecs): Documents {
   let index: Merged | undefined
   let spec: Merged | undefined
@@ -56,7 +56,7 @@ export function mergedOpenApi(inner: OpenApiDocuments, remotes: RemoteSpecs): Do
   }
 
   function specNow(): Merged {
-    // The version of what is here, without its text.
+    // The ETag identifies the local document without rendering it.
     const own = inner.find('/openapi/v2', NONE, JSON_ONLY)!.headers['etag'] ?? ''
     const known = fresh(spec, own)
     if (known !== undefined) return known
@@ -90,7 +90,7 @@ export function mergedOpenApi(inner: OpenApiDocuments, remotes: RemoteSpecs): Do
       }
       const v3 = path === '/openapi/v3' || path === '/openapi/v3/'
       const merged = !remotes.empty && (v3 || path === '/openapi/v2')
-      // What the client has is compared with the merged document.
+      // The client's ETag must be compared with the merged document, not with the local one.
       const own = inner.find(path, query, merged ? { ...headers, 'if-none-match': '' } : headers)
       if (!merged || own === undefined) return own
       return answer(v3 ? indexNow() : specNow(), own, headers)
@@ -111,8 +111,8 @@ function* behind(own: Document['body'], more: Buffer): Generator<Buffer> {
 }
 
 /**
- * Definitions of the same name: those that this server has too are its own types or custom resources. Kubernetes' own
- * are the same everywhere; another one gets a name of its own, in everything that refers to it.
+ * Merges v2 specs. A definition whose name this server also has is a built-in type or a custom resource. Kubernetes'
+ * own types are identical everywhere; any other conflicting definition is renamed, along with all references to it.
  */
 export function mergeSpecs(specs: readonly SpecV2[], isOwn: (name: string) => boolean): AdditionalV2 {
   const taken = new Map<string, string>()

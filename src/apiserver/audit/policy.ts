@@ -1,4 +1,4 @@
-/** Audit policies, audit.k8s.io/v1: what of which requests is logged. */
+/** Audit policies (audit.k8s.io/v1), which select the requests to log and their level. */
 import { decodeUserDocument } from '../../machinery/codec/user-file.ts'
 import { DecodeError } from '../../machinery/codec/error.ts'
 import { child, index, invalid, notSupported, required, type FieldError } from '../../machinery/field.ts'
@@ -38,19 +38,19 @@ export interface AuditPolicy {
   readonly omitManagedFields?: boolean
 }
 
-/** What is logged of one request. */
+/** The audit settings for one request. */
 export interface AuditConfig {
   readonly level: Level
   readonly omitStages: ReadonlySet<Stage>
   readonly omitManagedFields: boolean
 }
 
-/** What a broken policy is refused with. */
+/** The audit policy is invalid. */
 export class AuditPolicyError extends Error {
   override readonly name = 'AuditPolicyError'
 }
 
-/** Reads a policy from YAML or JSON text. @throws AuditPolicyError in upstream's words */
+/** Reads a policy from YAML or JSON text. @throws AuditPolicyError with upstream's message */
 export function readAuditPolicy(text: string | Uint8Array): AuditPolicy {
   let value: unknown
   try {
@@ -176,7 +176,7 @@ function stageProblems(stages: readonly string[], path: string): FieldError[] {
   )
 }
 
-/** Makes the question "what of this request?"; the first rule that matches answers. */
+/** Returns a function that evaluates the policy for a request. The first matching rule wins. */
 export function policyEvaluator(policy: AuditPolicy): (attributes: Attributes) => AuditConfig {
   const omitManagedFields = policy.omitManagedFields ?? false
   const none: AuditConfig = { level: 'None', omitStages: new Set(policy.omitStages), omitManagedFields }

@@ -44,7 +44,7 @@ export function forAudiences(source: PlainTokenSource, own: readonly string[]): 
   }
 }
 
-/** Everybody who is known is in `system:authenticated`. */
+/** Adds the group `system:authenticated`, to which every authenticated user belongs. */
 function authenticated(user: UserInfo): UserInfo {
   return user.groups.includes(AUTHENTICATED) ? user : { ...user, groups: [...user.groups, AUTHENTICATED] }
 }

@@ -1,4 +1,4 @@
-/** What a cluster uses of its allowance: one sum over all namespaces, exact in the turn of each write. */
+/** Tracks a cluster's usage of its cluster-wide quota: one sum over all namespaces, exact at each write. */
 import type { KubeObject } from '../../machinery/object.ts'
 import { charge, written } from '../../machinery/quota/charge.ts'
 import { countedBy, evaluatorFor, MEASURED, type Evaluator } from '../../machinery/quota/usage.ts'
@@ -15,7 +15,7 @@ import { ANY_TIME, UsageCounter } from './usage-counter.ts'
 
 export class QuotaLedger {
   readonly #range: Range
-  /** By the prefix of their keys. Empty where nothing is limited: then nothing is counted. */
+  /** Counters by key prefix. Empty if nothing is limited, in which case nothing is counted. */
   readonly #tallies = new Map<string, UsageCounter>()
   /** Stop the watches on volumes and contents, whose retention changes the usage. */
   readonly #unwatch: (() => void)[] = []
@@ -24,13 +24,13 @@ export class QuotaLedger {
 
   readonly #mixed: boolean
 
-  /** @param mixed whether pods that stay at home are none of the host's, see ../mixed-nodes.ts */
+  /** @param mixed whether to exclude pods that run on the tenant's own nodes, see ../mixed-nodes.ts */
   constructor(range: Range, mixed = false) {
     this.#range = range
     this.#mixed = mixed
   }
 
-  /** Calls back when what is allowed or used may be something else. */
+  /** Registers a callback for possible changes of the quota or the usage. */
   onChange(run: () => void): void {
     this.#changed = run
   }
@@ -43,7 +43,7 @@ export class QuotaLedger {
     return this.#allowance.limits
   }
 
-  /** Another allowance from now on. */
+  /** Replaces the quota. */
   set(allowance: ClusterQuota = {}): void {
     const { limits: _, ...before } = this.#allowance
     const { limits: __, ...after } = allowance
@@ -71,7 +71,7 @@ export class QuotaLedger {
     this.#changed()
   }
 
-  /** Pods take what the host's runtime class takes, whatever the cluster's own class of that name says. */
+  /** Pod overhead comes from the host's RuntimeClass, not from the cluster's own class of that name. */
   #evaluatorOf(group: string, resource: string): Evaluator | undefined {
     const evaluator = evaluatorFor(group, resource)
     if (evaluator === undefined || group !== '' || resource !== 'pods') return evaluator
@@ -89,12 +89,12 @@ export class QuotaLedger {
     }
   }
 
-  /** What a write has to wait for before it can be judged: objects that were there are still being counted. */
+  /** Returns a promise while existing objects are still being counted. A write must await it before it is checked. */
   counted({ resource }: Pick<AdmissionRequest, 'resource'>): Promise<void> | undefined {
     return this.#tallies.get(resource.prefix)?.counted
   }
 
-  /** Why a write may not be, in the words of quotas. */
+  /** Returns the quota error message if the write must be rejected. */
   refusal({ resource, subresource, object, old }: AdmissionRequest): string | undefined {
     const tally = this.#tallies.get(resource.prefix)
     if (tally?.evaluator.charges(subresource, object, old) !== true) return undefined
@@ -117,14 +117,14 @@ export class QuotaLedger {
     return kind === undefined ? used : addRetainedUsage(this.#range, kind, used, incoming)
   }
 
-  /** A write was let in, and begins in this turn. */
+  /** Records a write that was admitted and starts in this tick. */
   enter({ resource, object, old, call }: AdmissionRequest): void {
     if (call.dryRun === true) return
     const { namespace = '', name = '' } = object.metadata
     this.#tallies.get(resource.prefix)?.enter(`${resource.prefix}${namespace}/${name}`, object, old)
   }
 
-  /** What is used of each limited amount. */
+  /** The usage of each limited resource. */
   get used(): Amounts {
     const parts = [...this.#tallies].map(([prefix, { exact }]) => written(this.#withRetained(prefix, exact)))
     return Object.assign({}, ...parts) as Amounts

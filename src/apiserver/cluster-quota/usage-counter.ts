@@ -11,15 +11,15 @@ const SLICE = 100
 const NOBODY: KubeObject = { metadata: {} }
 const ZERO = quantityOf(0)
 const NOTHING: Quantities = new Map()
-/** A pod that is ending uses what it has until it is gone: no time is late enough. */
+/** A terminating pod counts until it is gone, so usage is evaluated at a time before any deletion deadline. */
 export const ANY_TIME = 0
 
 export interface UsageCounterOptions {
   readonly range: Range
-  /** Of the resource's keys. */
+  /** The key prefix of the resource. */
   readonly prefix: string
   readonly evaluator: Evaluator
-  /** What is limited of what the resource has to do with. */
+  /** The limited quota resource names that apply to this resource. */
   readonly names: readonly string[]
   /** Keys of writes that may be in flight. */
   readonly underWay: Iterable<string>
@@ -34,11 +34,11 @@ type Change = (sum: Quantity, amount: Quantity) => Quantity
  */
 export class UsageCounter {
   readonly evaluator: Evaluator
-  /** Resolves when what was there at the start has been counted; undefined: it has. */
+  /** Resolves when the initial objects have been counted. Undefined afterwards. */
   counted: Promise<void> | undefined
   readonly #options: UsageCounterOptions
   readonly #sum: Map<string, Quantity>
-  /** What writes add, by key. */
+  /** The usage that in-flight writes add, by key. */
   readonly #pending = new Map<string, Quantities>()
   readonly #stop: () => void
   #stopped = false
@@ -112,7 +112,7 @@ export class UsageCounter {
   }
 
   get exact(): Quantities {
-    // Settled ones may be put there again.
+    // Copy the keys, because settling a key may add it again.
     const keys = [...this.#pending.keys()]
     for (const key of keys) this.#settle(key)
     return this.#sum
@@ -128,7 +128,7 @@ export class UsageCounter {
   }
 }
 
-/** What is given back counts when it is committed. */
+/** Returns only increases. A decrease counts once it is committed. */
 function more(now: Quantities, before: Quantities): Quantities {
   const out = new Map<string, Quantity>()
   for (const [name, amount] of now) {

@@ -92,7 +92,7 @@ export function createConnectors(options: ConnectorOptions): Readonly<Record<str
   }
 }
 
-/** Anybody can write a Node: it means something only where nodes join. */
+/** A tenant can create any Node object, so a binding counts only in clusters that nodes can join. */
 const isHere = ({ mixed, objects }: ConnectorOptions, pod: KubeObject): boolean =>
   mixed === true && isBoundToOwnNodes(pod, objects.node)
 

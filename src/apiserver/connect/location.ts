@@ -164,7 +164,7 @@ export function resolveServiceLocation(
   return ready[Math.floor(random() * ready.length)]!
 }
 
-/** Only pods are proxied to: an address alone could be anybody's. */
+/** Only pod IPs are proxied to, because an arbitrary address could belong to any other workload. */
 export function findPodByAddress(
   objects: ObjectLookup,
   namespace: string,

@@ -34,19 +34,19 @@ export interface DialPoolOptions {
   readonly memory?: MemoryLimiterOptions
   /** @default the hosts file and DNS */
   readonly lookup?: Lookup
-  /** Destinations whose connections are kept. @default 1024 */
+  /** Maximum number of destinations with pooled connections. @default 1024 */
   readonly pools?: number
-  /** Connections of one cluster that `connect` gave out and that are open. @default 512 */
+  /** Maximum open connections from `connect` per cluster. @default 512 */
   readonly streams?: number
   /** @default the process's */
   readonly clock?: Pick<Clock, 'now' | 'steady'>
 }
 
 export interface DialerOptions {
-  /** Bounds are for each. */
+  /** Limits apply per cluster. */
   readonly cluster: string
   readonly services: ServiceResolver
-  /** @default everywhere: for clusters of the operator only */
+  /** @default unrestricted, which suits only the administrator's own clusters */
   readonly reach?: EgressPolicy
   /**
    * Addresses at which nothing listens, such as those of simulated pods. They are refused without dialing.
@@ -55,7 +55,7 @@ export interface DialerOptions {
   readonly vacant?: (address: string) => boolean | Promise<boolean>
 }
 
-/** Where one cluster may go. */
+/** The destinations that one cluster may reach. */
 interface Bounds {
   readonly reach: EgressPolicy
   readonly vacant: (address: string) => boolean | Promise<boolean>
@@ -69,11 +69,11 @@ const CONNECT = 30_000
 /** Milliseconds after which an unused destination is evicted, and after which connections are replaced. */
 const UNUSED = 60_000
 const OLD = 10 * 60_000
-/** After these a call that may be repeated on a kept connection goes again, once: the server had closed it. */
+/** Calls with these methods are retried once if the server had closed the pooled connection. */
 const REPEATABLE = new Set(['GET', 'HEAD', 'OPTIONS'])
 const STALE = new Set(['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE'])
 
-/** Where one call goes, resolved. */
+/** The resolved destination of one call. */
 interface Way {
   readonly origin: string
   readonly path: string
@@ -90,7 +90,7 @@ interface Kept {
   answered: boolean
 }
 
-/** What the clusters of a process share. */
+/** The connection pools that the clusters of a process share. */
 export class DialPools {
   readonly #options: DialPoolOptions
   readonly #lanes: CallLimiter
@@ -193,7 +193,7 @@ export class DialPools {
     }
   }
 
-  /** A connection that its owner ends, counted until then. */
+  /** Opens a connection that counts against the cluster's limit until the caller closes it. */
   async #stream(
     cluster: string,
     { timeout, signal }: Pick<EndpointOptions, 'timeout' | 'signal'>,
@@ -292,13 +292,13 @@ export class DialPools {
     return new (undici().Pool)(way.origin, {
       allowH2: false,
       pipelining: 1,
-      // The calls' own deadlines hold.
+      // Each call has its own deadline.
       headersTimeout: 0,
       bodyTimeout: 0,
       keepAliveTimeout: IDLE,
       keepAliveMaxTimeout: IDLE,
       connect: (_, done) => {
-        // Not the call's signal: the connection may serve another one that waits for it.
+        // Do not use the call's signal, because another waiting call may use this connection.
         const signal = AbortSignal.any([AbortSignal.timeout(CONNECT), closed])
         this.#secure(way, trust.context, insecure, bounds, signal).then(
           (socket) => done(null, socket),

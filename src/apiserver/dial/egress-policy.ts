@@ -10,7 +10,7 @@
  */
 import { isInRange, maskAddress, parseAddress, parsePrefix } from '../../machinery/ip.ts'
 
-/** Ranges as `10.0.0.0/8`, `fe80::/10`. What is allowed wins over what is denied. */
+/** CIDR ranges such as `10.0.0.0/8` and `fe80::/10`. An allowed range overrides a denied one. */
 export interface ReachOptions {
   /** @default {@link SENSITIVE_RANGES} */
   readonly denied?: readonly string[]
@@ -45,20 +45,20 @@ export const SENSITIVE_RANGES: readonly string[] = [
 ]
 
 export interface EgressPolicy {
-  /** How an address may be dialled: `home` by a connection that cannot leave this machine. */
+  /** Whether an address may be dialled. `home` allows only a connection that cannot leave this machine. */
   way(address: string): 'no' | 'home' | 'any'
   /** Whether name servers may be queried. Otherwise only locally known names resolve. */
   readonly asks: boolean
 }
 
-/** For clusters of the operator. */
+/** The policy for the administrator's own clusters. */
 export const allowAllEgress: EgressPolicy = { way: () => 'any', asks: true }
 
-/** By options as text: the virtual clusters of a process have the same few. */
+/** Policies cached by their serialized options, because the virtual clusters of a process share a few. */
 const made = new Map<string, EgressPolicy>()
 const MOST_MADE = 64
 
-/** @throws TypeError for what is no range */
+/** @throws TypeError for an invalid CIDR range */
 export function createEgressPolicy(options: ReachOptions): EgressPolicy {
   const key = JSON.stringify(options)
   let found = made.get(key)
@@ -99,12 +99,12 @@ function matcher(range: string): (bytes: Uint8Array) => boolean {
 /** The first 12 bytes of addresses with an IPv4 address in their last 4: NAT64, and the deprecated `::1.2.3.4`. */
 const CARRIERS = ['64:ff9b::', '::'].map((text) => parseAddress(text)!.bytes.subarray(0, 12))
 
-/** The IPv4 address that an IPv6 one stands for where there is a gateway; others as they are. */
+/** Returns the IPv4 address that a gateway would translate an IPv6 address to. Other addresses are unchanged. */
 export function extractEmbeddedIPv4(bytes: Uint8Array): Uint8Array {
   if (bytes.length !== 16) return bytes
   const carried = CARRIERS.some((head) => head.every((byte, i) => byte === bytes[i]))
   const tail = bytes.subarray(12)
-  // `::` and `::1` are addresses of their own.
+  // `::` and `::1` do not embed an IPv4 address.
   const own = tail[0] === 0 && tail[1] === 0 && tail[2] === 0 && tail[3]! <= 1
   if (carried && !own) return tail
   // 6to4: 2002:AABB:CCDD::/48

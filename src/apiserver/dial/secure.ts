@@ -9,8 +9,8 @@ import { certificateFailure, connectFailure } from './errors.ts'
 export interface Target {
   readonly address: string
   /**
-   * Whether the connection must not leave this machine. It comes from the very address that it goes to then: no other
-   * machine's address can be had for that.
+   * Whether the connection must stay on this machine. If so, the socket binds to the destination address, which the
+   * kernel allows only for local addresses.
    */
   readonly home: boolean
 }
@@ -23,7 +23,7 @@ export interface PlainOptions {
 }
 
 export interface SecureOptions extends PlainOptions {
-  /** What the certificate must be for, and what is sent by SNI if it is a name. */
+  /** The name that the certificate must be valid for. It is also sent as SNI unless it is an IP address. */
   readonly serverName: string
   readonly context: SecureContext
   readonly insecure: boolean
@@ -34,11 +34,11 @@ export interface SecureOptions extends PlainOptions {
 /** `1.2.3.4:443`, `[::1]:443` */
 export const joinHostPort = (host: string, port: number): string => `${host.includes(':') ? `[${host}]` : host}:${port}`
 
-/** @throws Error with Go's words: of the first address when none can be reached, as Go has it */
+/** @throws Error with Go's message; as in Go, the first address's error if no address is reachable */
 export const connectTls = (options: SecureOptions): Promise<TLSSocket> =>
   firstOf(options, (target) => connectTo(target, options))
 
-/** Over a connection to that port which stands, and which is its own from now on. @throws Error as {@link connectTls} */
+/** Starts TLS over an established connection and takes ownership of it. @throws Error as {@link connectTls} */
 export async function startTls(
   stream: Duplex,
   port: number,
@@ -54,7 +54,7 @@ export async function startTls(
   }
 }
 
-/** The same without TLS. */
+/** Connects without TLS. */
 export const connectPlainly = (options: PlainOptions): Promise<Socket> =>
   firstOf(options, (target) => plainTo(target, options))
 
@@ -78,7 +78,7 @@ const ends = ({ address, home }: Target, port: number) => ({
   ...(home && { localAddress: address }),
 })
 
-/** Why there is no connection. */
+/** Builds the error for a failed connection. */
 function refusal(error: unknown, { address, home }: Target, port: number): Error {
   const elsewhere = home && (error as { code?: string }).code === 'EADDRNOTAVAIL'
   return elsewhere ? egressDenied(address, port) : connectFailure(error, joinHostPort(address, port))
@@ -131,7 +131,7 @@ function shake(
   })
   const fail = (error: Error) => {
     signal.removeEventListener('abort', abort)
-    // What comes after is of no interest, and must not be unhandled.
+    // Later errors are irrelevant, but must not be unhandled.
     socket.on('error', () => undefined)
     socket.destroy()
     reject(error)

@@ -12,7 +12,7 @@
 export interface TimeSlicerOptions {
   /** Milliseconds that a tenant may run between two I/O polls. @default 0.5 */
   readonly slice?: number
-  /** The same while several tenants are active. @default 0.15, at most `slice` */
+  /** The slice in milliseconds while several tenants are active. @default 0.15, at most `slice` */
   readonly shared?: number
   /**
    * Milliseconds per second by which a tenant may exceed its slice without penalty, because garbage collection and
@@ -23,19 +23,22 @@ export interface TimeSlicerOptions {
   readonly clock?: () => number
   /** Calls the function once, after the next I/O poll. @default setImmediate */
   readonly later?: (run: () => void) => void
-  /** Calls once everything has run that can run without looking at sockets. @default a tick behind the microtasks */
+  /** Calls the function after all work that can run without an I/O poll. @default a nextTick after the microtasks */
   readonly behind?: (run: () => void) => void
 }
 
 /** Milliseconds for which tenants count as concurrently active after they last alternated. */
 const TOGETHER = 50
 
-/** The number of in-flight tasks that still counts as little: see {@link TimeSlicer.follow}. */
+/** Up to this many in-flight tasks, a tenant counts as lightly loaded: see {@link TimeSlicer.follow}. */
 const FEW = 8
-/** Milliseconds for which it counts as much afterwards: work comes in waves, and all that shared a commit ends at once. */
+/**
+ * Milliseconds for which a tenant stays marked as busy. Work comes in waves, because all tasks that share a commit
+ * finish together.
+ */
 const WAVE = 250
 
-/** What waits, in order; taking from the front costs nothing. */
+/** A FIFO queue with constant-time removal from the front. */
 class Line {
   #items: (() => void)[] = []
   #head = 0
@@ -63,22 +66,22 @@ class Line {
   }
 }
 
-/** What a tenant is forgiven: milliseconds that it had left at a time. */
+/** A tenant's remaining grace in milliseconds, and the time at which it was computed. */
 interface Grace {
   left: number
   at: number
 }
 
-/** Seconds for which grace is gathered. */
+/** Maximum number of seconds over which grace accumulates. */
 const GRACE_SECONDS = 5
-/** Tenants whose grace is remembered before those that have all of it are forgotten. */
+/** Number of tracked tenants above which those with full grace are evicted. */
 const REMEMBERED = 256
 
 interface Tenant {
   readonly id: string
-  /** Milliseconds that it used and that no round has paid yet. */
+  /** Milliseconds that the tenant has used and that no round has credited yet. */
   spent: number
-  /** Milliseconds that it used in this round. */
+  /** Milliseconds that the tenant has used in this round. */
   used: number
   readonly urgent: Line
   readonly ordinary: Line
@@ -91,19 +94,19 @@ export class TimeSlicer {
   readonly #clock: () => number
   readonly #later: (run: () => void) => void
   readonly #behind: (run: () => void) => void
-  /** Tenants that did something in this round, or wait. */
+  /** Tenants that ran in this round or are waiting. */
   readonly #tenants = new Map<string, Tenant>()
   /** Tenants with waiting work, in round-robin order. */
   readonly #row = new Set<Tenant>()
   #waiting = 0
   /** Whether a round is in progress. */
   #open = false
-  /** Who is using the loop, and since when. */
+  /** The tenant that is using the event loop. */
   #user: Tenant | undefined
   #since = 0
-  /** Of those who exceeded their slice lately. */
+  /** The grace of tenants that recently exceeded their slice. */
   readonly #graces = new Map<string, Grace>()
-  /** Until when tenants have much that follows from their requests. */
+  /** The time until which each tenant counts as busy. */
   readonly #busy = new Map<string, number>()
   /** When the previous round started. */
   #looked = 0
@@ -111,11 +114,11 @@ export class TimeSlicer {
   #nobodys = 0
   /** Whether the callback that ends the current measurement is scheduled. */
   #ending = false
-  /** Who was active last and when, and until when several count as active. */
+  /** The tenant that was active last. */
   #last = ''
   #met = -Infinity
   #together = -Infinity
-  /** Milliseconds of a tenant in this round. */
+  /** Milliseconds that each tenant gets in this round. */
   #slice: number
   /** The deadline for running queued work, while that is in progress. */
   #until = Infinity
@@ -155,7 +158,7 @@ export class TimeSlicer {
       this.#behind(this.#end)
     }
     const first = tenant.urgent.length === 0 && (urgent || tenant.ordinary.length === 0)
-    // What is forgiven is not paid, but the sockets wait no longer for it.
+    // Forgiven time is not charged, but it still counts towards the slice, so that I/O polls are not delayed.
     if (first && tenant.spent < this.#slice && tenant.used < this.#slice && now < this.#until) {
       this.#user = tenant
       return undefined
@@ -187,7 +190,7 @@ export class TimeSlicer {
     return this.#ask(id, false, this.#clock())
   }
 
-  /** A tenant is active. */
+  /** Records that a tenant is active. */
   #meet(id: string, now: number): void {
     this.#met = now
     if (id === this.#last) return
@@ -235,7 +238,7 @@ export class TimeSlicer {
     this.#user = undefined
   }
 
-  /** How much of an excess is not paid for. */
+  /** Returns the part of an overrun that the tenant's grace covers. */
   #forgiven(id: string, excess: number, now: number): number {
     const most = this.#grace * GRACE_SECONDS
     const rate = this.#grace / 1000
@@ -279,7 +282,7 @@ export class TimeSlicer {
     }
     this.#settle()
     this.#slice = this.#since < this.#together ? this.#shared : this.#alone
-    // What others had meanwhile is what is owed to them.
+    // Time that other tenants had in the meantime reduces a tenant's debt to them.
     const passed = this.#since - this.#looked
     const others = Math.max(1, this.#tenants.size - 1)
     this.#looked = this.#since
@@ -306,7 +309,7 @@ export class TimeSlicer {
     this.#user = next
     this.#waiting--
     ;(next.urgent.shift() ?? next.ordinary.shift())!()
-    // To the end of the row.
+    // Move the tenant to the end of the round-robin order.
     this.#row.delete(next)
     if (next.urgent.length + next.ordinary.length > 0) this.#row.add(next)
     this.#behind(this.#step)

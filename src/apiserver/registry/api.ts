@@ -70,7 +70,7 @@ export interface ApiOptions {
   readonly now?: () => number
   /** A number in [0, 1). @default Math.random */
   readonly random?: () => number
-  /** @default its own, which nobody sees */
+  /** @default a private instance that is not exposed */
   readonly metrics?: ClusterMetrics
   /** @default crypto.randomUUID */
   readonly uuid?: () => string

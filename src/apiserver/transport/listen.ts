@@ -21,7 +21,7 @@ import { defaultLimits, type Limits } from './limits.ts'
 import { NodeHttp2Connection } from './node-http2.ts'
 import type { OpenExchange } from './request.ts'
 
-/** Listeners without clients that keep their TLS contexts, the one that was left first in front. */
+/** Idle listeners that still have their TLS context, longest idle first. */
 const left = new Set<ClusterListener>()
 const MAX_LEFT = 16
 
@@ -30,14 +30,14 @@ export interface Credentials {
   readonly key: string | Buffer
   /** The serving certificate, with its intermediates if any. */
   readonly cert: string | Buffer
-  /** What signs the client certificates of this cluster. */
+  /** The CA for this cluster's client certificates. */
   readonly clientCa: string | Buffer
-  /** What signs the certificates of front proxies. @default none: there are no front proxies */
+  /** The CA for front proxy certificates. @default none: there are no front proxies */
   readonly proxyCa?: string
 }
 
 export interface ListenOptions {
-  /** Or what gives them when the first client comes. */
+  /** The credentials, or a function that returns them when the first client connects. */
   readonly credentials: Credentials | (() => Credentials)
   readonly handler: Handler
   /** Address to bind. @default '127.0.0.1' */
@@ -48,7 +48,7 @@ export interface ListenOptions {
   readonly limits?: Limits
   /** @default the process's choice */
   readonly http2?: Http2Implementation
-  /** Called with what a handler threw against its contract. @default none */
+  /** Called with any error that a handler throws in violation of its contract. @default none */
   readonly onError?: (error: unknown) => void
 }
 
@@ -57,16 +57,16 @@ export interface Listener {
   readonly port: number
   /** Open client connections. */
   readonly connections: number
-  /** For new connections from now on. */
+  /** Replaces the credentials for new connections. */
   setCredentials(credentials: Credentials): void
   /**
-   * Takes no more connections and requests, signals streams to end, waits for running requests (at most `limits.close`
-   * milliseconds), then cuts what is left.
+   * Stops accepting connections and requests, signals streams to end, waits at most `limits.close` milliseconds for
+   * running requests, and then destroys the remaining connections.
    */
   close(): Promise<void>
 }
 
-/** @throws Error when the address or port cannot be had */
+/** @throws Error when the address or port cannot be bound */
 export async function listen(options: ListenOptions): Promise<Listener> {
   const listener = new ClusterListener(options)
   await listener.open(options.host ?? '127.0.0.1', options.port ?? 0)
@@ -116,7 +116,7 @@ class ClusterListener implements Listener, ConnectionContext {
     return this.#given
   }
 
-  /** Read when the first client has come. */
+  /** Parsed when the first client connects. */
   get authorities(): ClientCas | undefined {
     const { clientCa, proxyCa } = this.#credentials
     if (proxyCa === undefined) return undefined

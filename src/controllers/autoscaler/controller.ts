@@ -26,11 +26,11 @@ import { timestamp } from '../../machinery/codec/times.ts'
 
 /** Milliseconds between metric queries. */
 const PERIOD = 15_000
-/** Parts of the target that a metric may be off. */
+/** The fraction by which a metric may deviate from its target without scaling. */
 const TOLERANCE = 0.1
 /** How often a scale write is retried after a conflict. */
 const ATTEMPTS = 5
-/** The key of the clock; autoscalers have names. */
+/** The queue key of the periodic tick. It cannot collide with an autoscaler's key. */
 const CLOCK = '/'
 
 export interface AutoscalerOptions {
@@ -74,7 +74,7 @@ class AutoscalerController implements Controller {
         this.#selectors.delete(key)
         return
       }
-      // Its own writes of the status must not wake it.
+      // The controller's own status writes must not trigger a reconcile.
       const before = event.type === 'update' ? event.old.metadata.generation : undefined
       if (before === undefined || before !== event.object.metadata.generation) this.#context.enqueue(key)
       if (!this.#ticking) this.#tick()
@@ -160,7 +160,7 @@ class AutoscalerController implements Controller {
     turn.status.desiredReplicas = desired
   }
 
-  /** What the autoscaler scales. */
+  /** Reads the autoscaler's scale target. */
   async #target(turn: Turn): Promise<{ resource: Resource; scale: Scale }> {
     const { scaleTargetRef } = turn.autoscaler.spec
     const { apiVersion = '', kind, name } = scaleTargetRef
@@ -232,7 +232,7 @@ class AutoscalerController implements Controller {
     return best!
   }
 
-  /** The pods of the target, when no other autoscaler has them too. */
+  /** Returns the target's pods, provided that no other autoscaler selects them. */
   #pods(key: string, scale: Scale, turn: Turn): { pods: Pod[]; selector: string } {
     const text = scale.status?.selector ?? ''
     const refuse = (reason: string, event: string, message: string, told = message): never => {
@@ -304,7 +304,7 @@ class AutoscalerController implements Controller {
     const { name, namespace, uid } = autoscaler.metadata
     const next = { ...status, conditions }
     if (sameValue(next, autoscaler.status ?? {})) return
-    // Lists are replaced as a whole. Who changed the spec meanwhile loses nothing.
+    // The patch replaces lists as a whole, and does not overwrite concurrent changes to the spec.
     const body = { metadata: { uid }, status: next }
     try {
       const where = { namespace: namespace!, subresource: 'status' }
@@ -333,7 +333,7 @@ class Turn {
     this.event = (type, reason, message) => recorder.event(autoscaler, type, reason, message)
   }
 
-  /** Conditions keep their order; the time moves with the status alone. */
+  /** Sets a condition. Conditions keep their order, and the transition time changes only with the status. */
   condition(type: string, status: string, reason: string, message: string): void {
     const current = findCondition(this.conditions, type)
     const since = current?.status === status ? current.lastTransitionTime : undefined
@@ -343,7 +343,7 @@ class Turn {
   }
 }
 
-/** What those get that were written without any, in version 1 of the API. */
+/** The default metrics of autoscaling/v1 objects that specify none. */
 const STANDARD: readonly MetricSpec[] = [
   { type: 'Resource', resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: 80 } } },
 ]

@@ -9,14 +9,14 @@ import { isReady } from '../pods.ts'
 export interface PodMetric {
   readonly value: bigint
   readonly timestamp: number
-  /** Milliseconds over which it was measured. */
+  /** The measurement window in milliseconds. */
   readonly window: number
 }
 
 /** By name of the pod. */
 export type PodMetrics = ReadonlyMap<string, PodMetric>
 
-/** Changes within these parts of the target are none. */
+/** Deviations from the target within these fractions cause no scaling. */
 export interface Tolerance {
   readonly down: number
   readonly up: number
@@ -64,18 +64,18 @@ function isWarmingUp(pod: Pod, metric: PodMetric, now: number): boolean {
   return condition.status === 'False' && start + READINESS_DELAY > since
 }
 
-/** What pods of a metric are measured by: against their requests, or against an amount for each. */
+/** The target of a pod metric: a utilization of the requests, or an average value per pod. */
 export interface MetricGoal<Usage> {
   /** @throws Error when it cannot be applied to these pods */
   measure(metrics: PodMetrics): { readonly ratio: number; readonly usage: Usage }
-  /** What a pod without a metric counts when there may be too many pods. */
+  /** The value assumed for a pod without a metric when scaling down. */
   assumed(pod: string): bigint
 }
 
 export interface ScaleState {
   readonly pods: readonly Pod[]
   readonly metrics: PodMetrics
-  /** `cpu`, `memory` …; '' for metrics that are none of a resource. */
+  /** `cpu`, `memory` …; '' for metrics that are not resource metrics. */
   readonly resource: string
   readonly replicas: number
   readonly tolerance: Tolerance
@@ -146,7 +146,7 @@ export function byRequests(
   }
 }
 
-/** `target`: what each pod may have. */
+/** `target` is the average value per pod. */
 export function byAmount(target: bigint): MetricGoal<bigint> {
   return {
     measure(metrics) {

@@ -1,4 +1,4 @@
-/** The arithmetic of rollouts: how many replicas which ReplicaSet may have next. Pure. */
+/** Rollout arithmetic: computes the next replica count of each ReplicaSet. The functions are pure. */
 import { annotation, parseTime } from '../meta.ts'
 import type { Deployment, ReplicaSet } from '../objects.ts'
 
@@ -20,7 +20,7 @@ export function isRolling(deployment: Deployment): boolean {
   return deployment.spec.strategy?.type !== 'Recreate'
 }
 
-/** A number, or a percentage of `total` rounded up or down. What cannot be read is 0. */
+/** A number, or a percentage of `total` rounded up or down. An invalid value counts as 0. */
 export function scaledValue(value: number | string | undefined, total: number, roundUp: boolean): number {
   if (value === undefined) return 0
   if (typeof value === 'number') return value
@@ -35,7 +35,7 @@ interface Limits {
   readonly unavailable: number
 }
 
-/** How many pods beyond and below the desired number a rolling update may have; both 0 would never move. */
+/** Resolves maxSurge and maxUnavailable. They are never both 0, because the rollout could not progress. */
 export function fenceposts(deployment: Deployment): Limits {
   if (!isRolling(deployment)) return { surge: 0, unavailable: 0 }
   const desired = desiredReplicas(deployment)
@@ -72,14 +72,14 @@ function compareNames(a: ReplicaSet, b: ReplicaSet): number {
   return a.metadata.name! < b.metadata.name! ? -1 : a.metadata.name === b.metadata.name ? 0 : 1
 }
 
-/** The revision that a text is, of 64 bits; undefined for any other text. */
+/** Parses a 64-bit revision. Returns undefined for an invalid string. */
 export function parseRevision(text: string): bigint | undefined {
   if (!/^[0-9]{1,19}$/.test(text)) return undefined
   const revision = BigInt(text)
   return revision < 2n ** 63n ? revision : undefined
 }
 
-/** The revision that a ReplicaSet stands for; 0: none. */
+/** The revision of a ReplicaSet, or 0 if it has none. */
 export function revisionOf(set: ReplicaSet): bigint {
   return parseRevision(annotation(set, REVISION) ?? '') ?? 0n
 }
@@ -104,8 +104,9 @@ export interface Scale {
 }
 
 /**
- * How the old sets shrink in a step of a rolling update: first their pods that are not available, which takes
- * nothing away from anybody, then others as far as enough pods stay available. Sizes that stay are left out.
+ * Computes how the old ReplicaSets scale down in one step of a rolling update. Unavailable pods go first, because
+ * removing them does not reduce availability. Others follow as long as enough pods stay available. Unchanged
+ * ReplicaSets are omitted.
  */
 export function shrinkOldSets(deployment: Deployment, newSet: ReplicaSet, old: readonly ReplicaSet[]): Scale[] {
   const sets = old.filter((set) => replicasOf(set) > 0).toSorted(byAge)
@@ -198,7 +199,7 @@ function fractionOf(deployment: Deployment, set: ReplicaSet): number {
       : (deployment.status?.replicas ?? 0)
   if (before === 0) return 0
   const exact = (replicasOf(set) * (desired + maxSurge(deployment))) / before
-  // Halves go away from zero.
+  // Round half away from zero.
   return (exact < 0 ? -Math.round(-exact) : Math.round(exact)) - replicasOf(set)
 }
 

@@ -1,4 +1,4 @@
-/** Deletion of namespaces: after a while the pods, then everything else, then the namespace. */
+/** The namespace controller. After a delay, it deletes the pods, then all other objects, then the namespace. */
 import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
@@ -14,11 +14,11 @@ import { isTerminal } from '../pods.ts'
 import { messageOf } from '../errors.ts'
 
 const FINALIZER = 'kubernetes'
-/** Serves the events of the core group once more: who deletes both at once finds what the other has not deleted yet. */
+/** This group serves the same Events as the core group. Deleting through both at once would race and find leftovers. */
 const SAME_EVENTS = 'events.k8s.io'
 /** Milliseconds that finalizers of objects are expected to take. */
 const FINALIZERS_TAKE = 15_000
-/** Objects of one page of a list. Each may have more than a megabyte. */
+/** Objects per list page. Each may be larger than a megabyte. */
 const PAGE_SIZE = 16
 
 /** Keys are namespaces. */
@@ -26,7 +26,7 @@ export function namespaceController(context: ControllerContext): Controller {
   const namespaces = context.client.informer<Namespace>(resources.namespaces)
   const pods = context.client.informer<Pod>(resources.pods)
   const lull = new QuietPeriod()
-  /** Namespaces whose contents are going. */
+  /** Namespaces whose contents are being deleted. */
   const begun = new Set<string>()
   return {
     name: 'namespace',
@@ -41,7 +41,7 @@ export function namespaceController(context: ControllerContext): Controller {
       pods.onEvent(({ type, object }) => {
         if (type !== 'delete') return
         const namespace = namespaces.get('', object.metadata.namespace!)
-        // Many go at once: look once they have.
+        // Many objects are deleted together, so wait briefly and reconcile once.
         if (namespace?.metadata.deletionTimestamp !== undefined) context.enqueue(namespace.metadata.name!, 50)
       })
     },
@@ -78,7 +78,7 @@ class Deletion {
   async run(): Promise<void> {
     const namespace = await this.#read()
     if (namespace === undefined || namespace.metadata.deletionTimestamp === undefined) return
-    // Whoever else has a finalizer here removes it without our help.
+    // Other finalizers are removed by their own controllers.
     if (!(namespace.spec?.finalizers ?? []).includes(FINALIZER)) return
     const started = await this.#writeStatus(namespace, namespace.status?.conditions ?? [])
     if (started === undefined) return
@@ -96,7 +96,7 @@ class Deletion {
     return ignoreNotFound(this.#context.client.get<Namespace>(resources.namespaces, this.#name))
   }
 
-  /** The namespace as it then is; `undefined` when it is gone. */
+  /** Returns the updated namespace, or `undefined` if it is gone. */
   async #writeStatus(namespace: Namespace, conditions: NonNullable<Namespace['status']>['conditions'] & {}) {
     const { status } = namespace
     if (status?.phase === 'Terminating' && (status.conditions ?? []) === conditions) return namespace
@@ -126,7 +126,7 @@ class Deletion {
     )
     const isPods = ({ group, resource }: DiscoveredResource): boolean => group === '' && resource === 'pods'
     for (const resource of deletable.filter(isPods)) await this.#deleteAll(resource, namespace)
-    // What pods use (configuration, accounts) stays as long as they do.
+    // ConfigMaps, ServiceAccounts and other objects must outlive the pods that use them.
     if (this.#findings.remaining.size > 0) return false
     await Promise.all(deletable.filter((one) => !isPods(one)).map((one) => this.#deleteAll(one, namespace)))
     return this.#findings.remaining.size === 0 && this.#findings.failures.length === 0
@@ -213,12 +213,12 @@ class Deletion {
   }
 }
 
-/** Deleted meanwhile, or not to be had: nothing to do. */
+/** Whether the object is already deleted or the resource is not served, so that nothing is left to do. */
 function isGone(error: unknown): boolean {
   return error instanceof StatusError && (error.code === 404 || error.code === 405)
 }
 
-/** A server that is away, as clients of aggregated discovery word it. */
+/** Formats the error for an unavailable API server like aggregated discovery clients do. */
 function discoveryFailure(version: string, error: unknown): string {
   const away = error instanceof StatusError && error.code === 503
   return away ? `stale GroupVersion discovery: ${version}` : messageOf(error)

@@ -1,4 +1,4 @@
-/** The loop of ReplicaSets and ReplicationControllers: keeps as many pods of a template as asked for. */
+/** The ReplicaSet and ReplicationController controller: maintains the desired number of pods of a template. */
 import type { Informer, Resource } from '../../client/contract.ts'
 import { resources } from '../../client/resources.ts'
 import type { OwnerReference } from '../../machinery/object.ts'
@@ -31,14 +31,14 @@ export function indexSets(sets: Informer<ReplicaSet>): void {
   sets.addIndex(ORPHAN_SETS, (set) => (controllerOf(set) === undefined ? [set.metadata.namespace!] : []))
 }
 
-/** What differs between the kinds that this loop keeps. */
+/** The differences between the kinds that this controller handles. */
 export interface ReplicaKind {
-  /** Of the controller, as metrics show it. */
+  /** The controller's name in metrics. */
   readonly name: string
-  /** As events name their source. */
+  /** The source component of events. */
   readonly component: string
   readonly resource: Resource
-  /** As owner references have it. */
+  /** The apiVersion in owner references. */
   readonly apiVersion: string
   /** What the kind's selector selects. */
   selectorOf(set: ReplicaSet): LabelSelector
@@ -200,7 +200,7 @@ class ReplicaController implements Controller {
     return controllerReference(this.#kind.apiVersion, this.#kind.resource.kind, set)
   }
 
-  /** Creates or deletes pods; what went wrong comes back. */
+  /** Creates or deletes pods. Returns the error instead of throwing it. */
   async #manage(key: string, set: ReplicaSet, active: Pod[]): Promise<Error | undefined> {
     const diff = active.length - (set.spec.replicas ?? 1)
     if (diff < 0) return this.#create(key, set, Math.min(-diff, BURST))

@@ -37,7 +37,7 @@ class SimulatedKubelet implements Controller {
   readonly #config: ConfigWaits
   /** The mount errors that were last reported, by uid. */
   readonly #reportedMounts = new Map<string, readonly string[]>()
-  /** When pods were begun with, more exactly than their status tells; by uid. */
+  /** The start time of each pod by UID, with more precision than the pod's status has. */
   readonly #started = new Map<string, number>()
 
   constructor(context: ControllerContext, simulator: Simulator) {
@@ -179,7 +179,7 @@ class SimulatedKubelet implements Controller {
       return
     }
     const { name, namespace, uid } = pod.metadata
-    // Whoever holds it with a finalizer sees how it ended.
+    // A pod that a finalizer retains gets a terminal status, so that its controller sees the outcome.
     if (!isTerminal(pod) && (pod.metadata.finalizers ?? []).length > 0) {
       const pool = this.#pools.get(pod.spec.nodeName!)!
       const place = this.#placementOf(pod, pool)

@@ -22,21 +22,21 @@ export interface Run {
   readonly code: number
 }
 
-/** What a container does at a moment. Times are milliseconds since the epoch. */
+/** The state of a container at a point in time. Times are milliseconds since the epoch. */
 export interface ContainerSnapshot {
   readonly state:
     | { readonly type: 'unpullable'; readonly backOff: boolean }
     | { readonly type: 'running'; readonly since: number }
-    /** Has exited, and comes again at `until`; `Infinity`: never. */
+    /** The container has exited and restarts at `until`, or never if that is `Infinity`. */
     | { readonly type: 'exited'; readonly run: Run; readonly until: number }
   readonly restarts: number
   /** The run before the current one. */
   readonly last: Run | undefined
-  /** When this changes; `Infinity`: it stays. */
+  /** The time of the next state change, or `Infinity` if the state is final. */
   readonly next: number
 }
 
-/** What a container that starts at `start` does at `now` (not before `start`). */
+/** The state at `now` of a container that starts at `start`. `now` must not be before `start`. */
 export function containerStateAt(
   behaviour: Behaviour,
   start: number,

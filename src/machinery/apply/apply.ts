@@ -28,7 +28,7 @@ export interface ApplyResult {
   readonly managers: Managers
 }
 
-/** Manages what an object had before anybody applied to it. */
+/** The field manager of the fields that an object had before its first apply. */
 const BEFORE = 'before-first-apply'
 
 /**

@@ -170,7 +170,7 @@ function compareItems(
   if (old.length <= 1 && now.length <= 1) {
     visit(below, key, old[0], now[0], list.item)
   } else if (old.length >= 2 && now.length >= 2) {
-    // Items that cannot be told apart are one thing.
+    // Items with the same key are compared as one value.
     if (!equalJson(old, now)) below.insert('modified', key)
   } else if (old.length >= 2) {
     if (now.length > 0) visit(below, key, undefined, now[0], list.item)
@@ -237,7 +237,7 @@ function everyItem(values: readonly unknown[], list: ListSchema): FieldSet {
   const nodes = new Map<string, FieldNode>()
   for (let i = 0; i < values.length; i++) {
     const element = elementAt(list, values, i)
-    // Items that cannot be told apart are one thing.
+    // Items with the same key are compared as one value.
     const children = nodes.has(element.text) ? undefined : everythingIn(values[i], list.item)
     nodes.set(element.text, { element, member: true, children })
   }

@@ -1,6 +1,6 @@
 /**
- * metadata.managedFields: who manages which fields of an object. An entry belongs to a manager, an operation and a
- * subresource, and to an API version: its fields are named as they are in that version.
+ * metadata.managedFields: the field managers of an object. An entry is identified by manager, operation and
+ * subresource. Its fields are named as in the entry's API version.
  */
 import type { FieldSet } from './fieldset/fieldset.ts'
 import type { FieldsV1 } from './fieldset/fields-v1.ts'
@@ -21,7 +21,7 @@ export interface ManagedFieldsEntry {
   readonly subresource?: string
 }
 
-/** Whose an entry is. The API version tells updates apart, not applies. */
+/** The identity of an entry. The API version is part of the identity for Update, but not for Apply. */
 export interface ManagerName {
   readonly manager: string
   readonly operation: Operation
@@ -29,18 +29,18 @@ export interface ManagerName {
   readonly subresource: string
 }
 
-/** What one manager manages. */
+/** A field manager and the fields that it owns. */
 export interface Manager extends ManagerName {
   readonly fields: FieldSet
   readonly time: string | undefined
 }
 
-/** By {@link managerId}. Never changed once it is handed on. */
+/** Keyed by {@link managerId}. Immutable once passed to other code. */
 export type Managers = ReadonlyMap<string, Manager>
 
 export const NO_MANAGERS: Managers = new Map()
 
-/** Two entries of one id are one manager. */
+/** Entries with the same ID belong to the same manager. */
 export function managerId({ manager, operation, apiVersion, subresource }: ManagerName): string {
   let text = manager === '' ? '{' : `{"manager":${JSON.stringify(manager)},`
   text += `"operation":"${operation}"`
@@ -51,7 +51,7 @@ export function managerId({ manager, operation, apiVersion, subresource }: Manag
 
 const decoded = new WeakMap<object, Managers>()
 const entries = new WeakMap<Manager, ManagedFieldsEntry>()
-/** The manager that a set of fields had last. */
+/** The most recent manager of each field set. */
 const latest = new WeakMap<FieldSet, Manager>()
 /** The most recently built list that ends with a given manager. */
 const lists = new WeakMap<Manager, readonly ManagedFieldsEntry[]>()
@@ -60,7 +60,7 @@ const encodedLists = new WeakSet<object>()
 
 /**
  * Reads metadata.managedFields.
- * @throws SyntaxError for entries that cannot be read, in upstream's words
+ * @throws SyntaxError for entries that cannot be read, in upstream's wording
  */
 export function decodeManagers(list: readonly unknown[] | undefined): Managers {
   if (list === undefined || list === null || list.length === 0) return NO_MANAGERS
@@ -119,8 +119,8 @@ export function encodeManagers(managers: Managers): readonly ManagedFieldsEntry[
 }
 
 /**
- * The same manager with the set of fields that others share. Who writes the same fields of many objects within a second is
- * one manager for all of them.
+ * Returns the manager with an interned field set. A client that writes the same fields of many objects within one
+ * second gets a single shared Manager.
  */
 function shared(manager: Manager): Manager {
   if (entries.has(manager)) return manager
@@ -141,14 +141,16 @@ function isSameName(a: ManagerName, b: ManagerName): boolean {
   )
 }
 
-/** Of an entry: the fields that it has. */
+/** The key under which an entry holds its field set. */
 const FIELDS = Symbol('fields')
 
 interface Encoded extends ManagedFieldsEntry {
   readonly [FIELDS]: FieldSet
 }
 
-/** Fields of a pod's status name its address: no two pods share them, and hardly anybody reads them but as text. */
+/**
+ * Computed lazily: a pod's status fields contain its IP, so pods cannot share them, and most readers need only text.
+ */
 const later: PropertyDescriptor = {
   enumerable: true,
   get(this: Encoded): FieldsV1 {
@@ -182,12 +184,12 @@ function encodeEntry(manager: Manager): ManagedFieldsEntry {
   return entry
 }
 
-/** Of lists and of their entries. */
+/** Cached JSON of lists and of their entries. */
 const texts = new WeakMap<object, string>()
 
 /**
- * The JSON text of a list that {@link encodeManagers} built; undefined for any other. Its parts are remembered: the
- * sets of fields are the larger half of many objects, and the same from write to write.
+ * Returns the JSON of a list that {@link encodeManagers} built, or undefined for any other list. The parts are cached,
+ * because field sets make up over half of many objects and rarely change between writes.
  */
 export function managersText(list: readonly unknown[]): string | undefined {
   let text = texts.get(list)
@@ -207,7 +209,7 @@ export function rememberText(list: readonly unknown[], text: string): void {
 
 const CANONICAL = 'YYYY-MM-DDTHH:MM:SSZ'.length
 
-/** Older first; what has no time is oldest. Times count in seconds. */
+/** Sorts older entries first, with a resolution of seconds. An entry without a time is the oldest. */
 export function compareTimes(a: Manager, b: Manager): number {
   if (a.time === b.time) return 0
   // Times as the server writes them sort as text.
@@ -231,8 +233,8 @@ function compareManagers(a: Manager, b: Manager): number {
 }
 
 /**
- * The managers that a write starts from: those that the written object names, if it names any that can be read, else
- * the live object's. A write to a subresource cannot set managers.
+ * Returns the managers that a write starts from: those in the written object if it has valid ones, otherwise the live
+ * object's. A write to a subresource cannot set managers.
  */
 export function managersFor(
   live: readonly unknown[] | undefined,

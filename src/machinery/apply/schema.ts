@@ -1,13 +1,13 @@
 /**
- * What apply needs to know of a value's type: which lists and maps are one thing, and which are merged item by item.
- * Built-in types and custom resources provide it; see `builtin.ts` and `custom.ts`.
+ * The type information that server-side apply needs: which lists and maps are atomic, and which are merged item by
+ * item. `builtin.ts` provides it for built-in types, and `custom.ts` for custom resources.
  */
 import type { FieldElement } from './element.ts'
 import { fieldElement } from './element.ts'
 
 export type Scalar = 'string' | 'numeric' | 'boolean' | 'untyped'
 
-/** What a value may be. A type that may be several things has several members. */
+/** The type of a value. A union type sets several members. */
 export interface Schema {
   readonly map?: MapSchema
   readonly scalar?: Scalar
@@ -18,7 +18,7 @@ export interface Schema {
 export interface FieldSchema {
   readonly schema: Schema
   readonly element: FieldElement
-  /** Stands for the key of a list item that leaves it out. */
+  /** The value used for this key field when a list item omits it. */
   readonly default?: unknown
 }
 
@@ -29,7 +29,7 @@ export interface MapSchema {
   field(name: string): FieldSchema | undefined
   /** The type of fields that are not declared; undefined when there may be none. */
   readonly rest: Schema | undefined
-  /** Nothing is declared, and what is there is taken as it comes. */
+  /** Whether no fields are declared and the type is deduced from the value. */
   readonly deduced: boolean
 }
 
@@ -67,7 +67,7 @@ export function structSchema(
       const found = known.get(name)
       if (found !== undefined) return found
       const field = lookup(name)
-      // Only what is declared is kept: other names are the tenant's.
+      // Cache only declared fields, because a tenant can choose any other name.
       if (field !== undefined) known.set(name, field)
       return field
     },
@@ -97,7 +97,7 @@ export const UNTYPED: Schema = {
 const untypedList: ListSchema = { atomic: true, item: UNTYPED, keys: [] }
 const untypedMap: MapSchema = { atomic: true, rest: UNTYPED, deduced: false, field: NO_FIELD }
 
-/** Anything, taken as it comes: maps field by field, lists as a whole. */
+/** Any value, with a deduced type: maps are merged field by field, and lists are atomic. */
 export const DEDUCED: Schema = {
   scalar: 'untyped',
   list: untypedList,

@@ -41,7 +41,7 @@ const cases = readFileSync(join(data, 'answers.jsonl'), 'utf8')
   .split('\n')
   .map((line) => JSON.parse(line) as Answer & { readonly on: string; readonly text: string })
 
-/** Everybody may get pods; the path /healthz is open; checking the name boom is an error. As in tools/oracle-cel. */
+/** Allows every user to get pods and /healthz, and fails for the name boom. Matches tools/oracle-cel. */
 const authorizer: CelAuthorizer = {
   authorize(asked) {
     const { user, verb, group = '', resource = '', subresource = '', namespace = '', name = '', path = '' } = asked

@@ -1,11 +1,11 @@
-/** Whether a type fits another, with type parameters bound on the way: cel-go's rules. */
+/** Checks type assignability by cel-go's rules, binding type parameters as needed. */
 import type { Type } from './types.ts'
 import { DYN, sameType } from './types.ts'
 
-/** What type parameters stand for. A trial that fails is taken back. */
+/** The bindings of type parameters. A failed attempt can be rolled back. */
 export class Bindings {
   readonly #bound = new Map<string, Type>()
-  /** What was bound, and what it stood for before, in order. */
+  /** The undo log: each bound parameter with its previous binding, in order. */
   readonly #trail: (readonly [string, Type | undefined])[] = []
 
   get(name: string): Type | undefined {
@@ -17,12 +17,12 @@ export class Bindings {
     this.#bound.set(name, type)
   }
 
-  /** Where a trial starts. */
+  /** The current position in the undo log. */
   get mark(): number {
     return this.#trail.length
   }
 
-  /** Takes back all since a mark. */
+  /** Rolls back all bindings since a mark. */
   undo(mark: number): void {
     while (this.#trail.length > mark) {
       const [name, before] = this.#trail.pop()!
@@ -73,7 +73,7 @@ function absent(bindings: Bindings, t: Type, within: Type): boolean {
   return within.params.every((one) => absent(bindings, t, one))
 }
 
-/** Whether the parameter `t2` may stand for `t1`; binds it. */
+/** Binds the parameter `t2` to `t1` if that is valid. */
 function binds(bindings: Bindings, t1: Type, t2: Type): { valid: boolean; bound: boolean } {
   if (t1.kind === t2.kind && sameType(t1, t2)) return { valid: true, bound: true }
   const bound = bindings.get(t2.name)
@@ -118,7 +118,7 @@ function assignableAll(bindings: Bindings, a: readonly Type[], b: readonly Type[
   return a.length === b.length && a.every((one, i) => assignable(bindings, one, b[i]!))
 }
 
-/** Whether all fit; binds what that takes, or nothing. */
+/** Whether all types are assignable. Keeps the required bindings on success, and none on failure. */
 export function fitAll(bindings: Bindings, a: readonly Type[], b: readonly Type[]): boolean {
   const { mark } = bindings
   if (assignableAll(bindings, a, b)) return true
@@ -126,7 +126,7 @@ export function fitAll(bindings: Bindings, a: readonly Type[], b: readonly Type[
   return false
 }
 
-/** A type with its parameters replaced by what they stand for, and those that stand for nothing by `dyn` if `free`. */
+/** Replaces a type's parameters with their bindings. If `free` is set, unbound parameters become `dyn`. */
 export function substitute(bindings: Bindings, t: Type, free: boolean): Type {
   if (t.kind === 'param') {
     const bound = bindings.get(t.name)

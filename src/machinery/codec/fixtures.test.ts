@@ -1,5 +1,5 @@
 /**
- * The codec against the real libraries: objects that tools/generate/fixtures encoded. To make them anew:
+ * Tests the codec against objects that the Go libraries encoded (tools/generate/fixtures). To regenerate them:
  *
  *     cd tools/generate && go run ./fixtures Pod Deployment Service DeleteOptions ClusterRole ClusterRoleBinding \
  *       CustomResourceDefinition Secret Lease Event NetworkPolicy ControllerRevision Eviction \

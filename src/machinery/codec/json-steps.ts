@@ -7,13 +7,13 @@ import type { Steps } from '../schema/steps.ts'
 import { setOwn } from './exact.ts'
 import { WIDE_OBJECT_KEYS, sealWithKeys, keysOf } from './key-cache.ts'
 
-/** Values or members of one step: a twentieth of a millisecond. */
+/** Values or members per step, which takes about 0.05 ms. */
 const STRIDE = 128
 /** Longer strings are copied, because a slice would keep the whole document in memory. */
 const SLICED = 12
 /** A number with fewer characters is held exactly by a double. */
 const EXACT_CHARACTERS = 16
-/** Characters that are joined at a time, and of a longer text in one step. */
+/** Characters that are joined at a time. Longer strings are also written in steps of this size. */
 const JOINED = 16_384
 
 const QUOTE = 0x22
@@ -30,22 +30,21 @@ type Container = unknown[] | Record<string, unknown>
 /** A container that is being read. */
 interface Open {
   readonly value: Container
-  /** Of an object: the key whose value comes next. */
+  /** For an object: the key of the next value. */
   name: string
   count: number
-  /** Its keys so far, when they are many. */
+  /** The keys read so far, tracked only for objects with many keys. */
   keys: string[] | undefined
 }
 
-/** Whether what is in these may get more members on the event loop. */
+/** Whether the registry may later add members to a container at this position. */
 const isOfRegistry = (open: readonly Open[]): boolean =>
   open.length === 0 || (open.length <= 2 && open[0]!.name === 'metadata')
 
 /**
- * The value of a text that `JSON.stringify` wrote. Integers that a double cannot hold come as raw JSON. What has very
- * many members takes no more of them, unless it is the whole, its metadata, or the labels and the like, which the
- * registry writes into.
- * @throws SyntaxError for any other text
+ * Parses the output of `JSON.stringify`. Integers that a double cannot hold are returned as raw JSON. No members can be
+ * added to a very large object, except to the root, its metadata and maps such as labels, which the registry writes to.
+ * @throws SyntaxError for any other input
  */
 export function* parseInSteps(text: string): Steps<unknown> {
   const open: Open[] = []
@@ -137,14 +136,14 @@ interface Frame {
   readonly keys: readonly string[] | undefined
   /** The next member. */
   at: number
-  /** Whether nothing was written of it yet. */
+  /** Whether no member has been written yet. */
   first: boolean
 }
 
 const isHigh = (c: number): boolean => (c & 0xfc00) === 0xd800
 const isLow = (c: number): boolean => (c & 0xfc00) === 0xdc00
 
-/** A long text in pieces, none of which ends between the halves of a character. */
+/** Splits a long string into pieces without splitting a surrogate pair. */
 function* slices(text: string): Generator<string> {
   for (let at = 0; at < text.length;) {
     let end = at + JOINED
@@ -154,7 +153,7 @@ function* slices(text: string): Generator<string> {
   }
 }
 
-/** What `JSON.stringify` writes of a JSON value. Members that are `undefined` are left out. */
+/** Serializes a JSON value like `JSON.stringify`. Members that are `undefined` are omitted. */
 export function* stringifyInSteps(root: unknown): Steps<string> {
   const chunks: string[] = []
   let parts: string[] = []
@@ -168,7 +167,7 @@ export function* stringifyInSteps(root: unknown): Steps<string> {
     size = 0
   }
   const stack: Frame[] = []
-  /** Writes a scalar, or opens a container; a long text is the caller's to write. */
+  /** Writes a scalar or opens a container. A long string is returned for the caller to write. */
   const begin = (before: string, value: unknown): string | undefined => {
     if (typeof value === 'string' && value.length > JOINED) {
       put(before)

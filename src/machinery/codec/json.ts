@@ -21,10 +21,10 @@ const PARSED_DEPTH = 2 * MAX_DEPTH
 const NONE: readonly string[] = []
 
 /**
- * Decodes one JSON document. Integers that a double cannot hold come as raw JSON (`JSON.isRawJSON`), which
+ * Decodes one JSON document. Integers that a double cannot hold are returned as raw JSON (`JSON.isRawJSON`), which
  * `JSON.stringify` writes back unchanged.
  *
- * @throws DecodeError with the text of Go's decoder.
+ * @throws DecodeError with the message of Go's decoder.
  */
 export function decodeJson(text: string): Decoded {
   const counted = countKeysInText(text)
@@ -42,8 +42,8 @@ export function decodeJson(text: string): Decoded {
 }
 
 /**
- * Parses JSON from any source. All code reads JSON with this or {@link decodeJson}: V8 takes some keys for others
- * ({@link hasBackslashKey}), and `JSON.parse` rounds long integers, which come as raw JSON here.
+ * Parses JSON from any source. All code reads JSON with this or {@link decodeJson}, because V8 can confuse keys ({@link
+ * hasBackslashKey}) and `JSON.parse` rounds long integers, which are returned as raw JSON here.
  *
  * @throws SyntaxError
  */
@@ -61,7 +61,7 @@ export function strictProblems(text: string, unknown: readonly string[]): readon
   return new ExactParser(text, MAX_DEPTH, new Set(unknown)).parse().problems
 }
 
-/** Like {@link decodeJson} for bytes; what is no UTF-8 becomes U+FFFD, as in Go, which names single bytes in errors. */
+/** Like {@link decodeJson} for bytes. As in Go, invalid UTF-8 becomes U+FFFD, and errors name single bytes. */
 export function decodeJsonBytes(bytes: Buffer): Decoded {
   try {
     return decodeJson(bytes.toString('utf8'))
@@ -95,7 +95,7 @@ export function jsonTypeOf(value: unknown): string {
   }
 }
 
-/** Fewer than a text can have. */
+/** A sentinel below any possible key count. */
 const NEEDS_CARE = -(2 ** 30)
 /** A number with fewer characters is held exactly by a double. */
 const EXACT_CHARACTERS = 15
@@ -110,10 +110,10 @@ function countKeysInText(text: string): number {
   const length = text.length
   let keys = 0
   let depth = 0
-  // The next ones, once they were looked for.
+  // Cached positions of the next quote and the next escape.
   let quote = -1
   let escape = -1
-  // Whether the last string has one, and whether a key has.
+  // Whether the last string has an escape, and whether any key has one.
   let escaped = false
   let keyEscaped = false
   for (let i = 0; i < length; i++) {
@@ -129,7 +129,7 @@ function countKeysInText(text: string): number {
           if (s !== 0x5c) continue
           escaped = true
           i++
-          // \uD8xx: half of a surrogate pair may stand alone.
+          // \uD8xx may be a lone surrogate.
           if (text.charCodeAt(i) === 0x75 && (text.charCodeAt(i + 1) | 0x20) === 0x64) return NEEDS_CARE
         }
         if (i >= length) break
@@ -147,7 +147,7 @@ function countKeysInText(text: string): number {
       const start = i
       for (; i + 1 < length; i++) {
         const n = text.charCodeAt(i + 1)
-        // An exponent may pass what a double holds.
+        // An exponent may overflow a double.
         if (n === 0x65 || n === 0x45) return NEEDS_CARE
         if ((n < 0x30 || n > 0x39) && n !== 0x2e) break
       }
@@ -181,10 +181,10 @@ function countKeys(value: unknown): number {
   return keys
 }
 
-/** Whether a text that is JSON has a key with an escape. */
+/** Whether a valid JSON document has a key with an escape. */
 function hasEscapedKey(text: string): boolean {
   for (let i = text.indexOf('\\'); i >= 0; i = text.indexOf('\\', i)) {
-    // To the end of the text that the escape is in, and what follows it.
+    // Skip to the end of the string that contains the escape, and then to the next token.
     for (let c = 0x5c; c !== 0x22; c = text.charCodeAt(i)) i += c === 0x5c ? 2 : 1
     do i++
     while (text.charCodeAt(i) <= 0x20)
@@ -194,8 +194,9 @@ function hasEscapedKey(text: string): boolean {
 }
 
 /**
- * V8 takes a key with an escape for one that it has read in a like object, when that one has a backslash where the text has the
- * escape's: after `{"a":1,"\\":2}` it reads `{"a":1,"\"":2}` as the same. So whatever it has mistaken has a backslash.
+ * Detects a V8 bug. V8 confuses an escaped key with a key from a similar, earlier object if that key has a backslash at
+ * the position of the escape: after `{"a":1,"\\":2}`, it parses `{"a":1,"\"":2}` as the same object. Every wrong key
+ * therefore contains a backslash.
  */
 function hasBackslashKey(value: unknown, depth: number): boolean {
   if (typeof value !== 'object' || value === null) return false
@@ -216,11 +217,11 @@ function hasBackslashKey(value: unknown, depth: number): boolean {
   return false
 }
 
-/** Digits that an integer has at least when a double cannot hold it. */
+/** Minimum number of digits of an integer that a double cannot hold. */
 const LONG = 16
 const BEFORE_NUMBER = ':,[- \t\r\n'
 
-/** Whether a text may have an integer that a double does not hold. So many digits meet one of every sixteenth characters. */
+/** Whether the JSON may contain an integer that a double cannot hold. Checking every 16th character is enough. */
 function hasLongInteger(text: string): boolean {
   for (let i = LONG - 1; i < text.length; i += LONG) {
     if (!isDigit(text, i)) continue

@@ -37,16 +37,16 @@ export interface Emptied {
 
 /** Members of the document that are already normalized and are reused as they are. They must not be mutated. */
 export interface Kept {
-  /** Where they are known from: only a member that is the very same value is kept. */
+  /** The source object. A member is reused only if it is identical to the source's value. */
   readonly from: Readonly<Record<string, unknown>>
   readonly names: ReadonlySet<string>
-  /** Those of which a shallow copy is taken: only what is in them may not change. */
+  /** Members that get a shallow copy, so that only their contents must not be mutated. */
   readonly copied: ReadonlySet<string>
 }
 
 /** More unknown fields than this are not listed, as upstream does. */
 const MAX_UNKNOWN = 100
-/** Nor do more than these count as empty, of those that are absent and of the others. */
+/** Maximum number of recorded empty fields, counted separately for omitted and for always-written fields. */
 const MAX_EMPTIED = 100
 const OBJECT_META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta'
 
@@ -97,13 +97,16 @@ export function withEmptied<T extends object>(
   return result as T
 }
 
-/** A member of its own, never one of a prototype. */
+/** Reads an own property, never an inherited one. */
 function member(value: unknown, name: string | number): unknown {
   if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name)) return undefined
   return (value as JsonObject)[name]
 }
 
-/** `holder` with another value at a path, of which everything but the last part is there. What is in `copies` is changed itself. */
+/**
+ * Returns `holder` with the value at `path` replaced. All parents on the path must exist. Objects in `copies` are
+ * mutated in place.
+ */
 function replaced(holder: object, path: Emptied['path'], at: number, value: unknown, copies: Set<unknown>): object {
   const copy: object = copies.has(holder) ? holder : Array.isArray(holder) ? holder.slice() : { ...holder }
   copies.add(copy)
@@ -132,7 +135,7 @@ class Run {
   readonly unknown: string[] = []
   emptied: Emptied[] | undefined
   private omitted = 0
-  /** Where we are: fields, list indexes, map keys. */
+  /** The current path: fields, list indexes and map keys. */
   private readonly path: (Slot | number | string)[] = []
   /** Within schema unions upstream decodes without strictness. */
   private lenient = 0
@@ -211,7 +214,7 @@ class Run {
     return never ? null : undefined
   }
 
-  /** Of the object itself, whose managers an empty list resets; that of a template is none. */
+  /** Whether this is the top-level metadata, where an empty list resets the managers, rather than a template's. */
   private isOwnMetadata({ info }: Plan): boolean {
     return info.name === OBJECT_META && this.path.length <= 1
   }
@@ -352,7 +355,7 @@ class Run {
 
   private schema(value: JsonObject, slot: Slot): JsonObject {
     this.lenient++
-    // The unions stand only within JSONSchemaProps itself.
+    // These unions occur only within JSONSchemaProps.
     const out = this.struct(value, slot.owner)
     this.lenient--
     return out
@@ -406,7 +409,7 @@ function elementZero(plan: Plan): unknown {
   }
 }
 
-/** Sorts in place; most maps come sorted. Integer-like keys stand first in any JavaScript object. */
+/** Sorts in place; most maps are already sorted. JavaScript objects always list integer-like keys first. */
 function sortKeys(keys: string[]): void {
   for (let i = 1; i < keys.length; i++) {
     if (keys[i - 1]! > keys[i]!) {

@@ -51,13 +51,16 @@ export function customListSchema(listKind: string, gvk: GroupVersionKind, dialec
   }
 }
 
-/** What version 2 does not know. */
+/** Keywords that OpenAPI v2 does not support. */
 const DROPPED: ReadonlySet<string> = new Set(['nullable', 'oneOf', 'anyOf', 'allOf', 'not'])
-/** What is published of a schema that kubectl, by version 2, is not to look into. */
+/** Keywords that are dropped from a v2 schema whose contents kubectl must not validate. */
 const CLOSED: ReadonlySet<string> = new Set([...DROPPED, 'items', 'properties'])
 const NONE: ReadonlySet<string> = new Set()
 
-/** A schema in a dialect: what version 2 cannot express becomes open; embedded objects get what every object has. */
+/**
+ * Converts a schema to a dialect. Constraints that v2 cannot express are dropped, and embedded resources get the
+ * standard object properties.
+ */
 function published(schema: SchemaProps, dialect: Dialect): Schema {
   const old = dialect.version === 2
   const open = schema[PRESERVE] === true

@@ -6,7 +6,7 @@
  */
 type Json = Readonly<Record<string, unknown>>
 
-/** A part of a version 3 document whose members come one by one. All but `paths` are in `components`. */
+/** A section of a v3 document whose members are generated one by one. All but `paths` are in `components`. */
 export type Section = 'paths' | 'schemas' | 'responses' | 'parameters' | 'securitySchemes'
 
 export interface MemberV3 {
@@ -17,7 +17,7 @@ export interface MemberV3 {
 
 const METHODS = ['get', 'put', 'post', 'delete', 'options', 'head', 'patch']
 
-/** What stands before a document's paths. */
+/** The fields of a v3 document that precede its paths. */
 export function headV3(document: Json): Json {
   const docs = externalDocs(document['externalDocs'])
   const { info } = document
@@ -25,9 +25,9 @@ export function headV3(document: Json): Json {
 }
 
 /**
- * All members of the version 3 document, section by section. Malformed members are left out.
- * @param most characters that schemas may come to that are repeated for each media type
- * @throws RangeError when they come to more, or when something is nested too deeply
+ * Yields all members of the v3 document, section by section. Malformed members are omitted.
+ * @param most maximum total characters of the schemas that are repeated for each media type
+ * @throws RangeError when that limit is exceeded, or when the nesting is too deep
  */
 export function* membersV3(document: Json, most: number): Generator<MemberV3> {
   const conversion = new Conversion(document, most)
@@ -88,7 +88,7 @@ class Conversion {
     return made(out, operation)
   }
 
-  /** The schema of a body, also of one that operations share: what it is in version 3 is no parameter. */
+  /** The schema of a body parameter, including a shared one. In v3, a body is not a parameter. */
   #body(parameter: Json): Json | undefined {
     const { $ref } = parameter
     let found: unknown = parameter
@@ -138,7 +138,7 @@ function securityScheme(scheme: Json): Json {
 }
 
 type Shape = 'schema' | 'list' | 'map' | 'data'
-/** What members of a schema hold that is more than a value. */
+/** The shapes of the schema members that hold more than a plain value. */
 const SHAPES: ReadonlyMap<string, Shape> = new Map([
   ...['items', 'additionalProperties', 'additionalItems', 'not'].map((name) => [name, 'schema'] as const),
   ...['allOf', 'anyOf', 'oneOf'].map((name) => [name, 'list'] as const),

@@ -21,7 +21,7 @@ export function quotaAppliesTo(quota: KubeObject, evaluator: Evaluator, object: 
   )
 }
 
-/** `old`: what is stored, for updates. */
+/** `old` is the stored object, for updates. */
 export function charge(
   quotas: readonly KubeObject[],
   evaluator: Evaluator,
@@ -43,7 +43,7 @@ export function charge(
   const more = old === undefined ? usage : increase(usage, evaluator.usage(old, now))
   const changed: KubeObject[] = []
   for (const quota of about) {
-    // What the quota was not about before counts in full.
+    // An object that the quota did not cover before is charged in full.
     const delta = old === undefined || quotaAppliesTo(quota, evaluator, old) ? more : usage
     const next = chargeOne(quota, delta)
     if (typeof next === 'string') return { refused: next }
@@ -63,10 +63,10 @@ function unready(quota: KubeObject, evaluator: Evaluator, object: KubeObject): s
   return `status unknown for quota: ${name}, resources: ${names.toSorted().join(',')}`
 }
 
-/** The quota afterwards; undefined when nothing changes, a text when it would be exceeded. */
+/** Returns the updated quota, undefined if nothing changes, or a message if the quota would be exceeded. */
 function chargeOne(quota: KubeObject, delta: Quantities): KubeObject | string | undefined {
   const { status } = quota
-  // A quota may have thousands of names; a write is about a few.
+  // A quota may have thousands of resource names, but a write affects only a few.
   const hard = named(status?.hard, delta)
   const used = named(status?.used, delta)
   const next = new Map<string, Quantity>()
@@ -102,7 +102,7 @@ function named(amounts: Readonly<Record<string, string>> | undefined, of: Quanti
   return quantities(found)
 }
 
-/** What is more than before. */
+/** Returns the amounts that increased, as differences. */
 function increase(now: Quantities, before: Quantities): Quantities {
   const out = new Map<string, Quantity>()
   for (const [name, amount] of now) {
@@ -113,7 +113,7 @@ function increase(now: Quantities, before: Quantities): Quantities {
   return out
 }
 
-/** As a status has amounts. */
+/** Formats amounts for a quota's status. */
 export function written(amounts: Quantities): Record<string, string> {
   return Object.fromEntries([...amounts].map(([name, amount]) => [name, formatQuantity(amount)]))
 }

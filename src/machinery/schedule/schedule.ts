@@ -1,29 +1,29 @@
 /**
  * Cron schedules as Kubernetes reads them: minute, hour, day of month, month, day of week; `*`, `?`, lists, ranges,
- * steps and names; `@hourly` and its kin, `@every 1h30m`; before all, for old objects, `TZ=` with a zone.
+ * steps and names; `@hourly` and similar macros, `@every 1h30m`; and, for old objects, a leading `TZ=` with a zone.
  */
 import { offsetAt } from './zone.ts'
 
-/** What each field allows, by its number. */
+/** The allowed values of each field. */
 interface Fields {
   readonly minute: Allowed
   readonly hour: Allowed
   readonly day: Allowed
   readonly month: Allowed
   readonly weekday: Allowed
-  /** The zone that the text names. */
+  /** The time zone that the schedule specifies. */
   readonly zone?: string
 }
 
 interface Allowed {
   readonly numbers: ReadonlySet<number>
-  /** `*`: days of the other field decide alone. */
+  /** Whether the field is `*`, in which case only the other day field decides. */
   readonly any: boolean
 }
 
 export type Schedule = { readonly fields: Fields } | { readonly every: number }
 
-/** `problem` is worded as clients know it. */
+/** `problem` is upstream's error message. */
 export type Parsed = { readonly schedule: Schedule } | { readonly problem: string }
 
 interface Bounds {
@@ -96,7 +96,7 @@ function field(text: string, bounds: Bounds): Allowed {
   return { numbers, any }
 }
 
-/** Adds what a range allows; whether it is `*`. */
+/** Adds the values of a range to `numbers`. Returns whether the range is `*`. */
 function range(text: string, bounds: Bounds, numbers: Set<number>): boolean {
   const [span = '', stepText, ...more] = text.split('/')
   const ends = span.split('-')
@@ -166,14 +166,14 @@ function every(text: string): number {
 const MINUTES = 60_000
 const HOURS = 60 * MINUTES
 const DAYS = 24 * HOURS
-/** What does not come within five years never comes. */
+/** A schedule that does not fire within five years is treated as never firing. */
 const HORIZON = 5 * 366 * DAYS
 
 /**
- * The first moment after `after` (milliseconds) whose local time the schedule allows; undefined when there is none in
- * five years. A local time that a change of clocks leaves out does not come that day, one that it repeats comes twice.
+ * Returns the first time after `after` (milliseconds) whose local time matches the schedule, or undefined if there is
+ * none within five years. A local time that a DST change skips does not fire that day; a repeated one fires twice.
  *
- * `zone`: an IANA name; one in the schedule itself goes first.
+ * `zone` is an IANA name. A zone in the schedule itself takes precedence.
  */
 export function nextTime(schedule: Schedule, after: number, zone = 'UTC'): number | undefined {
   if ('every' in schedule) return Math.floor(after / 1000) * 1000 + schedule.every
@@ -193,7 +193,7 @@ export function nextTime(schedule: Schedule, after: number, zone = 'UTC'): numbe
   return undefined
 }
 
-/** Milliseconds until the local time may be allowed; 0 when it is. Over a day: a change of clocks does not matter. */
+/** Milliseconds until the local time can next match, or 0 if it matches. Above one day, DST changes do not matter. */
 function untilAllowed({ minute, hour, day, month, weekday }: Fields, local: Date): number {
   if (!month.numbers.has(local.getUTCMonth() + 1)) {
     const last = new Date(Date.UTC(local.getUTCFullYear(), local.getUTCMonth() + 1, 0)).getUTCDate()

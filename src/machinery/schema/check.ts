@@ -1,4 +1,4 @@
-/** Validation by a structural schema, in the words of upstream's validator (go-openapi's, mapped to field errors). */
+/** Validates values against a structural schema, with upstream's messages (go-openapi's, mapped to field errors). */
 import { goFloat } from '../cel/go-format.ts'
 import { equalJson } from '../equality.ts'
 import type { FieldError } from '../field.ts'
@@ -12,8 +12,8 @@ import type { Data, SchemaProps } from './props.ts'
 import { Report } from './report.ts'
 
 /**
- * Says what is wrong with `value` at `path`. `old` is the value at the same place before an update, undefined if
- * there is none: what was wrong before and has not changed is let through.
+ * Reports the errors of `value` at `path`. `old` is the value at the same path before an update, if there was one.
+ * Errors in unchanged values are ignored (validation ratcheting).
  */
 export type Check = (value: unknown, old: unknown, path: string, errors: Report) => void
 
@@ -40,21 +40,21 @@ function typeOf(value: unknown): JsonType {
 
 const numeric = (value: unknown): number => (typeof value === 'number' ? value : Number(JSON.stringify(value)))
 
-/** What is checked: something that was written, or the default of a schema, of which upstream's validator knows less. */
+/** The value being checked: a written object, or a schema default, which upstream validates with different rules. */
 export type Use = 'written' | 'default'
 
-/** A check of one kind of value; undefined when a schema asks nothing of it. */
+/** The check for one type of value. Undefined if the schema has no constraints for that type. */
 type Part = Check | undefined
 
 function typeCheck(schema: SchemaProps, use: Use): Part {
-  // Upstream asks a default for no type where both fit, and for formats that it otherwise leaves out.
+  // For a default, upstream skips the int-or-string type check and applies formats that it otherwise ignores.
   const either = schema['x-kubernetes-int-or-string'] === true
   const wanted = !either ? schema.type : use === 'default' ? undefined : 'integer,string'
   if (wanted === undefined || wanted === '') return undefined
   const allowed = new Set(wanted.split(','))
   if (allowed.has('number')) allowed.add('integer')
   const nullable = schema.nullable === true
-  // A format is asked for first; where one stands, texts and lists pass for what is no number.
+  // The format is checked first. If one is set, strings and lists pass the type check for non-numeric types.
   const format = (use === 'default' ? schema.format : formatOf(schema)) || undefined
   const numeric = allowed.has('integer')
   return (value, _old, path, errors) => {
@@ -109,10 +109,10 @@ function countRunes(text: string): number {
   return count
 }
 
-/** Errors that upstream's validator gives without a place. */
+/** An error that upstream's validator reports without a field path. */
 const placeless = (message: string): FieldError => invalid('<nil>', '', message)
 
-/** What a number must be to be one of the type and format. */
+/** The range of numbers that the schema's type and format allow. */
 function rangeOf(schema: SchemaProps): { holds(n: number): boolean; name: string } | undefined {
   const { type, format } = schema
   if (type === 'integer') {
@@ -125,7 +125,7 @@ function rangeOf(schema: SchemaProps): { holds(n: number): boolean; name: string
   return undefined
 }
 
-/** A bound as it is told: to integers as one. */
+/** Formats a bound for a message: as an integer if both the bound and the value are integers. */
 const shownBound = (bound: number, n: number): string =>
   Number.isInteger(bound) && Number.isInteger(n) ? String(BigInt(bound)) : goFloat(bound)
 
@@ -139,7 +139,7 @@ function numberCheck(schema: SchemaProps): Part {
   return (value, _old, path, errors) => {
     const n = numeric(value)
     const say = (text: string) => errors.push(invalid(trim(path), value, body(path, text)))
-    // A bound that no value can have is told with each.
+    // A bound outside the format's range is reported for every value.
     const range = (what: string, one: number) => {
       if (inRange === undefined || inRange.holds(one)) return
       errors.push(placeless(`${what} value must be of type ${schema.type} ${inRange.name} in ${path}`))
@@ -170,7 +170,7 @@ function enumCheck(schema: SchemaProps): Part {
   const objects = values.filter((v) => typeof v === 'object')
   const shown = values.map((v) => (typeof v === 'string' ? v : JSON.stringify(v)))
   return (value, _old, path, errors) => {
-    // Upstream finds null in no list, also where it stands in it.
+    // Upstream never matches null against an enum, even if the enum lists null.
     if (value !== null && (scalars.has(value) || objects.some((v) => equalJson(v, value)))) return
     errors.push(notSupported(trim(path), value, shown))
   }
@@ -227,7 +227,7 @@ function objectCheck(schema: SchemaProps, root: boolean, use: Use): Part {
     }
     for (const { name, check } of checked) {
       if (!Object.hasOwn(data, name)) continue
-      // The type of an object that was written cannot be correlated.
+      // The apiVersion and kind of a written object have no old value to correlate with.
       const was = before === undefined || (root && TYPE.has(name)) ? undefined : own(before, name)
       check!(data[name], was, join(path, name), errors)
     }
@@ -280,7 +280,7 @@ function junctionCheck(schema: SchemaProps, use: Use): Part {
   }
 }
 
-/** The errors of the alternative that explains best why none holds. */
+/** Returns the errors of the alternative that best explains why none matches. */
 function best(alternatives: readonly SchemaProps[], value: unknown, found: readonly FieldError[][]): FieldError[] {
   return found[bestOf(alternatives, value)]!
 }
@@ -288,9 +288,9 @@ function best(alternatives: readonly SchemaProps[], value: unknown, found: reado
 const pass: Check = () => undefined
 
 /**
- * The check of a schema, undefined when everything is right. It throws for a pattern that is none.
+ * Compiles a schema's check. Returns undefined if every value is valid, and throws for an invalid pattern.
  *
- * @param root what is checked is a whole object
+ * @param root whether the checked value is a whole object
  */
 export function compileCheck(schema: SchemaProps, use: Use, root = false): Check | undefined {
   const type = typeCheck(schema, use)
@@ -316,7 +316,7 @@ export function compileCheck(schema: SchemaProps, use: Use, root = false): Check
     const before = list.length
     check(value, old, path, errors)
     if (junction !== undefined) errors.tellOnce(before)
-    // What was wrong already and did not change passes: a schema may be tightened after objects exist.
+    // An invalid but unchanged value passes, because a schema may be tightened after objects exist.
     if (list.length > before && old !== undefined && unchanged(schema, value, old, errors.same)) list.length = before
   }
 }

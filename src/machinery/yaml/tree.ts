@@ -1,8 +1,8 @@
 /**
- * The tree of a YAML document, built as libyaml and go-yaml build theirs, with their errors.
+ * Parses a YAML document into a tree like libyaml and go-yaml do, with the same errors.
  *
- * libyaml takes other documents than the specification, and its errors are what clients see. `testdata/answers.json`
- * holds what a real kube-apiserver said of 124 documents.
+ * libyaml accepts different documents than the specification does, and clients see its errors. `testdata/answers.json`
+ * holds a real kube-apiserver's responses to 124 documents.
  */
 import { YamlError } from './error.ts'
 import { Scanner, type Bare, type Token } from './scanner.ts'
@@ -20,14 +20,14 @@ export interface AliasNode {
 interface Tagged {
   readonly line: number
   readonly anchor?: string
-  /** Whole, such as `tag:yaml.org,2002:str`. */
+  /** The fully resolved tag, such as `tag:yaml.org,2002:str`. */
   readonly tag?: string
 }
 
 export interface ScalarNode extends Tagged {
   readonly kind: 'scalar'
   readonly text: string
-  /** Not in quotes, and no block. */
+  /** Whether the scalar is neither quoted nor a block scalar. */
   readonly plain: boolean
 }
 
@@ -41,15 +41,15 @@ export interface MappingNode extends Tagged {
   readonly items: readonly { readonly key: Node; readonly value: Node }[]
 }
 
-/** What `go-yaml`'s reader refuses. */
+/** Control characters that `go-yaml`'s reader rejects. */
 // oxlint-disable-next-line no-control-regex
 const CONTROL = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f\x80-\x84\x86-\x9f\ufffe\uffff]/
 
 /**
- * Reads the first document of a text.
+ * Reads the first YAML document of a string.
  *
- * @param maxDepth of collections in each other
- * @returns its root, undefined when there is none; and whether something follows it
+ * @param maxDepth maximum nesting depth of collections
+ * @returns the root node (undefined if there is no document) and whether more input follows
  * @throws YamlError
  */
 export function readDocument(
@@ -86,7 +86,7 @@ class Parser {
 
   document(): { root: Node | undefined; more: boolean } {
     const root = this.root()
-    // Many files end in a separator, with nothing behind it.
+    // Many files end with a document separator that nothing follows.
     const ends: readonly Type[] = ['document end', 'document start']
     while (ends.includes(this.next())) this.tokens.take()
     return { root, more: this.next() !== 'stream end' }
@@ -136,7 +136,7 @@ class Parser {
     return this.tokens.peek().type
   }
 
-  /** What a parser says of the next token. */
+  /** Creates a parser error at the next token. */
   private wrong(problem: string): YamlError {
     return new YamlError(problem, this.tokens.peek().start.line)
   }
@@ -207,7 +207,7 @@ class Parser {
   /** The line of the indicator before a value that is left out. */
   private last = 0
 
-  /** Takes an indicator. */
+  /** Consumes an indicator. */
   private pass(): void {
     this.last = this.tokens.take().start.line
   }
@@ -252,7 +252,7 @@ class Parser {
     return this.item(block, block, ...ends)
   }
 
-  /** Passes the comma before an item that is not the first; false at the end. */
+  /** Consumes the comma before each item except the first. Returns false at the end of the collection. */
   private more(items: readonly unknown[], end: ']' | '}'): boolean {
     if (items.length > 0 && this.next() !== end) {
       if (this.next() !== ',') throw this.wrong(`did not find expected ',' or '${end}'`)

@@ -11,7 +11,7 @@ interface Condition {
   readonly observedGeneration: number
 }
 
-/** Those that are told take the place of what stood there; the time changes with the status only. */
+/** Replaces conditions of the same type with the given ones. The transition time changes only with the status. */
 export function withConditions<C extends Condition>(
   before: readonly C[],
   told: readonly (readonly [type: C['type'], status: C['status'], reason: string, message: string])[],

@@ -46,7 +46,7 @@ export interface PackedOptions {
   /** Returns the access to a tenant's pods on the host. */
   connections(stateId: StateId): HostPodAccess
   /**
-   * The egress policy of tenants' API servers. See {@link SENSITIVE} for the addresses that are denied unless allowed
+   * The egress policy of tenants' API servers. See {@link SENSITIVE_RANGES} for the addresses that are denied unless allowed
    * here.
    * @default this machine and cloud metadata services are denied
    */

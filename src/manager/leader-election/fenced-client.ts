@@ -1,9 +1,9 @@
 /**
- * A client whose writes happen within the manager's tenure only.
+ * A client that writes only while the manager is the leader.
  *
- * Who wakes from a pause writes nothing: two clocks are looked at when a request gets its connection. One of them goes
- * on while the machine sleeps, nobody sets the other (`elector.ts`). `test/manager/leader-election.test.ts` pauses holders at
- * random and reads the host's audit log.
+ * A process that resumes after a suspension writes nothing, because two clocks are checked when a request gets its
+ * connection. One clock advances while the machine sleeps, and the other cannot be adjusted (`elector.ts`).
+ * `test/manager/leader-election.test.ts` suspends leaders at random and checks the host's audit log.
  */
 import type { Client } from '../../client/contract.ts'
 import { ClientMiddleware, type Write } from '../../client/middleware/base.ts'

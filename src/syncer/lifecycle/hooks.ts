@@ -70,7 +70,7 @@ export interface ToTenantHooks {
   ): Promise<undefined> | undefined
   /** Called when the host object is being deleted and the tenant object is not. */
   onHostDeleting?(session: Session, object: KubeObject, host: KubeObject): Promise<void>
-  /** Applies `Upward.bind`. Resolves to false if the object must not be bound, which ends the sync. */
+  /** Applies `TenantUpdate.bind`. Resolves to false if the object must not be bound, which ends the sync. */
   bind?(session: Session, object: KubeObject, host: KubeObject, node: string): Promise<boolean>
   /** Called before a host Event about `host` is copied to the tenant. */
   beforeEventCopy?(session: Session, event: KubeObject, host: KubeObject): Promise<void> | undefined

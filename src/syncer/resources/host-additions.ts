@@ -63,7 +63,7 @@ function formatRecord(kind: SyncedKind, body: unknown): string {
   return '[0,""]'
 }
 
-/** The annotation is on the host, where anybody may have edited it. */
+/** The annotation is on the host object, where another writer may have changed it. */
 function parseRecord({ metadata }: KubeObject): readonly [depth: number, fingerprint: unknown] | undefined {
   const text = metadata.annotations?.[FIELDS_ANNOTATION]
   if (text === undefined) return undefined

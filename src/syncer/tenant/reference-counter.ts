@@ -1,4 +1,4 @@
-/** Counts references, to tell which objects at least one pod or other user refers to. */
+/** Counts references to find the objects that at least one pod or other consumer uses. */
 export class ReferenceCounter {
   readonly #byUser = new Map<string, ReadonlySet<string>>()
   readonly #count = new Map<string, number>()

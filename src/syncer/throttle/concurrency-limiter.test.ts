@@ -47,7 +47,7 @@ test('ConcurrencyLimiter admits at most the limit, in order of arrival', async (
   assert.deepEqual(order, [0, 1])
   assert.equal(l.inFlight, 2)
   l.release(1, true, 'x')
-  // Nobody slips in before the one who waits.
+  // A new caller does not overtake a waiting one.
   void l.acquire().then(() => order.push(9))
   await settled()
   assert.ok(l.inFlight <= 2)

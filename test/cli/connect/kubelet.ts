@@ -1,4 +1,4 @@
-/** Runs test/clients/kubelet: Kubernetes' streaming server, and a web page that stands in for a pod. */
+/** Runs test/clients/kubelet: Kubernetes' streaming server, and a web page that simulates a pod. */
 import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -99,7 +99,7 @@ export class ProjectRunner implements Disposable {
 
   /** Deletes everything. kubectl's output for an object depends on how far its namespace's deletion has progressed. */
   async remove(): Promise<void> {
-    // No namespace ends while an API is registered that nobody serves.
+    // Namespace deletion blocks while an APIService is registered but unavailable.
     await this.#kubectl.run(`delete ${named('metrics', this.#manifests)}`, PATIENT)
     const all = together(this.#manifests)
     await Promise.all(all.map((words) => this.#kubectl.try(`delete --ignore-not-found ${words}`, PATIENT)))

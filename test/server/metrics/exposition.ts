@@ -3,20 +3,20 @@
 export interface Family {
   readonly name: string
   readonly type: string
-  /** `STABLE`, `BETA`, `ALPHA`, or '' of libraries. */
+  /** `STABLE`, `BETA`, `ALPHA`, or '' for metrics of libraries. */
   readonly stability: string
   readonly samples: readonly Sample[]
 }
 
 export interface Sample {
-  /** The family's, with `_bucket`, `_sum` or `_count` where it is a part of one. */
+  /** The family's name, with the suffix `_bucket`, `_sum` or `_count` if the sample has one. */
   readonly name: string
   readonly labels: Readonly<Record<string, string>>
   /** As written. */
   readonly value: string
 }
 
-/** @throws Error for what is no exposition */
+/** @throws Error for input that is not in the exposition format */
 export function readExposition(text: string): ReadonlyMap<string, Family> {
   const families = new Map<string, { name: string; type: string; stability: string; samples: Sample[] }>()
   let family: { name: string; type: string; stability: string; samples: Sample[] } | undefined
@@ -82,7 +82,7 @@ function sameSet(a: Sample, b: Sample): boolean {
   )
 }
 
-/** What counters and the counts of histograms grew by, by series. */
+/** The increase of each counter and histogram count, by series. */
 export function growth(before: ReadonlyMap<string, Family>, after: ReadonlyMap<string, Family>): Map<string, number> {
   const grown = counts(after)
   for (const [series, value] of counts(before)) {
@@ -107,7 +107,7 @@ function counts(families: ReadonlyMap<string, Family>): Map<string, number> {
   return out
 }
 
-/** What all of them have in common: the smallest growth of each series that grew in all. */
+/** The smallest increase of each series that increased in every run. */
 export function findMinimumGrowth(all: readonly ReadonlyMap<string, number>[]): Map<string, number> {
   const out = new Map<string, number>()
   for (const [series, first] of all[0] ?? []) {
@@ -118,7 +118,7 @@ export function findMinimumGrowth(all: readonly ReadonlyMap<string, number>[]): 
   return out
 }
 
-/** One growth without what another explains. */
+/** Subtracts the increases in `own` from those in `grown`. */
 export function without(grown: ReadonlyMap<string, number>, own: ReadonlyMap<string, number>): Map<string, number> {
   const out = new Map<string, number>()
   for (const [series, value] of grown) {

@@ -6,12 +6,12 @@ import { findMinimumGrowth, shapes } from './exposition.ts'
 export const shapesFile = new URL('shapes.txt', import.meta.url)
 export const countsFile = new URL('counts.txt', import.meta.url)
 
-/** Of Go, of etcd and its client. */
+/** Metrics of the Go runtime, etcd and its client. */
 const FOREIGN = /^(?:go|grpc|etcd)_/
-/** What the real server counts of its own loops, and of time that passes. */
+/** Metrics that the real server's background loops or the passage of time change. */
 const RESTLESS =
   /^(?:go|grpc|etcd|rest_client|process|workqueue|informer|watch_cache|registered_metrics|apiserver_(?:watch_cache|storage|selfrequest|init_events|request_(?:filter|timestamp)|flowcontrol_(?:priority|demand|read_vs|watch_count)|watch_events_dispatch|cel_|webhooks_x509))|"leases"|"limitranges"/
-/** What it counts of its own requests too: one is ours. */
+/** Series that also count the real server's own requests. Exactly one increment is the test's. */
 const SHARED = /priority_level="exempt"|result="(?:success|allowed)"|username="other"/
 
 export interface Golden {

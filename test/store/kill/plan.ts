@@ -3,7 +3,7 @@
 export const ranges = ['one', 'two', 'three', 'four']
 export const writersOfRange = 16
 
-/** The one key of a writer in a round; nobody else touches it. */
+/** The key of a writer in a round. No other writer uses it. */
 export function keyOf(round: number, writer: number): string {
   return `core/configmaps/round-${round}/w${writer}`
 }

@@ -8,7 +8,7 @@ import type { Machine } from './machine.ts'
 /** The kubelet must get these settings from the cluster's ConfigMap `kubelet-config`, as on a user's node. */
 const CLUSTER_SETTINGS = new Set(['authentication', 'authorization', 'clusterDNS', 'clusterDomain'])
 
-/** Stands in for the kubelet's systemd unit, which a test machine lacks: it starts the kubelet with kubeadm's files. */
+/** Replaces the kubelet's systemd unit, which a test machine lacks: it starts the kubelet with kubeadm's files. */
 const KUBELET_UNIT = `
 until [ -s /var/lib/kubelet/kubeadm-flags.env ]; do sleep 0.2; done
 . /var/lib/kubelet/kubeadm-flags.env

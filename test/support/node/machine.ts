@@ -13,8 +13,8 @@ import type { Launcher } from '../processes.ts'
 import { childOf } from './proc.ts'
 
 /**
- * What a kubelet sets on its machine. These belong to all machines of a kernel: a file with the wanted value lies over each,
- * and nobody writes the real one.
+ * The sysctls that a kubelet sets. All test machines share one kernel, so a file with the expected value is mounted
+ * over each, and the real value is never written.
  */
 const KERNEL = {
   'vm/overcommit_memory': 1,

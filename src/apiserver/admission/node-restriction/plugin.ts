@@ -14,7 +14,7 @@ import { checkToken } from './token.ts'
 const PREFIX = 'system:node:'
 const GROUP = 'system:nodes'
 
-/** The node that a user is. Undefined for everybody else. */
+/** Returns the node name of a node identity, or undefined for any other user. */
 function nodeOf({ name, groups }: UserInfo): string | undefined {
   return name.startsWith(PREFIX) && groups.includes(GROUP) ? name.slice(PREFIX.length) : undefined
 }

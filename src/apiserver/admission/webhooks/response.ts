@@ -34,7 +34,7 @@ export interface ExpectedResponse {
   readonly mutating: boolean
 }
 
-/** @throws DecodeError for values of wrong types; InvalidAnswer */
+/** @throws DecodeError for values of wrong types; InvalidResponseError */
 export function parseWebhookResponse(review: Json, { uid, version, mutating }: ExpectedResponse): WebhookResponse {
   const kind = text(review, 'kind', 'AdmissionReview.kind')
   const apiVersion = text(review, 'apiVersion', 'AdmissionReview.apiVersion')

@@ -25,13 +25,13 @@ const EXPIRED = 'The resourceVersion for the provided list is too old.'
 const EXPIRED_PAGE =
   'The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue parameter, or use the continue token in this response to retrieve the remainder of the results. Continuing with the provided token results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was returned and now may show up in the list.'
 
-/** What is to be on a page. */
+/** The parameters of one page. */
 interface Page {
   readonly call: Call
   readonly range: Range
   readonly resource: ServedResource
   readonly selection: Selection
-  /** That all keys have. */
+  /** The common prefix of all keys. */
   readonly prefix: string
   /** @default all */
   readonly limit?: number | undefined
@@ -47,7 +47,7 @@ export async function listObjects(core: Core, call: Call, target: Target, query:
   const { resource } = target
   const selection = compileSelection(resource, query)
   const asked = parseResourceVersion(query.resourceVersion)
-  // As upstream: what may come from any time comes whole.
+  // As upstream, a list with resourceVersion=0 ignores the limit.
   const complete = asked === 0 && (query.continue ?? '') === ''
   const limit = query.limit !== undefined && query.limit > 0 && !complete ? query.limit : undefined
   const prefix = scopeOf(resource, target.namespace, selection)
@@ -61,7 +61,7 @@ export async function listObjects(core: Core, call: Call, target: Target, query:
     return listed({ ...first, revision: token.revision === -1 ? undefined : token.revision, start: token.start })
   }
   if (asked !== undefined && asked > core.range.revision) {
-    // Upstream waits in its cache, which events have none of.
+    // Upstream waits in its watch cache, and Events have no watch cache.
     if (resource.prefix === 'core/events/') throw errors.tooLargeResourceVersion(asked, core.range.revision)
     await reach(core.range, asked, call.signal)
   }
@@ -134,7 +134,7 @@ async function whole(page: Page): Promise<Listed> {
   return { entries, resourceVersion, continue: token, remainingItemCount: result.remaining }
 }
 
-/** Selectors read every object: others may come between. */
+/** Selectors read every object, so the scan yields to other requests. */
 async function selected(page: Page): Promise<Listed> {
   const { call, resource, selection, prefix, limit } = page
   const entries: Entry[] = []

@@ -6,17 +6,17 @@ import { errors } from '../../../machinery/status.ts'
 import type { PortPool, ServiceIps } from './ip-pool.ts'
 import { TAKEN } from './ip-pool.ts'
 
-/** What was taken for one write. Exactly one of `commit` and `revert` takes effect: the first that is called. */
+/** The allocations of one write. Only the first call of `commit` or `revert` takes effect. */
 export interface Reservation {
   /** Requests the remaining allocations from the host cluster, once the object is valid. @throws StatusError */
   ask?(call: Call): Promise<void>
-  /** The write happened, at this revision: what it no longer needs is free. */
+  /** Confirms the write at this revision, and frees the values that the Service no longer needs. */
   commit(revision: number): void
-  /** The write did not happen: what it took is free. */
+  /** Frees the allocations of a write that did not happen. */
   revert(): void
 }
 
-/** Where a cluster's addresses and node ports come from. */
+/** The pools of a cluster's Service IPs and node ports. */
 export interface Pools {
   readonly ips: ServiceIps
   readonly ports: PortPool
@@ -27,7 +27,7 @@ function dummyPort(named: ReadonlySet<number>): number {
   return (named.size === 0 ? 32_768 : Math.max(0, ...named)) + 1
 }
 
-/** Takes from the pools and remembers what it took. */
+/** Allocates from the pools and records each allocation. */
 export class AllocationDraft implements Reservation {
   readonly #pools: Pools
   readonly #name: string
@@ -37,7 +37,7 @@ export class AllocationDraft implements Reservation {
   readonly #freeIps: string[] = []
   readonly #freePorts: number[] = []
 
-  /** `dryRun`: ports are not taken; one that is named must be free only, wherever it lies. As upstream has it. */
+  /** As upstream, a `dryRun` allocates no ports. A specified port only has to be free, even if it is out of range. */
   constructor(pools: Pools, name: string, dryRun: boolean) {
     this.#pools = pools
     this.#name = name

@@ -1,10 +1,10 @@
 /**
- * The seam where an object changes its API version. Objects under one prefix are stored in one version; the others
+ * Converts objects between API versions. All objects under one prefix are stored in one version, and the other versions
  * are views of it.
  *
- * Custom resources are worked on in the version that they are written in: admission, validation, generation and
- * managers see what the client sent. The last step before the store is the conversion to the storage version; the first
- * of a read is the way back.
+ * A custom resource is processed in the version of the request: admission, validation, generation and field management
+ * see the object as the client sent it. A write converts to the storage version as its last step, and a read converts
+ * from it as its first.
  */
 import type { Call, ServedResource, StoredObject } from '../../contract.ts'
 import { objectOf } from '../../contract.ts'
@@ -48,7 +48,7 @@ export function convert(object: KubeObject, to: string): KubeObject {
 
 const heads = new WeakMap<ServedResource, Buffer>()
 
-/** How stored bytes begin when they are in this version. */
+/** The prefix of stored bytes that are in this version. */
 function headOf(served: ServedResource): Buffer {
   let head = heads.get(served)
   if (head === undefined) {
@@ -63,14 +63,14 @@ function headOf(served: ServedResource): Buffer {
 const views = new WeakMap<Entry, Map<string, Entry>>()
 
 /**
- * The entry as this resource's version shows it: the entry itself when it is stored so. Where a webhook converts,
- * `converted` (custom-views.ts) has been waited for.
+ * Returns the entry in this resource's version, or the entry itself if it is stored in that version. With a conversion
+ * webhook, the caller must await `converted` (custom-views.ts) first.
  */
 export function viewEntry(entry: Entry, served: ServedResource): Entry {
   return served.custom === undefined ? versionEntry(entry, served) : customView(entry, served, served.custom)
 }
 
-/** As {@link viewEntry}; what a webhook would have to convert first is shown as it is stored. */
+/** Like {@link viewEntry}, but returns the stored form if a webhook conversion is missing. */
 export function getCachedView(entry: Entry, served: ServedResource): Entry {
   return served.custom === undefined ? versionEntry(entry, served) : getCachedCustomView(entry, served, served.custom)
 }

@@ -40,7 +40,7 @@ export function typedOf(resource: ServedResource, object: KubeObject): Typed {
 
 const empties = new WeakMap<ServedResource, KubeObject>()
 
-/** The object of a kind that holds nothing, as Go writes it. Shared: it must not change. */
+/** The empty object of a kind, as Go serializes it. The result is shared and must not be mutated. */
 export function emptyOf(resource: ServedResource): KubeObject {
   let empty = empties.get(resource)
   if (empty === undefined) {
@@ -71,8 +71,8 @@ class Unconverted extends Error {
 const MAX_CONVERSIONS = 64
 
 /**
- * Runs `work`, which may want to see objects in the other served versions of their kind. Where a webhook converts, it
- * runs again, as often as something is missing: it must be pure. A promise only then.
+ * Runs `work`, which may need objects in other served versions of their kind. With a conversion webhook, `work` is
+ * rerun after each missing conversion, so it must be pure. Only then is the result a promise.
  * @throws StatusError 500 when the webhook fails
  */
 export function inVersions<T>(
@@ -134,22 +134,22 @@ export function trackingOf(
     subresource,
     versions,
     ignored: () => trackedFilter(resource, subresource),
-    // Upstream keeps no time of updates of a Scale: its managers are those of another kind.
+    // Upstream records no time for Scale updates, because their managers belong to another kind.
     now: subresource === 'scale' ? undefined : timestamp(core.now()),
   }
 }
 
-/** metadata.managedFields: what the object of a write names, and what is stored. */
+/** The metadata.managedFields of the written object and of the stored object. */
 export interface Named {
   readonly written: readonly unknown[] | undefined
   readonly stored: readonly unknown[] | undefined
-  /** What was empty in the object as it came. */
+  /** The fields that were empty in the request. */
   readonly emptied?: readonly Emptied[] | undefined
 }
 
 /**
- * managedFields after a write that is no apply: `object` in the resource's version, after defaults. `old` is undefined
- * for a create. What cannot be walked keeps the managers that are stored.
+ * Computes managedFields after a write other than an apply. `object` is defaulted and in the resource's version, and
+ * `old` is undefined for a create. If the object does not fit the schema, the stored managers are kept.
  */
 export function trackWrite(
   core: Versioned,
@@ -165,7 +165,7 @@ export function trackWrite(
     return trackMany(core, call, target, object, old, named)
   const { stored } = named
   const sent = resetsManagers(named.emptied) ? [] : named.written
-  // Most writes bring what they read.
+  // Most clients send back the managedFields that they read.
   const written = equalJson(sent, stored) ? undefined : sent
   const managers = managersFor(stored, written, subresource)
   // An object that was stored without managed fields stays so until the first apply.
@@ -233,7 +233,7 @@ export function setManagers(meta: ObjectMeta, list: readonly unknown[] | undefin
   else meta.managedFields = list as unknown[]
 }
 
-/** Whether two lists differ in nothing but times. */
+/** Whether two managedFields lists are equal apart from their timestamps. */
 export function* sameManagers(a: readonly unknown[] | undefined, b: readonly unknown[] | undefined): Steps<boolean> {
   if (a === b) return true
   if (a === undefined || b === undefined || a.length !== b.length) return false

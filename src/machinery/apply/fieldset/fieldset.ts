@@ -1,13 +1,14 @@
 /**
- * Sets of field paths as a persistent trie. A set never changes: what an operation leaves alone is shared with its
- * operands, and an operation that changes nothing returns its operand, so that identity answers most questions.
+ * Sets of field paths as a persistent trie. Sets are immutable and share unchanged subtrees. An operation that changes
+ * nothing returns its operand, so most comparisons are identity checks.
  *
- * Invariants: nodes are sorted without repeats; a node is a member, or has children, or both; children are never empty.
+ * Invariants: nodes are sorted without duplicates; a node is a member, or has children, or both; children are never
+ * empty.
  */
 import type { PathElement } from '../element.ts'
 import { compareElements, fieldElement } from '../element.ts'
 
-/** One path element within a set: whether the path that ends here is a member, and what lies below. */
+/** One path element within a set: whether the path that ends here is a member, and its children. */
 export interface FieldNode {
   readonly element: PathElement
   readonly member: boolean
@@ -80,7 +81,7 @@ export class FieldSet {
     return same ? this : fromNodes(out)
   }
 
-  /** Members of this set that are no members of `other`. What lies below a member of `other` stays. */
+  /** The members of this set that are not in `other`. Descendants of a member of `other` are kept. */
   difference(other: FieldSet): FieldSet {
     return subtract(this, other, false)
   }
@@ -112,7 +113,7 @@ export class FieldSet {
     return true
   }
 
-  /** Every member: first those of a level, then what lies below, as upstream lists them. */
+  /** Yields every member in upstream's order: the members of a level first, then their descendants. */
   *paths(prefix: readonly PathElement[] = []): Generator<readonly PathElement[]> {
     for (const { element, member } of this.nodes) if (member) yield [...prefix, element]
     for (const { element, children } of this.nodes)

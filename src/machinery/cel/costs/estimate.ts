@@ -1,6 +1,6 @@
 /**
- * The most that an expression can cost, from the limits of the declared types: cel-go's and Kubernetes' rules. What has
- * no limit costs infinitely much.
+ * Estimates the worst-case cost of an expression from the limits of the declared types, by cel-go's and Kubernetes'
+ * rules. An unbounded value has infinite cost.
  */
 import type { Steps } from '../../schema/steps.ts'
 import type { Call, Comprehension, Expr, Select } from '../syntax/ast.ts'
@@ -21,7 +21,7 @@ interface Entries {
   readonly value: Range
 }
 
-/** A declared part of a variable, and how many steps lead to it. */
+/** A declared part of a variable, and the length of its path. */
 interface Place {
   readonly type: CelType | undefined
   readonly steps: number
@@ -55,7 +55,7 @@ class Estimator {
     this.#variables = variables
   }
 
-  /** The cost of what has no parts. */
+  /** The cost of an expression without subexpressions. */
   #leaf(e: Expr): Range | undefined {
     return e.kind === 'literal' ? ZERO : e.kind === 'ident' ? this.#named(e, e.name) : undefined
   }
@@ -90,7 +90,7 @@ class Estimator {
     }
   }
 
-  /** What all cost together, and the size of any. */
+  /** The total cost of the expressions, and a size range that covers each of them. */
   *#all(list: readonly Expr[]): Steps<readonly [cost: Range, size: Range]> {
     let cost = ZERO
     let size: Range | undefined
@@ -109,7 +109,7 @@ class Estimator {
   #named(e: Expr, name: string): Range {
     const local = this.#local(name)
     const plain = name.startsWith('.') ? name.slice(1) : name
-    // Upstream takes all names for the root, those of types too.
+    // Upstream resolves every unknown name, even a type name, to the root.
     const type = this.#variables.get(plain) ?? this.#variables.get('self')
     this.#put(e, local === undefined ? { type, steps: 1 } : local.place)
     return ONE
@@ -135,7 +135,7 @@ class Estimator {
     return this.#places.get(e)
   }
 
-  /** What is known of a size; undefined when nothing is. */
+  /** The known size range of an expression, or undefined. */
   #size(e: Expr): Range | undefined {
     const known = this.#sizes.get(e)
     if (known !== undefined) return known
@@ -225,16 +225,16 @@ class Estimator {
     return { ...estimate, cost: plus(estimate.cost, ...costs) }
   }
 
-  /** A loop's variable: the keys or the values of what it goes through. */
+  /** A comprehension variable: the keys or the values of the iterated container. */
   #variable(name: string, over: Expr, part: 'key' | 'value' | 'single'): Local {
     const entries = this.#entriesOf(over)
     const list = entries?.list ?? over.type!.kind === 'list'
     const keys = part === 'key' || (part === 'single' && !list)
     const place = this.#placeOf(over)
-    // Upstream's two paths share their memory when there is room left in it, and the second overwrites the first.
+    // Upstream's two paths share a backing array if it has spare capacity, and the second overwrites the first.
     const shared = part === 'key' && place !== undefined && !Number.isInteger(Math.log2(place.steps))
     const path = keys && !shared ? (list ? '@indices' : '@keys') : list ? '@items' : '@values'
-    // Items of what is no part of a variable are measured as if they were the root.
+    // Items of a container that is not part of a variable are sized as if they were the root.
     const inner = place === undefined ? { type: this.#variables.get('self'), steps: 1 } : step(place, path)
     return { name, place: inner, size: keys ? entries?.key : entries?.value, entries: undefined }
   }

@@ -7,7 +7,7 @@ import { RegexTest } from './matches.ts'
 import { Failure } from '../values.ts'
 
 const MAX_PATTERNS = 1000
-/** Longer patterns are compiled anew: they are rare, and would fill the memory. */
+/** Longer patterns are not cached: they are rare and would use too much memory. */
 const MAX_KEPT = 1000
 
 /** Instructions of all compiled programs. A pattern of a few characters can have thousands. */
@@ -62,7 +62,7 @@ export class Regex {
     let at = 0
     let last = -1
     while (at <= text.length && (limit < 0 || matches.length < limit)) {
-      // The search begins anew each time, and makes a text.
+      // Each iteration restarts the search and allocates a string.
       c.labour(30)
       const found = finder.find(c, text, at)
       if (found === undefined) break

@@ -1,4 +1,4 @@
-/** From text to a syntax tree. Macros are expanded here, as upstream does. */
+/** Parses a CEL expression into a syntax tree. Macros are expanded here, as upstream does. */
 import type { Steps } from '../../schema/steps.ts'
 import type { Entry, Expr, FieldInit } from './ast.ts'
 import { NONE } from './ast.ts'
@@ -11,11 +11,11 @@ import { MacroError } from './macros.ts'
 import { unescapeBytes, unescapeString } from './unescape.ts'
 import { Bytes, Double, MAX_INT, MAX_UINT, MIN_INT, Uint, normal } from '../values.ts'
 
-/** Code points of an expression. */
+/** Maximum length of an expression in code points. */
 const MAX_LENGTH = 100_000
-/** Tokens of which parsing is a step of its own. */
+/** Token count from which parsing takes a separate step. */
 const LONG = 1000
-/** How deep a rule of the grammar may be within itself. */
+/** Maximum recursion depth of a grammar rule. */
 const MAX_DEPTH = 250
 
 const RESERVED: ReadonlySet<string> = new Set(
@@ -42,7 +42,7 @@ const PRODUCTS: ReadonlyMap<TokenType, string> = new Map([
   ['%', '_%_'],
 ])
 
-/** Signs that may follow a closed bracket wherever it stands. */
+/** Tokens that may follow a closing bracket in any context. */
 const FOLLOWS: ReadonlySet<TokenType> = new Set('== != in < <= >= > && || [ . - ? + * / %'.split(' '))
 
 class SyntaxProblem extends Error {
@@ -88,7 +88,7 @@ class Parser {
   #calcs = 0
   #members = 0
   #deepest = 0
-  /** What else may stand where an operand is expected next. */
+  /** Additional tokens that are valid where the next operand is expected. */
   #also = ''
 
   constructor(tokens: readonly Token[], macros: ReadonlyMap<string, Macro>, issues: Issue[]) {
@@ -404,7 +404,7 @@ class Parser {
     return this.#call(open.pos, full, undefined, this.#args())
   }
 
-  /** Where the brace of `a.b.C{` is; undefined when the names here are no such thing. */
+  /** The position of the brace in `a.b.C{`, or undefined if the next tokens do not start a struct literal. */
   #structEnd(): number | undefined {
     for (let i = this.#at; this.#tokens[i]?.type === 'identifier'; i += 2) {
       const next = this.#tokens[i + 1]?.type
@@ -521,12 +521,12 @@ function quote(token: Token): string {
   return token.text.replaceAll('\n', '\\n').replaceAll('\r', '\\r').replaceAll('\t', '\\t')
 }
 
-/** Signs in the order of upstream's grammar. */
+/** Punctuation tokens in the order of upstream's grammar. */
 const SIGNS = ["'['", "']'", "'{'", "'}'", "'('", "')'", "'.'", "','", "'-'", "'!'", "'?'"]
 const OPERAND_SIGNS: ReadonlySet<string> = new Set(["'['", "'{'", "'('", "'.'", "'-'", "'!'"])
 const WORDS = "'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER"
 
-/** What an operand may start with, and what else may stand there. */
+/** Lists the tokens that can start an operand, plus those in `also`. */
 function operands(also: string): string {
   const more = new Set(also.split(' '))
   return `{${SIGNS.filter((sign) => OPERAND_SIGNS.has(sign) || more.has(sign)).join(', ')}, ${WORDS}}`

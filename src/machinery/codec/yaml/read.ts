@@ -49,7 +49,7 @@ function parse<T>(read: (text: string, maxDepth: number) => T, text: string): T 
   }
 }
 
-/** More duplicates than this are not told. */
+/** Maximum number of duplicate keys that are reported. */
 const MAX_DUPLICATES = 100
 
 /** One text for all keys that stand more than once, as go-yaml's strict decoding words it. */
@@ -58,7 +58,7 @@ function duplicateKeys(found: readonly { readonly line: number; readonly key: st
   return `yaml: unmarshal errors:${texts.join('')}`
 }
 
-/** Builds JSON from the tree; every use of an anchor is built anew. */
+/** Builds JSON from the tree. Every use of an anchor gets its own copy. */
 class Composer {
   /** Keys that stood before in the same mapping, as Go shows them, with the line of their value. */
   readonly duplicates: { readonly line: number; readonly key: string }[] = []

@@ -120,7 +120,7 @@ function* validate(object: KubeObject, old: KubeObject | undefined, mutating: bo
   return out
 }
 
-/** Reviews, which webhooks never see: a mistake would lock everybody out. */
+/** Review resources are never sent to webhooks, because a faulty webhook would lock out all users. */
 const EXCLUDED: ReadonlySet<string> = new Set([
   'selfsubjectreviews.authentication.k8s.io',
   'tokenreviews.authentication.k8s.io',

@@ -1,4 +1,4 @@
-/** What Deployments, ReplicaSets and their relatives share. */
+/** Validation shared by Deployments, ReplicaSets and related workloads. */
 import { child, forbidden, invalid, notSupported, required } from '../../field.ts'
 import { isPercent } from '../../names.ts'
 import { each, nonNegative } from '../checks.ts'
@@ -34,13 +34,13 @@ export function atMost100Percent(value: Json, path: string, out: Errors): void {
 
 /** What differs between workloads. */
 export interface WorkloadRules {
-  /** As messages name it. */
+  /** The kind's name in messages. */
   readonly kind: string
-  /** As the message on an empty selector names it. */
+  /** The kind's name in the message about an empty selector. */
   readonly empty: string
 }
 
-/** The selector, that it selects the template, and the template. */
+/** Validates the selector and the template, and checks that the selector matches the template. */
 export function selectorAndTemplate(spec: Json, old: Json, rules: WorkloadRules, path: string, out: Errors): void {
   const selector: Json = spec.selector
   const at = child(path, 'selector')
@@ -76,7 +76,7 @@ export function counts(status: Json, fields: readonly string[], out: Errors): vo
   for (const field of fields) nonNegative(status?.[field], child('status', field), out)
 }
 
-/** Counts in a status that may not be above `replicas`; what is available is ready, too, as `ready` reports it. */
+/** Checks that status counts do not exceed `replicas`, and that available replicas do not exceed the `ready` field. */
 export function withinReplicas(status: Json, fields: readonly string[], out: Errors, ready = 'readyReplicas'): void {
   const replicas: number = status?.replicas ?? 0
   for (const field of fields) {

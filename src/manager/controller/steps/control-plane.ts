@@ -19,7 +19,7 @@ export function prewarmControlPlane({ engines }: ReconcileContext, { object, sta
     engines[object.spec.engine].prewarm?.(state.id)
 }
 
-/** @throws Unacceptable, RecoveryRequiredError */
+/** @throws InvalidSpecError, RecoveryRequiredError */
 export async function ensureControlPlane(
   context: ReconcileContext,
   current: Reconciliation,
