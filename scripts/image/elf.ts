@@ -15,7 +15,7 @@ const INTERPRETER = 3
 const NEEDED = 1
 const STRINGS = 5
 
-/** @throws Error for what is no such file */
+/** @throws Error if the file is not a supported ELF file */
 export function readElf(file: Buffer): Dynamic {
   if (file.readUInt32BE(0) !== 0x7f454c46 || file[4] !== 2 || file[5] !== 1) throw new Error('no ELF file of 64 bits')
   const number = (at: number): number => Number(file.readBigUInt64LE(at))

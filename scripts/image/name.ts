@@ -10,7 +10,7 @@ export interface Name {
 /** A lower-case path of names, with a tag. */
 const PARTS = /^((?:[\w.-]+(?::\d+)?\/)?[a-z0-9]+(?:[._-]+[a-z0-9]+|\/[a-z0-9]+)*)(?::(\w[\w.-]{0,127}))?$/
 
-/** @param version the tag when none is named. @throws Error for what is no name */
+/** @param version the tag when none is named. @throws Error for an invalid name */
 export function fullName(given: string, version: string): Name {
   const [, path, tag = version] = PARTS.exec(given) ?? []
   if (path === undefined)

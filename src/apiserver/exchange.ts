@@ -25,7 +25,7 @@ export interface Exchange {
   readonly signal: AbortSignal
   /** The whole body. @throws StatusError 413 above `limit` bytes */
   body(limit: number): Promise<Buffer>
-  /** The body for who passes it on as it comes, instead of `body`; undefined if there is none. */
+  /** The body as a stream, for proxies to use instead of `body`. Undefined if the request has no body. */
   incoming?(): Readable | undefined
   /** Sends the whole response. Content-Length is set here. */
   respond(status: number, headers: Record<string, string>, body: Buffer | string): void

@@ -11,7 +11,7 @@ interface ClusterRole extends KubeObject {
   rules?: object[]
 }
 
-/** Who owns the rules, as clients see it that apply roles. */
+/** The field manager of the aggregated rules, as seen by clients that apply roles. */
 const MANAGER = 'clusterrole-aggregation-controller'
 const WATCH = 'watch'
 const AGGREGATE = 'aggregate'

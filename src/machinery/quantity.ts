@@ -48,7 +48,7 @@ const known = new Map<string, Quantity>()
 const MAX_KNOWN = 512
 const MAX_KNOWN_TEXT = 12
 
-/** Reads a quantity; `undefined` when the text is none. */
+/** Parses a quantity. Returns `undefined` for an invalid string. */
 export function parseQuantity(text: string): Quantity | undefined {
   if (text.length > MAX_KNOWN_TEXT) return readQuantity(text)
   let quantity = known.get(text)

@@ -114,7 +114,7 @@ async function logs(engine: Engine): Promise<void> {
     'Error from server (BadRequest): previous terminated container "main" in pod "web" not found\n',
   )
   assert.equal(previous.code, 1)
-  // What is no option of logs does not reach the host.
+  // Query parameters that are not log options do not reach the host.
   const more = await world.own.ask('GET', `${PODS}/web/log?container=main&insecureSkipTLSVerifyBackend=true&x=y`)
   assert.deepEqual([more.code, more.text], [200, `${there}/main?\n`])
   assert.equal((await world.own.ask('GET', `${PODS}/web/log?container=..%2Fmain`)).code, 400)

@@ -13,7 +13,7 @@ export const at = { namespace: 'default' }
 /** The host counts as idle after this many identical snapshots, taken this many milliseconds apart. */
 const [LOOKS, PAUSE] = [5, 50]
 
-/** What tenants could change on a host. */
+/** The kinds that tenants could change on a host. */
 const KINDS: readonly Resource[] = [
   resources.namespaces, resources.pods, resources.services, resources.endpoints, resources.endpointslices, resources.configmaps,
   resources.secrets, resources.serviceaccounts, resources.persistentvolumeclaims, resources.persistentvolumes,
@@ -29,7 +29,7 @@ export class World implements AsyncDisposable {
   /** The owner of the foreign objects. */
   readonly other: TestVirtualCluster
 
-  /** What the host had when it had come to rest. */
+  /** The last snapshot of the idle host. */
   #known: readonly string[] = []
 
   private constructor(host: HostCluster, tenant: TestVirtualCluster, other: TestVirtualCluster) {
@@ -60,7 +60,7 @@ export class World implements AsyncDisposable {
     )
   }
 
-  /** All that it has once nothing follows any more from what was done before. */
+  /** Returns a snapshot of the host once all earlier changes have been processed. */
   async #rested(): Promise<readonly string[]> {
     const { syncer } = await this.host.manager()
     let now = await this.#held()
@@ -98,7 +98,7 @@ export class World implements AsyncDisposable {
     assert.deepEqual(await this.#held(), before)
   }
 
-  /** Changes what the tenant is kept behind. */
+  /** Changes the tenant's isolation settings. */
   async isolate(isolation: object): Promise<void> {
     const { name, namespace } = this.tenant.object.metadata as { name: string; namespace: string }
     const body = { spec: { isolation } }
@@ -132,7 +132,7 @@ export class World implements AsyncDisposable {
     }) // prettier-ignore
   }
 
-  /** What the host has of an object of the tenant's. */
+  /** Waits for the host object of a tenant object. */
   twin(resource: Resource, name: string): Promise<KubeObject> {
     return eventually(`${name} is on the host`, async () => {
       const labelSelector = `tenantry.dev/cluster-uid=${this.tenant.object.metadata.uid!}`

@@ -1,4 +1,4 @@
-/** Who installs, updates and removes the escalation policy, and who warns when it is not in force. */
+/** Tests how the escalation policy is installed, updated and removed, and the warnings when it is not enforced. */
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

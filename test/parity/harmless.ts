@@ -41,7 +41,7 @@ export class Harmless {
     return found.length > 0
   }
 
-  /** Those that nothing matched: they excuse what is no more. */
+  /** The entries that matched nothing, because their difference no longer exists. */
   unused(): HarmlessText[] {
     return this.#entries.filter((entry) => !entry.hit && entry.text.sometimes !== true).map((entry) => entry.text)
   }

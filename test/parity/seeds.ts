@@ -65,7 +65,7 @@ export function instance(object: JsonObject, name: string): JsonObject {
   return out
 }
 
-/** As {@link instance}; what is no object but a question has no name. */
+/** Like {@link instance}, but omits the name for review kinds, which are not stored. */
 export function draft({ resource }: Seed, object: JsonObject, name: string): JsonObject {
   const out = instance(object, name)
   if (!resource.verbs.includes('get') && object['metadata'] === undefined) out['metadata'] = {}

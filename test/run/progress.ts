@@ -6,7 +6,7 @@ import { inspect, stripVTControlCharacters } from 'node:util'
 type Data<Type extends TestEvent['type']> = Extract<TestEvent, { type: Type }>['data']
 
 export interface ProgressOptions {
-  /** Columns of the terminal, whose last line moves; undefined where there is none: progress is then lines. */
+  /** The terminal width, for a status line that updates in place. Without a terminal, progress is printed as lines. */
   readonly columns?: number
   /** Failures once more at the end, for readers of long logs. */
   readonly repeat: boolean

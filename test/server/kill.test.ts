@@ -72,7 +72,7 @@ async function load(kubeconfig: string, round: number, seen: Seen, kill: () => P
   return newest
 }
 
-/** The number of the last step whose write is there. */
+/** Returns the number of the last step whose write survived. */
 function check(
   { name, subject }: Writer,
   object: KubeObject | undefined,
@@ -109,7 +109,7 @@ async function setUp(session: Session): Promise<void> {
   await eventually('custom resources are served', () => session.must(SUBJECTS.at(-1)!.collection))
   const path = `/api/v1/namespaces/${NAMESPACE}/resourcequotas`
   await post(path, QUOTA)
-  // No controller counts here: what a quota limits is counted from when its status has numbers.
+  // No quota controller runs here, and admission counts usage only once the quota's status has values.
   const used = Object.fromEntries(Object.keys(QUOTA.spec.hard).map((name) => [name, '0']))
   await session.must(`${path}/${QUOTA.metadata.name}/status`, {
     method: 'PATCH',
@@ -179,7 +179,8 @@ describe(`an API server killed under mixed load, ${rounds} times`, () => {
           }
           for (const [{ resource }, count] of created)
             assert.equal(used[`count/${resource}`], canonicalQuantity(String(count)), resource)
-          // What this round left must be there after the next one; what was there before has been seen once more.
+          // This round's objects must survive the next round. Older objects have now been checked twice and can be
+          // deleted.
           for (const [{ collection }, { metadata }] of kept)
             await session.must(`${collection}/${metadata.name}`, { method: 'DELETE' })
           kept = left

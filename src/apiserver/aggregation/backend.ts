@@ -11,7 +11,7 @@ export interface ProxyClient {
   readonly key: string
 }
 
-/** Who this server's own calls are from. */
+/** The identity of the aggregator's own requests. */
 const AGGREGATOR = { 'x-remote-user': 'system:kube-aggregator', 'x-remote-group': 'system:masters' }
 
 /** Milliseconds for a connection. */

@@ -33,7 +33,7 @@ const ATTRIBUTES: Readonly<Record<string, readonly string[]>> = {
 
 /** The content of these elements is not markup. */
 const RAW = new Set(['script', 'style', 'textarea', 'title', 'xmp', 'iframe', 'noembed', 'noframes', 'noscript'])
-/** Characters of a tag that is waited for; a longer one is passed on as it is. */
+/** Maximum buffered length of a tag in characters. A longer tag is passed through unchanged. */
 const LONGEST = 8192
 const TAG = /^<([A-Za-z][^\s/>]*)((?:[^>"']|"[^"]*"|'[^']*')*)>/
 // The value is optional, so that no character is scanned twice.
@@ -43,7 +43,7 @@ const ATTRIBUTE = /([^\s=/>"']+)(?:(\s*=\s*)("[^"]*"|'[^']*'|[^\s>"']+))?/g
 export class HtmlRewriter {
   readonly #rewrite: (reference: string) => string
   #waiting = ''
-  /** The end of what is passed over: a comment, or the text of a raw element. */
+  /** The terminator of the comment or raw element that is being skipped. */
   #until: string | undefined
 
   constructor(rewrite: (reference: string) => string) {
@@ -129,21 +129,21 @@ const escape = (text: string): string =>
   text.replaceAll(/[&<>"]/g, (c) => (c === '&' ? '&amp;' : c === '<' ? '&lt;' : c === '>' ? '&gt;' : '&#34;'))
 
 /**
- * The body with its references rewritten, packed as it was; undefined for an encoding that is not known here.
- * @param encoding its Content-Encoding
+ * Returns the body with rewritten references in its original encoding, or undefined for an unsupported encoding.
+ * @param encoding the Content-Encoding
  */
 export function rewrittenBody(
   body: Readable,
   encoding: string | undefined,
   rewrite: (reference: string) => string,
 ): AsyncIterable<unknown> | undefined {
-  // One character a byte: what is passed on stays as it is, whatever its charset.
+  // Decodes one character per byte, so that untouched content is preserved in any charset.
   async function* rewritten(source: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
     const rewriter = new HtmlRewriter(rewrite)
     for await (const piece of source) yield Buffer.from(rewriter.push(piece.toString('latin1')), 'latin1')
     yield Buffer.from(rewriter.end(), 'latin1')
   }
-  // The reader of the result hears of a failure.
+  // Failures reach the reader of the result.
   const heard = (): void => undefined
   if (encoding === undefined || encoding === '') return rewritten(body)
   if (encoding === 'gzip') return pipeline(body, createGunzip(), rewritten, createGzip(), heard)

@@ -125,7 +125,7 @@ function through(session: ClientHttp2Session, to: string, signal: AbortSignal): 
   return new Promise((resolve, reject) => {
     signal.throwIfAborted()
     const stream = session.request({ ':method': 'CONNECT', ':authority': to })
-    // Who gets it sees it close.
+    // The stream's consumer sees it close, so the error can be ignored.
     stream.on('error', () => undefined)
     // The next call uses another tunnel, and the node opens a new one.
     const timer = setTimeout(() => session.destroy(), SILENT).unref()

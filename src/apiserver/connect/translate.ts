@@ -30,7 +30,7 @@ export interface Translation {
   dial(): Promise<Duplex>
 }
 
-/** What a kubelet may choose from. */
+/** The subprotocols offered to the kubelet. */
 const SPOKEN = [5, 4, 3, 2].map((version) => `v${version}.channel.k8s.io`).concat('channel.k8s.io')
 /** Maximum bytes read from the error stream or from an error response. */
 const MAX_STATUS = 64 * 1024
@@ -46,7 +46,7 @@ export async function translateToSpdy({ reply, target, origin, streams, signal, 
     end: (channel) => session?.clientEnded(channel),
     close: () => gone.resolve(undefined),
   })
-  // What a client types before the command runs waits in its connection.
+  // Input that arrives before the command runs stays buffered in the client's connection.
   channels.pause()
   // The client learns that it is connected.
   channels.write(streams.stdout === true ? STDOUT : streams.stderr === true ? STDERR : ERROR, Buffer.alloc(0))
@@ -98,7 +98,7 @@ function refusal(text: string): string {
     const told = [message, error].find((each) => typeof each === 'string' && each.trim() !== '')
     if (typeof told === 'string') return told.trim()
   } catch {
-    // It is shown as it is.
+    // The body is reported verbatim.
   }
   return text.trim() === '' ? 'empty server response' : text.trim()
 }

@@ -135,7 +135,7 @@ test('certificates are checked as by Go, and errors have its words', async (t) =
   const unknown = { message: 'tls: failed to verify certificate: x509: certificate signed by unknown authority' }
   await assert.rejects(call(server.url), unknown)
   await assert.rejects(call(server.url, { caBundle: other }), unknown)
-  // Its own certificate in the bundle is enough, without who issued it.
+  // The server's own certificate in the bundle is enough, without its issuer.
   assert.equal((await call(server.url, { caBundle: server.certificate })).status, 200)
   await assert.rejects(
     call(old.url, { caBundle: old.ca }),
@@ -150,7 +150,7 @@ test('certificates are checked as by Go, and errors have its words', async (t) =
     message: 'unable to load root certificates: unable to parse bytes as PEM block',
   })
   assert.equal((await call(server.url, { insecure: true })).status, 200)
-  // What was reached without a check is not what a checked call is sent over.
+  // A verified call must not reuse a connection that was opened without verification.
   await assert.rejects(call(server.url), unknown)
 })
 
@@ -209,7 +209,7 @@ test('the timeout covers the whole call: connecting, queueing and an endless res
         url,
       )
       const took = performance.now() - started
-      // What waits for more than that waits for ever.
+      // The upper bound only detects a call that would wait forever.
       assert.ok(took > 250 && took < 15_000, `${took} ms`)
     }),
   )
@@ -291,7 +291,7 @@ test('a cluster whose calls all hang does not block other clusters', async (t) =
     ),
   )
   await sleep(50)
-  // It would wait for them, as they wait until they may end.
+  // This call would hang if it queued behind the others, which stay blocked until they are released.
   const answer = await make(t, 'good').call(post({ destination: { url: good.url }, caBundle: good.ca }))
   assert.equal(answer.status, 200)
   holds = false

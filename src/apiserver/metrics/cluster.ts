@@ -73,7 +73,7 @@ export class ClusterMetrics {
   /** All of it as `/metrics` shows it. */
   render(): string {
     for (const work of this.#before) work()
-    // What has no labels is shown before it is counted.
+    // Metrics without labels are exported before their first use.
     void [this.requests, this.access, this.admission, this.flow, this.watches, this.accounts]
     return inOrder(new Map([...this.#registry.texts(), ...this.#others()]))
   }

@@ -22,7 +22,7 @@ export interface HistogramOptions extends MetricOptions {
 
 const SERIES = 2000
 
-/** Label sets with a cell each. Cells may be kept by who counts often. */
+/** One cell per label set. Hot paths may hold on to a cell. */
 abstract class Family<C> {
   readonly name: string
   readonly options: MetricOptions
@@ -31,7 +31,7 @@ abstract class Family<C> {
   constructor(options: MetricOptions) {
     this.name = options.name
     this.options = options
-    // What has no labels is shown from the start.
+    // A metric without labels is exported from the start.
     if ((options.labels ?? []).length === 0) this.at()
   }
 
@@ -85,7 +85,7 @@ export interface Cell {
 abstract class Numbers extends Family<Cell> {
   readonly #read: (() => number) | undefined
 
-  /** @param read the value at reading time, for what has no labels */
+  /** @param read returns the value at scrape time, for a metric without labels */
   constructor(options: MetricOptions, read?: () => number) {
     super(options)
     this.#read = read
@@ -152,7 +152,7 @@ export class Distribution {
     this.#counts = Array.from<number>({ length: bounds.length + 1 }).fill(0)
   }
 
-  /** @param times how many there were of it */
+  /** @param times the number of observations of this value */
   observe(value: number, times = 1): void {
     this.#settle()
     const bounds = this.#bounds
@@ -164,7 +164,7 @@ export class Distribution {
     this.#bucket = at
   }
 
-  /** One more that was not measured: it counts as the last that was. */
+  /** Records an unmeasured observation with the last measured value. */
   repeat(): void {
     this.#repeated++
   }

@@ -11,7 +11,7 @@ const FLOW = ['flow_schema', 'priority_level'] as const
 /** Bounded, because tenants create FlowSchemas. */
 const SERIES = 200
 
-/** Why a request was not let in. */
+/** The reason why a request was rejected. */
 export type Rejection = 'queue-full' | 'concurrency-limit' | 'time-out' | 'cancelled'
 
 export class FlowMetrics {
@@ -84,13 +84,13 @@ export class FlowMetrics {
     })
   }
 
-  /** Where requests of one schema are counted. */
+  /** Returns the series for one FlowSchema and priority level. */
   flow(schema: string, level: string): FlowSeries {
     const key = `${schema} ${level}`
     let found = this.#flows.get(key)
     if (found === undefined) {
       found = new FlowSeries(this, schema, level)
-      // What is beyond the bound shares its cells: nothing is to be found again.
+      // Flows beyond the limit share their cells and are not cached.
       if (this.#flows.size < SERIES) this.#flows.set(key, found)
     }
     return found
@@ -101,7 +101,7 @@ export class FlowMetrics {
 export class FlowSeries {
   readonly #metrics: FlowMetrics
   readonly #labels: readonly [schema: string, level: string]
-  /** Those of the exempt level never wait. */
+  /** Requests of the exempt level are never queued. */
   readonly #exempt: boolean
   readonly #dispatched: Cell
   readonly #executing: readonly [Cell, Cell]
@@ -121,14 +121,14 @@ export class FlowSeries {
     this.#seats = metrics.seats.at(labels)
   }
 
-  /** A request has to wait. */
+  /** Records that a request was queued. */
   queued(seats: number): void {
     this.#waiting[0].value++
     this.#waiting[1].value += seats
     this.#length.observe(this.#waiting[0].value)
   }
 
-  /** It waits no more. */
+  /** Records that a request left the queue. */
   unqueued(seats: number): void {
     this.#waiting[0].value--
     this.#waiting[1].value -= seats
@@ -138,7 +138,7 @@ export class FlowSeries {
     return (this.#queues ??= this.#metrics.queues.at(this.#labels))
   }
 
-  /** A request is let in. @param waited seconds; undefined: it was let in at once */
+  /** Records a dispatched request. @param waited seconds in the queue; undefined if the request was not queued */
   begin(seats: number, waited: number | undefined): void {
     this.#dispatched.value++
     this.#executing[0].value++
@@ -158,7 +158,7 @@ export class FlowSeries {
     durations.observe(seconds)
   }
 
-  /** A request was not let in. */
+  /** Records a rejected request. */
   reject(why: Rejection, waited: number): void {
     this.#metrics.rejected.add([...this.#labels, why])
     this.#metrics.waits.observe(waited, ['false', ...this.#labels])

@@ -37,7 +37,7 @@ export function isReview(group: string, resource: string): boolean {
   return reviews.has(`${resource}.${group}`)
 }
 
-/** The object with its status. @throws StatusError; TypeError for what is no review */
+/** The object with its status. @throws StatusError; TypeError for a kind that is not a review */
 export function review(
   group: string,
   resource: string,

@@ -86,7 +86,7 @@ function budgetOf(core: Core, target: Target, pod: KubeObject): KubeObject | und
     try {
       return matchesLabels(labelSelectorOf(budget['spec']?.selector), pod.metadata.labels)
     } catch {
-      // A selector that is none selects nothing.
+      // An invalid selector selects nothing.
       return false
     }
   })

@@ -18,14 +18,14 @@ import { registerForSweep, monotonic } from './timeout-sweeper.ts'
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
 /** Bytes of a body that a client may send before the handler reads them. */
 const STREAM_WINDOW = 256 * 1024
-/** The same of all bodies of a connection. */
+/** The same limit for all bodies of a connection together. */
 const SESSION_WINDOW = 1024 * 1024
 /** Bytes of responses that one connection may have waiting; beyond it, new streams are refused. */
 const MEMORY = 64 << 20
 
 const NOTHING = Buffer.alloc(0)
 
-/** A head that comes in several frames. */
+/** A header block that spans several frames. */
 interface Head {
   readonly stream: number
   readonly flags: number
@@ -48,14 +48,14 @@ export class Http2Connection implements Connection, StreamConnection {
   #greeted = false
   #rest: Buffer = NOTHING
   #head: Head | undefined
-  /** The newest stream of the client's. */
+  /** The highest stream ID that the client has used. */
   #last = 0
   /** The client's initial window: bytes that it accepts of each new response. */
   #window = WINDOW
-  /** Bytes of bodies that the client may still send, and those that were read and that it does not know of. */
+  /** The connection's remaining receive window, and the consumed bytes that no WINDOW_UPDATE has announced yet. */
   #open = SESSION_WINDOW
   #read = 0
-  /** Streams that may still be ended before their time, and since when there are that many. */
+  /** The remaining budget of stream resets, and the time at which it was computed. */
   #resets: number
   #resetsAt = this.#born
 
@@ -85,7 +85,7 @@ export class Http2Connection implements Connection, StreamConnection {
     this.outbox.number(TYPE.window, 0, SESSION_WINDOW - WINDOW)
   }
 
-  // Its end.
+  // Closing the connection.
 
   leave(): void {
     if (this.#leaving) return
@@ -134,7 +134,7 @@ export class Http2Connection implements Connection, StreamConnection {
     this.#socket.end(() => this.#socket.destroy())
   }
 
-  // What exchanges need.
+  // The interface for exchanges.
 
   read(exchange: Http2Exchange, size: number): void {
     this.#goOn(size)
@@ -146,7 +146,7 @@ export class Http2Connection implements Connection, StreamConnection {
     exchange.taken = 0
   }
 
-  /** Bytes of a body are gone: the client may send as many again. */
+  /** Returns consumed body bytes to the connection's flow-control window. */
   #goOn(size: number): void {
     this.#read += size
     if (this.#read < SESSION_WINDOW / 2) return
@@ -175,7 +175,7 @@ export class Http2Connection implements Connection, StreamConnection {
     try {
       const cut = this.#rest
       if (cut.length === 0) return this.#frames(bytes)
-      // Of what has come only the end of the frame that was cut is copied.
+      // Copy only the received bytes that complete the partial frame.
       const missing = cut.length < HEADER ? bytes.length : HEADER + (readNumber(cut, 0) >>> 8) - cut.length
       this.#frames(Buffer.concat([cut, bytes.subarray(0, missing)]))
       if (missing < bytes.length) this.#frames(bytes.subarray(missing))
@@ -300,7 +300,7 @@ export class Http2Connection implements Connection, StreamConnection {
       else this.#received(known)
       return
     }
-    // One that was ended here, before the client knew.
+    // Ignore a stream that the server closed before the client learned of it.
     if (id <= this.#last || this.#leaving) return
     this.#last = id
     const { limits } = this.#around
@@ -327,13 +327,13 @@ export class Http2Connection implements Connection, StreamConnection {
     this.outbox.number(TYPE.reset, stream, code)
   }
 
-  /** The client does with one stream what it may not. */
+  /** Resets a stream on which the client violated the protocol. */
   #wrong(exchange: Http2Exchange, code: number): void {
     this.#spend()
     this.reset(exchange, code)
   }
 
-  /** A stream ends before its time: that costs more than it is worth. */
+  /** Charges the reset budget, because a stream that ends early costs the server work without a result. */
   #spend(): void {
     const { resetBurst, resetRate } = this.#around.limits
     const now = monotonic()
@@ -403,7 +403,7 @@ function checkSetting(id: number, value: number): void {
     throw new ConnectionError(CODE.flowControl, 'flow-control window is too large')
 }
 
-/** Frames of one head. */
+/** Maximum frames per header block. */
 const MAX_PIECES = 64
 
 /** @throws ConnectionError */

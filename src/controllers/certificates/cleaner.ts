@@ -34,7 +34,7 @@ function hasExpired(certificate: string, now: number): boolean {
   try {
     return Date.parse(new X509Certificate(Buffer.from(certificate, 'base64')).validTo) < now
   } catch {
-    // What is no certificate goes with its age.
+    // An unparsable certificate is deleted only by age.
     return false
   }
 }

@@ -123,7 +123,7 @@ export function disruptionController(context: ControllerContext): Controller {
   }
 }
 
-/** No selector, or one that is none, selects nothing. */
+/** A missing or invalid selector selects nothing. */
 function selectorOf(budget: Budget): LabelSelector {
   try {
     return labelSelectorOf(budget.spec?.selector)

@@ -5,7 +5,7 @@ import { FOREGROUND, ORPHAN } from './graph.ts'
 export type OwnerState =
   /** It is there, and stays. */
   | 'solid'
-  /** There is none with this uid. */
+  /** No object with this UID exists. */
   | 'absent'
   /** It is being deleted and waits for its dependents. */
   | 'waiting'

@@ -167,7 +167,7 @@ function trueCondition(job: Job, type: string): Condition | undefined {
   return condition?.status === 'True' ? condition : undefined
 }
 
-/** Milliseconds until the deadline; undefined when there is none that runs. */
+/** Milliseconds until the deadline, or undefined if no deadline is active. */
 function untilDeadline(job: Job, now: number): number | undefined {
   const { activeDeadlineSeconds } = job.spec
   if (activeDeadlineSeconds === undefined || isSuspended(job)) return undefined

@@ -1,4 +1,4 @@
-/** The simulated kubelet: what happens to pods on simulated nodes, without any program running. */
+/** The simulated kubelet: drives the lifecycle of pods on simulated nodes without running any program. */
 import type { Informer } from '../../client/contract.ts'
 import { ignoreNotFound } from '../../client/errors.ts'
 import { resources } from '../../client/resources.ts'
@@ -15,7 +15,7 @@ import { HostPorts } from './host-ports.ts'
 import { type Placement, rejected, statusAt, stopped, terminationTime } from './status.ts'
 import { hostPortsOf } from '../scheduler/pod-info.ts'
 
-/** Milliseconds before a pod is rejected: who makes it again and again does so about once a second. */
+/** Milliseconds before a pod is rejected, which limits a controller that recreates it to about one try per second. */
 const REJECTION = 1000
 /** A pod and its ConfigMaps or Secrets are often created together, so a new pod waits this long before it reports an error. */
 const CONFIG_GRACE_MS = 1000
@@ -68,7 +68,7 @@ class SimulatedKubelet implements Controller {
       }
       this.#context.enqueue(keyOf(object))
     })
-    // After the pods: each node looks at those that it has.
+    // Registered after the pod handler, so that a node event can enqueue the node's pods.
     this.#nodes.onEvent(({ type, object }) => {
       const { name } = object.metadata
       if (type === 'delete') this.#pools.delete(name!)
@@ -94,7 +94,7 @@ class SimulatedKubelet implements Controller {
     this.#reportedMounts.delete(uid)
   }
 
-  /** What runs already keeps what it has. */
+  /** A pod that is already running keeps its IP and resources. */
   #resume(pod: Pod, pool: AddressPool): void {
     const uid = pod.metadata.uid!
     pool.reserve(uid, pod.status!.podIP!)
@@ -102,7 +102,7 @@ class SimulatedKubelet implements Controller {
   }
 
   async reconcile(key: string): Promise<void> {
-    // Addresses of pods that do not show yet would be given a second time.
+    // Wait for the caches, or the IP of a pod that is not cached yet could be allocated twice.
     if (!this.#pods.synced) await this.#pods.ready()
     if (!this.#nodes.synced) await this.#nodes.ready()
     const filling = this.#config.ready()

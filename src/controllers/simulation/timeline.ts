@@ -66,7 +66,7 @@ export function containerStateAt(
     if (now < end) return { state: { type: 'running', since: begin }, restarts, last, next: end }
     const run: Run = { start: begin, end, code }
     if (!again) return { state: { type: 'exited', run, until: Infinity }, restarts, last, next: Infinity }
-    // The very first restart comes at once, as the kubelet does it.
+    // As in the kubelet, the first restart has no back-off.
     const pause = restarts === 0 ? 0 : after >= STABLE ? FIRST_BACK_OFF : backOff
     if (now < end + pause)
       return { state: { type: 'exited', run, until: end + pause }, restarts, last, next: end + pause }

@@ -1,4 +1,4 @@
-/** Who owns the claims of a StatefulSet, by its `persistentVolumeClaimRetentionPolicy`. Pure. */
+/** Computes the owners of a StatefulSet's claims from its `persistentVolumeClaimRetentionPolicy`. Pure. */
 import type { OwnerReference } from '../../machinery/object.ts'
 import { controllerReference } from '../meta.ts'
 import type { Pod } from '../objects.ts'

@@ -32,8 +32,8 @@ export function volumeBinder(context: ControllerContext): Controller {
 }
 
 /**
- * The same in a virtual cluster, for claims and volumes of its own: what the host has is bound there. It only binds; who gets no
- * volume hears why from the syncer.
+ * The binder for claims and volumes that exist only in a virtual cluster; the host binds the synced ones. This
+ * controller only binds, and the syncer reports why a claim gets no volume.
  */
 export function ownVolumeBinder(context: ControllerContext): Controller {
   return new Binder(context, true)

@@ -75,7 +75,7 @@ export function keyText(element: PathElement): string {
   return (element.key ??= `${JSON.stringify(element.text)}:`)
 }
 
-/** A key of FieldsV1. Undefined for a kind of step that is not known. @throws SyntaxError for text that is none */
+/** Parses a FieldsV1 key. Returns undefined for an unknown element type. @throws SyntaxError for an invalid key */
 export function parseElement(text: string): PathElement | undefined {
   if (text.length < 2) throw new SyntaxError('key must be 2 characters long:')
   if (text[1] !== ':') throw new SyntaxError(`missing colon: ${text}`)

@@ -33,7 +33,7 @@ export function stripped(fields: FieldSet): FieldSet {
 }
 
 export interface Tracking {
-  /** Who writes; an empty name is `unknown`. */
+  /** The field manager of the write. An empty name becomes `unknown`. */
   readonly manager: string
   /** @default '' */
   readonly subresource?: string

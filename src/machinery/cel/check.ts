@@ -110,7 +110,7 @@ class Checker {
     return ERROR
   }
 
-  /** The type of what has no parts, which is most of a text. */
+  /** The type of a leaf expression. Most nodes are leaves. */
   #leaf(e: Expr): Type | undefined {
     if (e.kind === 'literal') return this.#set(e, literalType(e.value))
     if (e.kind === 'ident') return this.#set(e, this.#ident(e.name) ?? this.#undeclared(e.pos, e.name))

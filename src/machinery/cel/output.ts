@@ -10,8 +10,8 @@ const MAX_DEPTH = 200
 
 /**
  * JSON of a result: ints beyond 2^53 are raw JSON numbers, bytes are base64, timestamps and durations are strings, an
- * absent optional is null, objects of mutations are objects. Undefined for what has no JSON: types, most values of
- * libraries.
+ * absent optional is null, objects of mutations are objects. Undefined for values without a JSON form: types, most
+ * values of libraries.
  */
 export function toJson(value: unknown, depth = 0): unknown {
   switch (typeof value) {

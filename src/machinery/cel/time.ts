@@ -20,7 +20,7 @@ const UNITS: Readonly<Record<string, bigint>> = {
 }
 const PART = /(\d*)(?:\.(\d*))?(ns|us|µs|μs|ms|s|m|h)/y
 
-/** `time.ParseDuration`; undefined for what is none. */
+/** Like Go's `time.ParseDuration`. Returns undefined for an invalid duration. */
 export function parseGoDuration(text: string): Duration | undefined {
   if (text.length === 0 || text.length > MAX_TEXT) return undefined
   const negative = text.startsWith('-')

@@ -1,6 +1,6 @@
 /**
- * Values while an expression runs. `null`, booleans and strings are themselves. An int is a number when it is a safe
- * integer and a bigint otherwise, never anything else: two equal ints are `===`. A double is always boxed.
+ * Runtime values of expressions. `null`, booleans and strings are native values. An int is always a number if it is a
+ * safe integer and a bigint otherwise, so equal ints are `===`. A double is always boxed.
  */
 import type { Context } from './context.ts'
 
@@ -81,11 +81,11 @@ export class TypeValue {
 /** A value of a library. `type` is its CEL name. */
 export abstract class Opaque {
   abstract readonly type: string
-  /** What comparing or scanning it costs. */
+  /** The cost of comparing or scanning the value. */
   get size(): number {
     return 1
   }
-  /** Of a format: the length of the regular expression that upstream has for it. */
+  /** For a named format: the length of upstream's regular expression for it. */
   get weight(): number {
     return 0
   }
@@ -97,7 +97,7 @@ export abstract class Opaque {
     c.labour(1)
     return this === other
   }
-  /** Of a message; undefined when it is not set. */
+  /** A field of a message, or undefined if it is not set. */
   field(name: unknown): unknown {
     void name
     return undefined
@@ -124,7 +124,7 @@ export class ArrayList extends List {
   }
 }
 
-/** Nothing is copied, as upstream does not: what is added counts when it is read. */
+/** As upstream, concatenation copies nothing. The elements are charged when they are read. */
 export class ConcatList extends List {
   readonly left: List
   readonly right: List
@@ -158,7 +158,7 @@ export abstract class CelMap {
   abstract keys(): readonly unknown[]
 }
 
-/** Keys by their identity: numbers of all kinds are one, as `1 == 1u`. */
+/** Normalizes a map key. Equal numbers of different types are the same key, because `1 == 1u`. */
 function keyOf(key: unknown): unknown {
   if (key instanceof Uint) return normal(key.value)
   if (key instanceof Double) return Number.isInteger(key.value) ? normal(BigInt(key.value)) : `d${key.value}`
@@ -188,7 +188,7 @@ export class ValueMap extends CelMap {
   }
 }
 
-/** The number of the smaller representation. */
+/** Returns the canonical form of an int: a number if it is safe, otherwise a bigint. */
 export function normal(value: bigint): Int {
   return value >= -9007199254740991n && value <= 9007199254740991n ? Number(value) : value
 }

@@ -8,19 +8,19 @@ import type { JsonObject } from './normalize.ts'
 /** A spec, keyed by the JSON or protobuf in which it was sent. Entries are immutable. */
 interface Known {
   readonly type: TypeInfo
-  /** As it is decoded; undefined until it comes a second time. */
+  /** The decoded spec. Undefined until the spec is seen a second time. */
   sent: JsonObject | undefined
   /** The same with defaults, once they have been requested. */
   defaulted: JsonObject | undefined
 }
 
 const MAX_LENGTH = 8192
-/** Those that came last are in one of two maps: when the younger one has so many, it takes the place of the older. */
+/** The cache has two generations. When the young one reaches this size, it replaces the old one. */
 const MAX_SPECS = 64
 let young = new Map<string, Known>()
 let old = new Map<string, Known>()
 
-/** Which one a decoded spec is, until its defaults are filled in. */
+/** Maps a decoded spec to its cache entry until its defaults are filled in. */
 const origins = new WeakMap<object, Known>()
 
 /** A place in a body. */
@@ -29,7 +29,7 @@ interface Span {
   readonly to: number
 }
 
-/** Where the value of the member `spec` of a document lies, if that is an object; the document need not be right. */
+/** Locates the `spec` member of a JSON document, if it is an object. The document need not be valid. */
 export function specIn(text: string): Span | undefined {
   let depth = 0
   let from = -1
@@ -54,11 +54,11 @@ export function specIn(text: string): Span | undefined {
 }
 
 /**
- * Decodes an object, or takes its spec from one that came before.
+ * Decodes an object, taking its spec from the cache if possible.
  *
- * @param source what is sent of the spec, in a form that no other encoding has; undefined where there is none
- * @param rest decodes the object as if its spec were empty; undefined when it is not right
- * @param whole decodes all of it
+ * @param source the spec as sent, in a form that is unique across encodings; undefined if there is no spec
+ * @param rest decodes the object as if its spec were empty; returns undefined for an invalid object
+ * @param whole decodes the whole object
  * @param isPlain whether `whole` reported no problem in the spec
  */
 export function withKnownSpec<T extends { readonly object: JsonObject }>(
@@ -125,7 +125,7 @@ function keep(source: string, known: Known): void {
   young.set(source, known)
 }
 
-/** Whether {@link copy} does for a value: no numbers that are objects, and no key that JavaScript takes for something else. */
+/** Whether {@link copy} can copy a value: it has no raw JSON numbers and no key that is special in JavaScript. */
 function isCopied(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return true
   if (JSON.isRawJSON(value)) return false

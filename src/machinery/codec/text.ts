@@ -16,7 +16,7 @@ export function decodeText(bytes: Uint8Array): string {
   }
 }
 
-/** The first line that is none. */
+/** Locates the first line with an invalid encoding. */
 function where(bytes: Uint8Array): string {
   const lines = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8').split('\n')
   const line = lines.findIndex((text) => text.includes('\u{fffd}'))

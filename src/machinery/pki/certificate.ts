@@ -62,7 +62,7 @@ export interface Validity {
   readonly days?: number
 }
 
-/** Who or what a certificate is for. */
+/** The subject of a certificate. */
 export interface Subject {
   /** The user name, for clients. */
   readonly commonName: string
@@ -199,9 +199,9 @@ function nameOf(subject: Subject): Buffer {
 }
 
 /**
- * An extension as certificates have it.
+ * Encodes a certificate extension.
  *
- * @param id dotted, or as DER
+ * @param id the OID, dotted or as DER
  */
 export function extension(id: string | Buffer, critical: boolean, value: Buffer): Buffer {
   const type = typeof id === 'string' ? oid(id) : id
@@ -214,7 +214,7 @@ export function keyIdOf(spki: Buffer): Buffer {
   return createHash('sha1').update(key).digest()
 }
 
-/** Four or sixteen bytes. @throws RangeError when the text is no address */
+/** Four or sixteen bytes. @throws RangeError for an invalid IP address */
 function addressBytes(ip: string): Buffer {
   const address = parseAddress(ip)
   if (address === undefined) throw new RangeError(`not an IP address: ${JSON.stringify(ip)}`)
@@ -249,21 +249,21 @@ export function periodIn(der: Buffer): Pick<Tbs, 'notBefore' | 'notAfter'> {
 /** NaN for a form that RFC 5280 does not have. */
 function timeOf({ tag, content }: Read): number {
   const text = content.toString('latin1')
-  // Two digits are of the years from 1950 on (RFC 5280 §4.1.2.5.1).
+  // Two-digit years start at 1950 (RFC 5280 §4.1.2.5.1).
   const full = tag === tags.utcTime ? `${text < '50' ? '20' : '19'}${text}` : text
   return Date.parse(full.replace(/^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/, '$1-$2-$3T$4:$5:$6Z'))
 }
 
-/** SHA-256 of the public key (SubjectPublicKeyInfo) in hex: what pins a certificate. */
+/** SHA-256 of the public key (SubjectPublicKeyInfo) in hex, used for certificate pinning. */
 export function spkiHash(der: Buffer): string {
   return createHash('sha256').update(tbsOf(der).spki).digest('hex')
 }
 
 /**
- * The subject of a certificate, read from its bytes: every attribute apart, whatever text is in it. The last common name
- * counts, as in Go's crypto/x509.
+ * Reads a certificate's subject from its DER, so that attributes stay separate regardless of their content. The last
+ * common name wins, as in Go's crypto/x509.
  *
- * @throws RangeError when the bytes are no certificate, or a name is in an encoding that could hide another
+ * @throws RangeError for an invalid certificate, or a name in an encoding that could hide another name
  */
 export function subjectOf(der: Buffer): {
   readonly commonName: string
@@ -293,7 +293,7 @@ const UID_ATTRIBUTE = '2b0601040183c25302'
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** A directory string: UTF8String, PrintableString or IA5String. Bytes that are no UTF-8 are no name. */
+/** A directory string: UTF8String, PrintableString or IA5String. Invalid UTF-8 is rejected. */
 function textOf({ tag, content }: Read): string {
   if (tag !== tags.utf8 && tag !== tags.printable && tag !== 0x16) {
     throw new RangeError('the subject has a string of an unknown type')

@@ -13,15 +13,15 @@ import { checkRules, ruleTree } from './rules.ts'
 import type { Steps } from './steps.ts'
 import { compileUnique, uniqueErrors } from './uniqueness.ts'
 
-/** What one version of a custom resource does with its objects. Objects passed in are private copies. */
+/** The schema operations of one custom resource version. Objects passed in are private copies. */
 export interface CompiledSchema {
-  /** Drops what the schema does not know, in place. */
+  /** Prunes unknown fields in place. */
   prune(object: Data): void
   /** Fills in defaults, in place; nulls that the schema does not allow go, unless they are kept for validation. */
   defaults(object: Data, keepNulls?: boolean): void
   /**
-   * Everything wrong, in upstream's order; on updates what was wrong before and did not change is let through. In steps:
-   * rules may take long. Without rules there is one step.
+   * Returns all errors in upstream's order. On update, errors in unchanged values are ignored (ratcheting). CEL rules
+   * can be slow, so they run in steps; a schema without rules takes one step.
    */
   validate(object: Data, options?: ValidateOptions): Steps<FieldError[]>
   /** Whether the schema has rules: all else is done in one step. */
@@ -31,15 +31,15 @@ export interface CompiledSchema {
 }
 
 export interface ValidateOptions {
-  /** Before an update. */
+  /** The old object, for an update. */
   readonly old?: Data | undefined
   /** The status alone is checked by the schema; rules see the whole object. */
   readonly part?: 'status' | undefined
-  /** What is wrong with the metadata: some of it keeps rules from being evaluated, too. */
+  /** Metadata errors, some of which also prevent rule evaluation. */
   readonly metadata?: readonly FieldError[] | undefined
-  /** What is checked after the schema: the paths of the scale subresource. */
+  /** Checks that run after the schema: the paths of the scale subresource. */
   readonly more?: ((object: Data) => FieldError[]) | undefined
-  /** Hears of failed rules that are let through because nothing has changed. */
+  /** Called for each failed rule that is ignored because its value is unchanged. */
   readonly ratcheted?: ((error: FieldError) => void) | undefined
 }
 

@@ -11,7 +11,7 @@ export type Embedded = (value: unknown, path: string, report: Report) => void
 /**
  * The check of all embedded resources in a schema, undefined when there is none.
  *
- * @param root the schema itself is none
+ * @param root whether this is the root schema, which is not an embedded resource
  */
 export function compileEmbedded(schema: SchemaProps, root: boolean): Embedded | undefined {
   const itself = !root && schema['x-kubernetes-embedded-resource'] === true

@@ -6,7 +6,7 @@ import type { Steps } from './steps.ts'
 
 /** Maximum reported errors: a body of a few megabytes can have a million errors. */
 const MAX_ERRORS = 1000
-/** Work of patterns (see pattern.ts) that is done at once: ten milliseconds at worst. */
+/** Pattern work (see pattern.ts) that runs in one step: ten milliseconds at worst. */
 const AT_ONCE = 120_000
 
 interface Match {
@@ -17,10 +17,10 @@ interface Match {
 
 export class Report {
   readonly list: FieldError[] = []
-  /** Which values are what they were before; for ratcheting. */
+  /** Caches which values are unchanged, for ratcheting. */
   readonly same = new Map<object, boolean>()
   readonly #work: { done: number }
-  /** An alternative: whether it holds must be known at once. */
+  /** Whether this is the report of an alternative, whose result is needed immediately. */
   readonly #inner: boolean
   #late: Match[] | undefined
 
@@ -56,9 +56,9 @@ export class Report {
   }
 
   /**
-   * Matches a text, now or in {@link rest}.
+   * Matches a string, now or in {@link rest}.
    *
-   * @param unchanged the text was there before: what is put off is let through
+   * @param unchanged whether the string is unchanged by the update, in which case a deferred match is skipped
    */
   match(pattern: RE2JS, text: string, field: string, unchanged: boolean, wrong: () => FieldError): void {
     const work = workOf(pattern, text)
@@ -74,7 +74,7 @@ export class Report {
     } else if (!unchanged) (this.#late ??= []).push({ pattern, text, wrong })
   }
 
-  /** What was put off, one match a step. */
+  /** Runs the deferred matches, one per step. */
   *rest(): Steps<void> {
     for (const { pattern, text, wrong } of this.#late ?? []) {
       yield undefined

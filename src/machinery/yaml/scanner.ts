@@ -32,16 +32,16 @@ export type Bare =
   | '{'
   | '}'
 
-/** What may turn out to be a key. */
+/** A possible simple key. */
 interface Candidate {
   /** The number of its first token. */
   readonly number: number
   readonly mark: Mark
-  /** Nothing else can stand there. */
+  /** Whether only a key is valid at this position. */
   readonly required: boolean
 }
 
-/** A key is in one line and not longer than this. */
+/** A simple key must fit on one line and within this length. */
 const MAX_KEY = 1024
 const NOT_PLAIN = /[-?:,[\]{}#&*!|>'"%@`]/
 
@@ -50,9 +50,9 @@ export class Scanner {
   private readonly queue: Token[] = []
   /** How many tokens were taken. */
   private taken = 0
-  /** One a flow level, and one outside. */
+  /** One candidate per flow level, plus one for the block context. */
   private readonly keys: (Candidate | undefined)[] = [undefined]
-  /** Where in `keys` a candidate stands, by the number of its first token; those that were taken are forgotten. */
+  /** Maps the number of a candidate's first token to its index in `keys`. Consumed tokens are removed. */
   private readonly levels = new Map<number, number>()
   private keyAllowed = true
   private indent = -1
@@ -62,7 +62,7 @@ export class Scanner {
     this.c = new Cursor(text)
   }
 
-  /** The next token, which stays. */
+  /** Returns the next token without consuming it. */
   peek(): Token {
     while (this.queue.length === 0 || this.waits()) this.fetch()
     return this.queue[0]!
@@ -86,7 +86,7 @@ export class Scanner {
     return level !== undefined && this.candidate(level)?.number === this.taken
   }
 
-  /** A candidate that is still one. */
+  /** Returns the candidate of a level if it is still valid. */
   private candidate(level: number): Candidate | undefined {
     const key = this.keys[level]
     if (key === undefined) return undefined
@@ -176,7 +176,7 @@ export class Scanner {
     const { c } = this
     for (;;) {
       if (c.column === 0 && c.code() === 0xfeff) c.skip()
-      // A tab may not stand where a key may.
+      // A tab is not allowed where a key could start.
       while (c.is(' ') || (c.is('\t') && (this.flow || !this.keyAllowed))) c.skip()
       c.skipComment()
       if (!c.isBreak()) return

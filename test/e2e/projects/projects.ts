@@ -20,7 +20,7 @@ export const PROJECTS = [
   'metrics',
 ] as const
 
-/** A hundred objects at a time, on a machine that has other work. */
+/** A long timeout, for a hundred objects at a time on a busy machine. */
 const PATIENT = { timeout: 600_000 }
 
 type Project = (typeof PROJECTS)[number]
@@ -28,13 +28,13 @@ type Project = (typeof PROJECTS)[number]
 const named = (name: Project, dir: string): string =>
   name === 'gitops' ? `-k ${dir}/gitops` : `-f ${dir}/${name}.yaml`
 
-/** Words for all of them in two commands: kubectl takes either files or one folder for kustomize. */
+/** kubectl arguments for all projects, as two commands: kubectl takes either files or one kustomize directory. */
 function together(dir: string): readonly string[] {
   const files = PROJECTS.filter((name) => name !== 'gitops').map((name) => named(name, dir))
   return [files.join(' '), named('gitops', dir)]
 }
 
-/** The projects on one server, by the hand of one user. */
+/** Installs and removes the projects on one server, as one user. */
 export class ProjectRunner implements Disposable {
   readonly #kubectl: Kubectl
   readonly #manifests = import.meta.dirname
@@ -52,7 +52,7 @@ export class ProjectRunner implements Disposable {
     }
   }
 
-  /** Each by itself, all once more, and all in the next version. */
+  /** Applies each project, reapplies all of them, and then upgrades all to the next version. */
   async install(): Promise<void> {
     // Kinds that a file defines itself are not known yet.
     for (const name of PROJECTS) {
@@ -61,7 +61,7 @@ export class ProjectRunner implements Disposable {
     }
     await this.#settle()
     for (const words of together(this.#manifests)) await this.#run(`again ${words}`, `apply ${words}`)
-    // A version that comes before the one before it was seen takes its place.
+    // Wait, or the controllers could skip a version that is replaced before they observe it.
     await this.#observed()
     for (const words of together(this.#upgraded)) await this.#run(`upgrade ${words}`, `apply --server-side ${words}`)
   }
@@ -84,7 +84,7 @@ export class ProjectRunner implements Disposable {
     })
   }
 
-  /** All that is stored of them, without what differs from server to server. */
+  /** Returns the projects' stored objects, without the fields that differ between servers. */
   async objects(): Promise<readonly object[]> {
     const found: object[] = []
     for (const words of together(this.#manifests)) {
@@ -118,11 +118,11 @@ export class ProjectRunner implements Disposable {
   }
 }
 
-/** What kubectl notes for itself, with time and process. */
+/** kubectl's own log lines, which contain a timestamp and a PID. */
 const LOGGED = /^[EWI]\d{4} \d\d:\d\d:\d\d\..*\n/gm
 const UID = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/
-/** What names of replica sets and revisions end in. */
+/** The hash suffix of ReplicaSet and ControllerRevision names. */
 const HASH = /-[bcdf-hj-np-tv-xz2-9]{7,10}(?="|$)/
 const OWN = new Set(['resourceVersion', 'clusterIP', 'clusterIPs', 'nodePort', 'healthCheckNodePort'])
 
@@ -134,7 +134,7 @@ const UNDER_WAY =
   /"message":"((Created|Found) new replica set \\"[^"]*"|ReplicaSet \\"[^"]*" is progressing\.)","reason":"(NewReplicaSetCreated|FoundNewReplicaSet|ReplicaSetUpdated)"/
 const UNDER_WAY_TEXT = '"reason":"UNDER-WAY"'
 
-/** Of a value in JSON, what is the same on every server. */
+/** Reduces a JSON value to the part that is the same on every server. */
 function steady(key: string, value: unknown): unknown {
   if (OWN.has(key)) return undefined
   if (typeof value === 'string') return value.replace(UID, 'UID').replace(TIME, 'TIME').replace(HASH, '-HASH')

@@ -112,7 +112,7 @@ function isReady(port: number, ca: string): Promise<boolean> {
   })
 }
 
-/** An address of this machine that endpoints may have: loopback is none. */
+/** A local address that is valid in Endpoints, which excludes loopback. */
 export function ownAddress(): string {
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])
   const found = all.find(

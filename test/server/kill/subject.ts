@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../src/machinery/object.ts'
 
 export const NAMESPACE = 'kill'
 
-/** What a step leaves in an object. */
+/** The data that a step writes into an object. */
 export interface Mark {
   readonly step: string
   readonly filler: string
@@ -15,7 +15,7 @@ export interface Subject {
   readonly collection: string
   /** The JSON pointer to the mark, for JSON patches. */
   readonly pointer: string
-  /** What JSON patches are sent to. */
+  /** The target of JSON patches. */
   readonly patched: 'object' | 'status'
   whole(name: string, mark: Mark): object
   /** As a merge patch. */
@@ -93,7 +93,7 @@ const widget: Subject = {
 
 export const SUBJECTS: readonly Subject[] = [configMap, pod, widget]
 
-/** Counts what is created of all kinds: without controllers nothing is taken off again. */
+/** Counts the creations of all kinds. Without controllers, the usage never decreases. */
 export const QUOTA = {
   apiVersion: 'v1',
   kind: 'ResourceQuota',

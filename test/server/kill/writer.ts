@@ -8,7 +8,7 @@ const ACTS: readonly Act[] = ['create', 'update', 'merge', 'apply', 'json', 'del
 
 export const actOf = (step: number): Act => ACTS[step % ACTS.length]!
 
-/** What the object holds after a step: some bytes to many kilobytes. */
+/** The object's payload after a step, from a few bytes to many kilobytes. */
 export const fillerOf = (name: string, step: number): string =>
   `${name} ${step} `.padEnd(20 + ((step * 7919 + name.length * 104_729) % 9000), 'v')
 

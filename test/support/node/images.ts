@@ -23,7 +23,7 @@ import { findTool } from './requirements.ts'
 import { archive, layer, type Image, type Layer } from './archive.ts'
 import type { Entry } from '../../../scripts/image/tar.ts'
 
-/** Names for pods. They are on the node: `imagePullPolicy: IfNotPresent` is what tags like these have anyway. */
+/** Image names for pods. The images are preloaded, and such tags default to `imagePullPolicy: IfNotPresent`. */
 export const images = {
   /** Upstream's test server and client, plus a shell. It idles unless given a command. */
   agnhost: 'registry.k8s.io/e2e-test-images/agnhost:2.66.1',
@@ -40,7 +40,7 @@ const TOOLS = { busybox: 'busybox', curl: 'curl', dig: 'dig', nslookup: 'nslooku
 
 /** The inputs of an archive. */
 export interface Recipe {
-  /** Of the archive's file. */
+  /** The archive's file name. */
   readonly name: string
   /** The module that defines the build. */
   readonly module: string
@@ -68,7 +68,7 @@ export const defaultImages: Recipe = {
 
 const PLUGINS = ['bridge', 'host-local', 'loopback', 'portmap']
 
-/** Those of the add-ons that nodes of a virtual cluster's own get. */
+/** The images of the add-ons that run on a virtual cluster's private nodes. */
 export const addOnImages: Recipe = {
   name: 'add-ons',
   module: import.meta.filename,
@@ -124,7 +124,7 @@ export function archiveOf({ name, module, programs, images: make }: Recipe): str
   const out = openSync(partial, 'w')
   for (const part of archive(make())) writeFileSync(out, part)
   closeSync(out)
-  // What other trees use stays for a while.
+  // Other checkouts may still use older archives, so keep those for a while.
   for (const old of globSync(`${name}-*.tar`, { cwd: cache }))
     if (Date.now() - statSync(join(cache, old)).mtimeMs > DAY) rmSync(join(cache, old), { force: true })
   renameSync(partial, made)
@@ -149,7 +149,7 @@ export function text(path: string, ...lines: readonly string[]): Entry {
   return { path, content: Buffer.from(lines.map((line) => `${line}\n`).join('')) }
 }
 
-/** What is in every image that has a shell. */
+/** The layer that all images with a shell share. */
 export function shellLayer(): Layer {
   const own = ['sh', ...Object.keys(TOOLS)]
   const applets = spawnSync(tool('busybox'), ['--list'], { encoding: 'utf8' }).stdout.trim().split('\n')

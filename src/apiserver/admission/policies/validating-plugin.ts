@@ -38,7 +38,7 @@ export const validatingAdmissionPolicy: AdmissionPlugin = {
 
 type Count = (action: 'allow' | 'deny' | 'warn' | 'audit', message: string) => void
 
-/** Who denies. A denial without a binding is about the policy's configuration. */
+/** The policy and binding that denied a request. A denial without a binding is about the policy's configuration. */
 interface Denied extends Pick<Denial, 'message' | 'reason'> {
   readonly policy: string
   readonly binding: string | undefined

@@ -71,7 +71,7 @@ async function attemptDelete(
     requested: resource,
     subresource: '',
     namespace: target.namespace,
-    // Who deletes a collection names none of its objects.
+    // A deletecollection request has no object name.
     name: admission === 'of a collection' ? '' : target.name,
     object: seen,
     old: seen,

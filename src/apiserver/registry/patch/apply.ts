@@ -59,7 +59,7 @@ export async function applyObject(
       const made = await (part?.view === undefined ? applier.toObject(old) : applier.toScale(before, old))
       ;({ list, emptied } = made)
       const { object } = made
-      // A configuration that does not name a state fits any: it was applied to the newest one.
+      // A configuration without a resourceVersion has no precondition, because it was applied to the latest state.
       if (object.metadata.resourceVersion === before.metadata.resourceVersion) delete object.metadata.resourceVersion
       if (part?.merge === undefined) return object
       const merged = part.merge(
@@ -164,7 +164,7 @@ class Applier {
     const empty = typedOf(resource, emptyOf(resource))
     const live = old === undefined ? empty : typedOf(resource, old)
     const applied = await this.#apply(live, empty, managersOf(old))
-    // What an apply does not change stays as it is, byte for byte.
+    // An apply that changes nothing keeps the object byte for byte.
     if (old !== undefined && isUnchanged(applied.object as KubeObject, old))
       return { object: copyJson(old), list: managedList(applied.managers, old.metadata.managedFields) }
     const { object, emptied } = decodePatched(
@@ -239,7 +239,7 @@ class Applier {
   }
 }
 
-/** @throws StatusError 500 when what is stored cannot be read, as upstream has it */
+/** @throws StatusError 500 when the stored managedFields are invalid, as upstream */
 function managersOf(object: KubeObject | undefined): Managers {
   try {
     return object === undefined ? NO_MANAGERS : decodeManagers(object.metadata.managedFields)
@@ -252,7 +252,7 @@ function managersOf(object: KubeObject | undefined): Managers {
 const META: ReadonlySet<string> = new Set(['metadata'])
 const MANAGERS: ReadonlySet<string> = new Set(['managedFields'])
 
-/** Whether nothing but who manages what has changed. */
+/** Whether the objects differ only in their managedFields. */
 function isUnchanged(object: KubeObject, old: KubeObject): boolean {
   const fields = (of: KubeObject) => of.metadata as Record<string, unknown>
   return equalMembers(object, old, META) && equalMembers(fields(object), fields(old), MANAGERS)

@@ -13,14 +13,14 @@ import { warn } from '../core.ts'
 import { patchedText } from './patched-text.ts'
 import { copyJson } from '../json.ts'
 
-/** A write of the status cannot change the spec: what the patch left alone stays the stored one. */
+/** A status write cannot change the spec, so an unpatched spec is shared with the stored object. */
 const SPEC: ReadonlySet<string> = new Set(['spec'])
-/** Of which the server changes members, and nothing in them. */
+/** The server replaces members of metadata, but never mutates their contents. */
 const METADATA: ReadonlySet<string> = new Set(['metadata'])
 
 /**
- * A private copy of a patched object in canonical form; of a write of the status, a spec that was left alone is shared
- * with `before`, and so is what metadata holds that was left alone. `body`, the decoded patch, is shown in errors.
+ * Returns a private copy of a patched object in canonical form. For a status write, an unpatched spec and unpatched
+ * metadata members are shared with `before`. `body`, the decoded patch, appears in errors.
  * @throws StatusError 422 for values of a wrong type, 400 for unknown fields when the call uses strict validation
  */
 export function decodePatched(
@@ -77,7 +77,7 @@ function copied(after: KubeObject, before: KubeObject | undefined): KubeObject {
   return object
 }
 
-/** What upstream keeps as the bytes that were sent has sorted members after it went through a map. */
+/** Upstream stores this kind's data as raw bytes, whose keys end up sorted when a patch decodes them into a map. */
 const REVISION = 'io.k8s.api.apps.v1.ControllerRevision'
 
 function sortedMembers(value: unknown): unknown {

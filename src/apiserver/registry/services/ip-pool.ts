@@ -50,7 +50,7 @@ function numberPool(low: number, high: number, reserved: number, random: () => n
   }
 }
 
-/** A pool over an IPv4 CIDR, without its network and broadcast address. @throws Error for a CIDR that is none */
+/** A pool over an IPv4 CIDR, without its network and broadcast address. @throws Error for an invalid CIDR */
 export function ipPool(cidr: string, random: () => number): ServiceIps {
   const prefix = parsePrefix(cidr)
   const base = prefix === undefined ? undefined : toNumber(cidr.slice(0, cidr.indexOf('/')))

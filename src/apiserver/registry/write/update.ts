@@ -50,7 +50,7 @@ export async function updateObject(
 }
 
 async function createMissing(core: Core, call: Call, target: Target, object: KubeObject): Promise<WriteResult> {
-  // Who names a uid means an object that was there.
+  // A request with a UID refers to an object that existed, so it must not create a new one.
   const { uid = '' } = object.metadata
   if (uid !== '') throw otherUid(target, uid, '')
   authorize(core.authorizer, call, 'create', target)

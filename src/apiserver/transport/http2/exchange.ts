@@ -11,7 +11,7 @@ import type { SendQueue, SendingStream } from './send-queue.ts'
 /** What an exchange needs of its connection. */
 export interface StreamConnection {
   readonly outbox: SendQueue
-  /** Bytes of a body were read: the client may send as many again. */
+  /** Reports consumed body bytes, which are returned to the client's flow-control window. */
   read(exchange: Http2Exchange, size: number): void
   /** Ends the stream at once. */
   reset(exchange: Http2Exchange, code: number): void
@@ -49,13 +49,13 @@ export class Http2Exchange extends OpenExchange implements SendingStream {
   #gathered: Buffer | undefined
   #size = 0
   #all = 0
-  /** Bytes that have come and that the client may not send again yet. */
+  /** Received bytes that have not been returned to the flow-control window. */
   #owed = 0
   /** The rest of the body is discarded. */
   #dropped = false
-  /** Whether all of the body has come. */
+  /** Whether the whole request body has arrived. */
   whole: boolean
-  /** Bytes of it that the client may still send, and those that were read and that it does not know of. */
+  /** The stream's remaining receive window, and the consumed bytes that no WINDOW_UPDATE has announced yet. */
   room = 0
   taken = 0
   #reader: Reader | undefined
@@ -170,7 +170,7 @@ export class Http2Exchange extends OpenExchange implements SendingStream {
 
   // The request's body.
 
-  /** A piece of the body has come. */
+  /** Handles a received piece of the body. */
   receive(piece: Buffer): void {
     this.#owed += piece.length
     this.#all += piece.length
@@ -258,9 +258,9 @@ export class Http2Exchange extends OpenExchange implements SendingStream {
     else if (this.#over) source.destroy(cut())
   }
 
-  // Its end.
+  // Closing the stream.
 
-  /** Nothing more comes, and nothing more is sent. */
+  /** Closes the stream in both directions. */
   closed(): void {
     if (this.#over) return
     this.#over = true
@@ -282,7 +282,7 @@ export class Http2Exchange extends OpenExchange implements SendingStream {
 
 const cut = (): StatusError => errors.badRequest('unexpected EOF')
 
-/** Names and values in turn. */
+/** Returns a flat list of alternating names and values. */
 function listOf(headers: Readonly<Record<string, string>>): string[] {
   const list = headers['date'] === undefined ? ['date', dateNow()] : []
   for (const name of Object.keys(headers)) {

@@ -13,7 +13,7 @@ const CHUNK = 64 * 1024
 const AHEAD = CHUNK
 /** In-flight bytes above which the client is dropped: it sends requests without reading responses. */
 const MAX_AHEAD = 4 << 20
-/** Chunks that are kept for others. */
+/** Maximum number of free chunks kept for reuse. */
 const KEPT = 16
 const free: Buffer[] = []
 
@@ -22,11 +22,11 @@ const giveBack = (chunk: Buffer): void => void (free.length < KEPT && free.push(
 /** A stream that has bytes or its end to send. */
 export interface SendingStream {
   readonly id: number
-  /** Bytes that the client takes. */
+  /** The stream's flow-control window in bytes. */
   window: number
-  /** Bytes that wait. */
+  /** The number of queued bytes. */
   readonly waiting: number
-  /** Whether nothing comes behind what waits. */
+  /** Whether the stream ends after the queued bytes. */
   readonly ending: boolean
   /** Writes the next `size` bytes. */
   take(bytes: Buffer, at: number, size: number): void
@@ -44,9 +44,9 @@ export class SendQueue {
   #scheduled = false
   /** In round-robin order. */
   readonly #sending = new Set<SendingStream>()
-  /** Those that wait until the client takes more of any. */
+  /** Streams that are blocked on the connection's flow-control window. */
   readonly #blocked = new Set<SendingStream>()
-  /** Bytes that the client takes, of all streams. */
+  /** The connection's flow-control window in bytes. */
   window = WINDOW
   /** Whether the client must still be notified that its HPACK dynamic table is unused. */
   tableless = false
@@ -86,7 +86,7 @@ export class SendQueue {
     }
   }
 
-  /** Sends a frame at once, which is no body. */
+  /** Sends a control frame immediately. */
   frame(type: number, flags: number, stream: number, payload: Uint8Array): void {
     const bytes = this.#room(HEADER + payload.length)
     const at = writeFrame(bytes, this.#size, payload.length, type, flags, stream)
@@ -112,7 +112,7 @@ export class SendQueue {
     this.#blocked.delete(stream)
   }
 
-  /** Sends what there is, now. */
+  /** Sends the queued data now. */
   flush(): void {
     while (this.#sending.size > 0 && this.#ahead < AHEAD && this.#fill()) this.#push()
     this.#push()
@@ -134,11 +134,11 @@ export class SendQueue {
 
   readonly #flush = (): void => {
     this.#scheduled = false
-    // What comes until the kernel has taken the last piece goes together: each piece is a call of it, and wakes the client.
+    // Batch data while a write is in flight, because each write is a system call and wakes the client.
     if (this.#ahead === 0) this.flush()
   }
 
-  /** Puts bodies into the chunk. Whether it is full. */
+  /** Copies bodies into the chunk. Returns whether the chunk is full. */
   #fill(): boolean {
     for (const stream of this.#sending) {
       const bytes = (this.#chunk ??= free.pop() ?? Buffer.allocUnsafeSlow(CHUNK))
@@ -159,13 +159,13 @@ export class SendQueue {
       this.window -= size
       stream.window -= size
       if (end) stream.ended()
-      // To the end of the row, which this loop comes to again.
+      // Move the stream to the end of the round-robin order, where this loop reaches it again.
       else if (waiting > size) this.#sending.add(stream)
     }
     return false
   }
 
-  /** The client takes more, of all streams. */
+  /** Enlarges the connection's flow-control window. */
   widen(by: number): void {
     this.window += by
     for (const stream of this.#blocked) this.send(stream)
@@ -186,7 +186,7 @@ export class SendQueue {
       if (error !== null && error !== undefined) return
       giveBack(chunk)
       if (this.#ahead > 0) return
-      // The kernel may take more of many connections at the same time.
+      // Many connections can become writable in the same tick.
       const [next] = this.#sending
       if (next !== undefined && next.waiting > FRAME && exceedsTickBudget(Math.min(next.waiting, CHUNK)))
         resumeLater(this)

@@ -1,17 +1,17 @@
-/** What calls can cost, by function and overload. */
+/** Cost estimates of calls, by function and overload. */
 import type { Expr } from '../syntax/ast.ts'
 import type { CelType } from '../contract.ts'
 import type { Range } from '../range.ts'
 import { ANY, LIMIT, ONE, fixed, plus, range, scaled, times } from '../range.ts'
 import type { Type } from '../types.ts'
 
-/** An expression as its size matters. */
+/** An expression with its estimated size. */
 export interface Sized {
   readonly expr: Expr
   readonly type: Type
   /** Undefined when nothing bounds it. */
   readonly size: Range | undefined
-  /** What declares it, when it is a part of a variable. */
+  /** The declared type, if the expression is part of a variable. */
   readonly declared: CelType | undefined
 }
 
@@ -34,14 +34,14 @@ function scan(one: Sized): CallEstimate {
   return { cost: scaled(sizeOf(one), SCAN) }
 }
 
-/** What an item of a list can measure. */
+/** The size range of a list's items. */
 function itemSize(list: Sized): Range {
   const { declared } = list
   if (declared?.kind === 'list') return range(0, elementsOf(declared.item))
   return ANY
 }
 
-/** The most elements of a declared value; zero for what has none, as upstream counts. */
+/** The maximum number of elements of a declared type. As upstream, zero for types without elements. */
 export function elementsOf(type: CelType): number {
   switch (type.kind) {
     case 'list':

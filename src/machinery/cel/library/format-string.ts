@@ -36,7 +36,7 @@ export interface Clause {
   readonly length: number
 }
 
-/** Reads a clause after its `%`; a text when it is none. */
+/** Reads a clause after its `%`. Returns an error message if the clause is invalid. */
 export function readClause(text: string, at: number): Clause | string {
   let i = at
   let precision: number | undefined

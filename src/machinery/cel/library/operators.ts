@@ -44,7 +44,7 @@ function addLists(c: Context, a: List, b: List): unknown {
   return new ConcatList(a, b)
 }
 
-/** Sets and maps of lists: what is there stays in its place, what is new comes behind. */
+/** Merges set and map lists: existing items keep their position, and new items are appended. */
 function merge(c: Context, a: List, b: List, keys: readonly string[] | undefined): List {
   const items: unknown[] = []
   const places = new Map<unknown, number>()

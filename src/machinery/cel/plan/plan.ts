@@ -132,7 +132,7 @@ class Planner {
     return { kind: 'attribute', attribute: { root, qualifiers: [] }, test: false }
   }
 
-  /** An attribute to read from: a value that is none becomes the root of one. */
+  /** Returns a node's attribute. Any other value becomes the root of a new attribute. */
   #attribute(node: Node): Attribute {
     if (node.kind === 'attribute' && !node.test) return node.attribute
     return { root: this.run(node), qualifiers: [] }

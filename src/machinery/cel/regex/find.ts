@@ -34,7 +34,7 @@ export class RegexFinder {
     this.#next = new Threads(size)
   }
 
-  /** From a place on; undefined when there is none. */
+  /** Finds the first match at or after `from`, or returns undefined. */
   find(c: Context, text: string, from: number): Found | undefined {
     const { start, instructions } = this.#program
     let found: Found | undefined

@@ -68,7 +68,7 @@ function convert(raw: Raw): Instruction {
   }
 }
 
-/** @throws Error in Go's words for what is no pattern, or too large a one */
+/** @throws Error with Go's message for an invalid or oversized pattern */
 export function readRegex(pattern: string): RegexProgram {
   rejectExpensivePattern(pattern)
   const { prog } = RE2JS.compile(pattern).re2Input

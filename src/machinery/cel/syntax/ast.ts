@@ -3,7 +3,7 @@ import type { Type } from '../types.ts'
 import type { Overload } from '../overload.ts'
 
 interface Base {
-  /** Code points from the start of the text; what problems point at. */
+  /** The offset in code points, for error messages. */
   readonly pos: number
   /** Set by the checker. */
   type?: Type
@@ -19,14 +19,14 @@ export interface Literal extends Base {
 export interface Ident extends Base {
   readonly kind: 'ident'
   name: string
-  /** What a name that is no variable stands for: a type. */
+  /** Set if the identifier names a type instead of a variable. */
   constant?: unknown
 }
 export interface Select extends Base {
   readonly kind: 'select'
   readonly operand: Expr
   readonly field: string
-  /** Of `has()`. */
+  /** Whether the select is the argument of `has()`. */
   readonly test: boolean
   /** The whole select is the name of a variable or a type. */
   resolved?: Ident
@@ -37,7 +37,7 @@ export interface Call extends Base {
   /** Undefined once the checker has found the name to be a qualified function's. */
   target: Expr | undefined
   readonly args: readonly Expr[]
-  /** Those that the types of the arguments allow. */
+  /** The overloads that match the argument types. */
   overloads?: readonly Overload[]
 }
 export interface ListExpr extends Base {
@@ -84,7 +84,7 @@ export interface Comprehension extends Base {
 }
 export type Expr = Literal | Ident | Select | Call | ListExpr | MapExpr | Struct | Comprehension
 
-/** The accumulator of macros; no text can name it. */
+/** The accumulator of macros. No expression can refer to this name. */
 export const ACCU = '@result'
 
 /** All direct parts of an expression. */

@@ -65,7 +65,7 @@ const SYSTEM_PRIORITIES: Readonly<Record<string, number>> = {
   'system-node-critical': 2_000_001_000,
 }
 
-/** Why a class with a reserved name is none of Kubernetes' own; undefined when it is. */
+/** Returns why a PriorityClass with a reserved name is not a system class, or undefined if it is one. */
 function whyNotSystem(name: string, value: number, globalDefault: boolean): string | undefined {
   if (!Object.hasOwn(SYSTEM_PRIORITIES, name)) return `${name} is not a known system priority class`
   const wanted = SYSTEM_PRIORITIES[name]!

@@ -345,7 +345,7 @@ function approvalOf(crd: Json): Approval {
   return /^[A-Za-z][A-Za-z0-9+.-]*:\/\/[^/]/.test(text) && URL.canParse(text) ? 'approved' : 'invalid'
 }
 
-/** Groups of the Kubernetes project need its approval, or the word that there is none. */
+/** Groups of the Kubernetes project need an annotation with the approval, or one that declares them unapproved. */
 function approval(crd: Json, old: Json, out: Errors): void {
   const name = `.${String(crd.spec?.group ?? '')}`
   if (!name.endsWith('.k8s.io') && !name.endsWith('.kubernetes.io')) return

@@ -13,7 +13,7 @@ import type { RuleContext } from './cel.ts'
 const TYPES = ['array', 'boolean', 'integer', 'number', 'object', 'string']
 const META = ['metadata', 'kind', 'apiVersion']
 const REASONS = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired']
-/** Of what is not supported, those that count when they are set, even to nothing. */
+/** Unsupported fields that count as set even when they are empty. */
 const POINTERS = ['additionalItems', '$ref']
 const NOT_SUPPORTED = ['id', 'additionalItems', 'patternProperties', 'definitions', 'dependencies', '$ref']
 
@@ -23,11 +23,11 @@ interface Place {
   readonly meta: boolean
   /** Why defaults are forbidden here. */
   readonly noDefaults?: string
-  /** The highest list above whose items cannot be found in the old object. */
+  /** The outermost enclosing list whose items cannot be correlated with the old object. */
   readonly uncorrelated?: string
 }
 
-/** What was stored before some rules were there, and stays allowed with it. */
+/** Violations in a stored CRD that predate their rules and therefore remain allowed. */
 export interface SchemaExemptions {
   readonly anyType: boolean
   readonly anySet: boolean
@@ -35,7 +35,7 @@ export interface SchemaExemptions {
   readonly unpruned: boolean
 }
 
-/** What an update may keep, by the stored schemas of all versions. */
+/** Finds the violations that an update may keep, from the stored schemas of all versions. */
 export function findSchemaExemptions(schemas: readonly Json[]): SchemaExemptions {
   let [anyType, anySet, anyKeys, unpruned] = [false, false, false, false]
   const look = (schema: Json): void => {
@@ -65,7 +65,7 @@ export function findSchemaExemptions(schemas: readonly Json[]): SchemaExemptions
 /** Fields that upstream's structural schemas have no place for, and whether an empty one counts. */
 const UNREADABLE = ['id', '$schema', '$ref', 'patternProperties', 'dependencies', 'additionalItems', 'definitions']
 
-/** The first field, as upstream calls it, that keeps a schema or one in it from being read as a structural one. */
+/** Returns upstream's name of the first field, at any depth, that prevents conversion to a structural schema. */
 export function unsupported(schema: Json): string | undefined {
   if (!isSet(schema) || typeof schema !== 'object') return undefined
   for (const field of UNREADABLE) {
@@ -221,7 +221,7 @@ function listType(schema: Json, path: string, leave: SchemaExemptions, out: Erro
   if (!leave.anyKeys) keyRules(schema, items, path, out)
 }
 
-/** Items of sets and maps are there, and so are the keys of maps. */
+/** Items of set and map lists must not be nullable, and map keys must always be present. */
 function keyRules(schema: Json, items: Json, path: string, out: Errors): void {
   const type: Json = schema['x-kubernetes-list-type']
   if ((type !== 'map' && type !== 'set') || items === undefined) return
